@@ -2,7 +2,7 @@
 // No static self-registration, so that what a program knows is what is written here.
 #include "actors/registry.hpp"
 
-#include "actors/second_person.hpp"
+#include "actors/policy/second_person.hpp"
 #include "kinds_declared.hpp"  // built from the lines below, each kind in a unit of its own
 
 namespace millrace::actors {

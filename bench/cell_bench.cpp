@@ -4,7 +4,7 @@
 
 #include "actors/registry.hpp"
 #include "bench/bench_order.hpp"
-#include "cluster/cell.hpp"
+#include "cluster/cell/cell.hpp"
 
 namespace millrace::bench {
 namespace {

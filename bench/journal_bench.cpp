@@ -7,10 +7,10 @@
 #include <filesystem>
 
 #include "bench/bench_order.hpp"
-#include "cluster/entry.hpp"
-#include "cluster/journal.hpp"
-#include "cluster/logged_store.hpp"
-#include "cluster/record_writer.hpp"
+#include "cluster/cell/record_writer.hpp"
+#include "cluster/journal/entry.hpp"
+#include "cluster/journal/journal.hpp"
+#include "cluster/storage/logged_store.hpp"
 
 namespace millrace::bench {
 namespace {

@@ -2,7 +2,7 @@
 // command.
 #include "cluster/kind.hpp"
 
-#include "cluster/check.hpp"
+#include "cluster/base/check.hpp"
 
 namespace millrace {
 

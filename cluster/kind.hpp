@@ -17,8 +17,8 @@
 #include <variant>
 #include <vector>
 
+#include "cluster/base/flat_map.hpp"
 #include "cluster/decision.hpp"
-#include "cluster/flat_map.hpp"
 #include "schemas/model.hpp"
 
 namespace millrace {

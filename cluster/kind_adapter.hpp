@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "cluster/check.hpp"
+#include "cluster/base/check.hpp"
 #include "cluster/kind.hpp"
 
 namespace millrace {

@@ -1,5 +1,5 @@
-file(GLOB SOURCES CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/*.cpp" "${CMAKE_CURRENT_SOURCE_DIR}/*.c" "${CMAKE_CURRENT_SOURCE_DIR}/*/*.cpp")
-list(FILTER SOURCES EXCLUDE REGEX "nodes/main\\.cpp$")
+file(GLOB_RECURSE SOURCES CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/*.cpp" "${CMAKE_CURRENT_SOURCE_DIR}/*.c" "${CMAKE_CURRENT_SOURCE_DIR}/*/*.cpp")
+list(FILTER SOURCES EXCLUDE REGEX "nodes/cli/main\\.cpp$")
 if(NOT SOURCES)  # an empty layer still links
   file(WRITE "${CMAKE_CURRENT_BINARY_DIR}/anchor.cpp" "")
   set(SOURCES "${CMAKE_CURRENT_BINARY_DIR}/anchor.cpp")
@@ -30,8 +30,8 @@ add_library(millrace_nodes STATIC ${SOURCES})
 target_compile_options(millrace_nodes PRIVATE $<$<CONFIG:Debug>:-O0>)
 target_link_libraries(millrace_nodes PUBLIC millrace_actors Boost::headers OpenSSL::SSL CURL::libcurl PkgConfig::ZMQ
                       prometheus-cpp::core simdjson::simdjson CLI11::CLI11 tomlplusplus::tomlplusplus)
-if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/main.cpp")
-  add_library(millrace_main OBJECT main.cpp)
+if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/cli/main.cpp")
+  add_library(millrace_main OBJECT cli/main.cpp)
   target_link_libraries(millrace_main PRIVATE millrace_nodes)
   add_executable(millrace $<TARGET_OBJECTS:millrace_main>)
   target_link_libraries(millrace PRIVATE millrace_nodes)

@@ -2,7 +2,7 @@
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND NOT CMAKE_CXX_FLAGS MATCHES sanitize)
   add_compile_options(-Wno-stringop-overread)  # g++ 12 at -O2 takes a comparison of vectors for a read beyond all memory
 endif()
-file(GLOB TESTS CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/*_test.cpp")
+file(GLOB_RECURSE TESTS CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/*_test.cpp")
 foreach(source IN LISTS TESTS)
   get_filename_component(name "${source}" NAME_WE)
   add_executable(${name} "${source}")

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The mutation gate: every guard of the engine and every bug planted on purpose, with what notices it. Fails when one is not noticed.
 
-A guard of cluster/guards.hpp is noticed by the test cases that run with it on and off and show what goes wrong without, found by their text;
+A guard of cluster/raft/guards.hpp is noticed by the test cases that run with it on and off and show what goes wrong without, found by their text;
 a planted bug (tests/simulation/mutants.hpp) by the first seed of the simulation that fails. SCENARIOS are schedules that random seeds do not
 find. Usage: mutants.py --programs | mutants.py BUILD_DIR [--seeds N]"""
 
@@ -27,7 +27,7 @@ SCENARIOS = {  # what happens: (program, case)
 
 def guards():
     """name -> what it says of itself."""
-    text = (TESTS.parent / "cluster/guards.hpp").read_text(encoding="utf-8")
+    text = (TESTS.parent / "cluster/raft/guards.hpp").read_text(encoding="utf-8")
     return {name: says.rstrip(".") for says, name in GUARD.findall(text)}
 
 

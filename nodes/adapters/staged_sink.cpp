@@ -6,7 +6,7 @@
 
 #include <utility>
 
-#include "actors/onboarding.hpp"
+#include "actors/platform/onboarding.hpp"
 #include "schemas/platform/plant_kind.hpp"
 
 namespace millrace {

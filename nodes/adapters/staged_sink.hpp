@@ -9,7 +9,7 @@
 #include <set>
 #include <string>
 
-#include "cluster/engine.hpp"
+#include "cluster/api/engine.hpp"
 
 namespace millrace {
 

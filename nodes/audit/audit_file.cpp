@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <optional>
 
-#include "nodes/gateway/json_text.hpp"
+#include "nodes/common/json_text.hpp"
 
 namespace millrace::audit {
 namespace {

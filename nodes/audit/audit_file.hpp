@@ -18,9 +18,9 @@
 #include <string_view>
 #include <vector>
 
-#include "cluster/journal.hpp"
+#include "cluster/journal/journal.hpp"
 #include "nodes/audit/audit_records.hpp"
-#include "nodes/json/json_value.hpp"
+#include "nodes/common/json_value.hpp"
 
 namespace millrace::audit {
 

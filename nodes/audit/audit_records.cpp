@@ -1,8 +1,8 @@
 // Records of a journal entry as JSON for auditors.
 #include "nodes/audit/audit_records.hpp"
 
-#include "cluster/entry.hpp"
-#include "nodes/gateway/json_text.hpp"
+#include "cluster/journal/entry.hpp"
+#include "nodes/common/json_text.hpp"
 #include "schemas/fields.hpp"
 #include "schemas/json.hpp"
 

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "cluster/entry_source.hpp"
+#include "cluster/api/entry_source.hpp"
 #include "schemas/model.hpp"
 
 namespace millrace::audit {

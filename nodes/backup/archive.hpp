@@ -10,10 +10,10 @@
 #include <optional>
 #include <string>
 
-#include "cluster/backup_part.hpp"
-#include "cluster/sha256.hpp"
+#include "cluster/base/sha256.hpp"
+#include "cluster/snapshot/backup_part.hpp"
 #include "nodes/backup/sealed_file.hpp"
-#include "nodes/json/json_value.hpp"
+#include "nodes/common/json_value.hpp"
 
 namespace millrace::backup {
 

@@ -3,10 +3,10 @@
 
 #include <system_error>
 
-#include "cluster/durable_file.hpp"
-#include "cluster/identity.hpp"
-#include "cluster/logged_store.hpp"
-#include "cluster/placement.hpp"
+#include "cluster/api/placement.hpp"
+#include "cluster/base/durable_file.hpp"
+#include "cluster/state/identity.hpp"
+#include "cluster/storage/logged_store.hpp"
 #include "nodes/joining/joined_node.hpp"
 
 namespace millrace::backup {

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "cluster/lmdb_store.hpp"
+#include "cluster/storage/lmdb_store.hpp"
 #include "nodes/backup/archive.hpp"
 
 namespace millrace::backup {

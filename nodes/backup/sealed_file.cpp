@@ -13,7 +13,7 @@
 #include <cstring>
 #include <string_view>
 
-#include "nodes/config_parts.hpp"
+#include "nodes/config/config_parts.hpp"
 
 namespace millrace::backup {
 namespace {

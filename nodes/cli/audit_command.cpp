@@ -12,9 +12,9 @@
 
 #include "nodes/audit/audit_file.hpp"
 #include "nodes/audit/audit_key.hpp"
-#include "nodes/cli/exit_codes.hpp"
 #include "nodes/cli/plant_parts.hpp"
-#include "nodes/client/http_client.hpp"
+#include "nodes/common/exit_codes.hpp"
+#include "nodes/http/http_client.hpp"
 
 namespace millrace::cli {
 namespace {

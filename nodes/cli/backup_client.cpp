@@ -8,8 +8,8 @@
 #include <memory>
 #include <thread>
 
-#include "cluster/placement.hpp"
-#include "nodes/client/http_client.hpp"
+#include "cluster/api/placement.hpp"
+#include "nodes/http/http_client.hpp"
 
 namespace millrace::cli {
 namespace {

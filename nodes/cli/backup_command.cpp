@@ -7,12 +7,12 @@
 #include <filesystem>
 #include <memory>
 
-#include "cluster/node_engine.hpp"
+#include "cluster/runtime/node_engine.hpp"
 #include "nodes/backup/restore.hpp"
 #include "nodes/cli/backup_client.hpp"
 #include "nodes/cli/plant_parts.hpp"
 #include "nodes/cli/program_errors.hpp"
-#include "nodes/config.hpp"
+#include "nodes/config/config.hpp"
 #include "nodes/joining/joined_node.hpp"
 
 namespace millrace::cli {

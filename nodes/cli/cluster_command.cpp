@@ -12,14 +12,14 @@
 #include <optional>
 #include <string>
 
-#include "cluster/curve_key.hpp"
+#include "cluster/transport/curve_key.hpp"
 #include "nodes/cli/backup_command.hpp"
 #include "nodes/cli/cluster_report.hpp"
-#include "nodes/cli/exit_codes.hpp"
 #include "nodes/cli/members_command.hpp"
 #include "nodes/cli/plant_parts.hpp"
-#include "nodes/client/http_client.hpp"
+#include "nodes/common/exit_codes.hpp"
 #include "nodes/demo/dev_cluster.hpp"
+#include "nodes/http/http_client.hpp"
 
 namespace millrace::cli {
 namespace {

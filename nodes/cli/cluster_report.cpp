@@ -5,7 +5,7 @@
 #include <cstdlib>
 #include <map>
 
-#include "cluster/placement.hpp"
+#include "cluster/api/placement.hpp"
 #include "nodes/cli/upgrade_report.hpp"
 
 namespace millrace::cli {

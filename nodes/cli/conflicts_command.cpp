@@ -5,8 +5,8 @@
 #include <memory>
 #include <string>
 
-#include "nodes/cli/exit_codes.hpp"
 #include "nodes/cli/plant_parts.hpp"
+#include "nodes/common/exit_codes.hpp"
 
 namespace millrace::cli {
 namespace {

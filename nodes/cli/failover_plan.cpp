@@ -6,7 +6,7 @@
 #include <tuple>
 #include <utility>
 
-#include "cluster/placement.hpp"
+#include "cluster/api/placement.hpp"
 
 namespace millrace::cli {
 namespace {

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "nodes/json/json_value.hpp"
+#include "nodes/common/json_value.hpp"
 
 namespace millrace::cli {
 

@@ -6,8 +6,8 @@
 #include <memory>
 #include <string>
 
-#include "nodes/cli/exit_codes.hpp"
 #include "nodes/cli/plant_parts.hpp"
+#include "nodes/common/exit_codes.hpp"
 #include "nodes/fallback/catch_up.hpp"
 #include "nodes/fallback/fallback_list.hpp"
 

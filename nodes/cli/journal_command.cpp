@@ -7,8 +7,8 @@
 #include <memory>
 #include <string>
 
-#include "cluster/journal_verify.hpp"
-#include "nodes/cli/exit_codes.hpp"
+#include "cluster/journal/journal_verify.hpp"
+#include "nodes/common/exit_codes.hpp"
 
 namespace millrace::cli {
 namespace {

@@ -9,9 +9,9 @@
 #include <thread>
 #include <vector>
 
-#include "nodes/cli/exit_codes.hpp"
 #include "nodes/cli/plant_parts.hpp"
 #include "nodes/cli/upgrade_report.hpp"
+#include "nodes/common/exit_codes.hpp"
 
 namespace millrace::cli {
 namespace {

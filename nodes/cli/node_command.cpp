@@ -14,20 +14,20 @@
 #include <vector>
 
 #include "actors/registry.hpp"
-#include "cluster/node_engine.hpp"
-#include "cluster/routed_engine.hpp"
-#include "nodes/adapters/rest_adapter.hpp"
+#include "cluster/routing/routed_engine.hpp"
+#include "cluster/runtime/node_engine.hpp"
+#include "nodes/adapters/rest/rest_adapter.hpp"
 #include "nodes/adapters/staged_sink.hpp"
-#include "nodes/cli/exit_codes.hpp"
 #include "nodes/cli/program_errors.hpp"
-#include "nodes/client_port.hpp"
-#include "nodes/config.hpp"
-#include "nodes/gateway/correlation.hpp"
+#include "nodes/common/correlation.hpp"
+#include "nodes/common/exit_codes.hpp"
+#include "nodes/common/log.hpp"
+#include "nodes/config/config.hpp"
 #include "nodes/gateway/gateway.hpp"
 #include "nodes/http/server.hpp"
 #include "nodes/joining/joined_node.hpp"
-#include "nodes/log.hpp"
-#include "nodes/slas/sla_reader.hpp"
+#include "nodes/native/client_port.hpp"
+#include "nodes/services/sla_reader.hpp"
 
 namespace millrace::cli {
 namespace {

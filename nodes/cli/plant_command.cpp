@@ -8,12 +8,12 @@
 #include <string>
 #include <vector>
 
-#include "cluster/sha256.hpp"
+#include "cluster/base/sha256.hpp"
 #include "nodes/cli/conflicts_command.hpp"
-#include "nodes/cli/exit_codes.hpp"
 #include "nodes/cli/fallback_command.hpp"
 #include "nodes/cli/members_command.hpp"
 #include "nodes/cli/plant_parts.hpp"
+#include "nodes/common/exit_codes.hpp"
 #include "nodes/onboarding/importer.hpp"
 #include "nodes/onboarding/lines.hpp"
 #include "nodes/onboarding/plan.hpp"

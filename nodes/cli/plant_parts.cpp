@@ -6,8 +6,8 @@
 #include <optional>
 #include <utility>
 
-#include "nodes/cli/exit_codes.hpp"
 #include "nodes/cli/program_errors.hpp"
+#include "nodes/common/exit_codes.hpp"
 #include "schemas/model.hpp"
 
 namespace millrace::cli {

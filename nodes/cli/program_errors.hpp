@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "nodes/cli/exit_codes.hpp"
+#include "nodes/common/exit_codes.hpp"
 
 namespace millrace::cli {
 

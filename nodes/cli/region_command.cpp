@@ -8,11 +8,11 @@
 #include <memory>
 #include <thread>
 
-#include "cluster/placement.hpp"
-#include "nodes/cli/exit_codes.hpp"
+#include "cluster/api/placement.hpp"
 #include "nodes/cli/failover_plan.hpp"
 #include "nodes/cli/plant_parts.hpp"
-#include "nodes/client/http_client.hpp"
+#include "nodes/common/exit_codes.hpp"
+#include "nodes/http/http_client.hpp"
 
 namespace millrace::cli {
 namespace {

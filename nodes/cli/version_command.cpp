@@ -8,7 +8,7 @@
 #include <string>
 
 #include "cluster/feature_level.hpp"
-#include "nodes/cli/exit_codes.hpp"
+#include "nodes/common/exit_codes.hpp"
 
 namespace millrace::cli {
 

@@ -8,7 +8,7 @@
 #include <fstream>
 #include <iterator>
 
-#include "nodes/cli/exit_codes.hpp"
+#include "nodes/common/exit_codes.hpp"
 #include "nodes/demo/scenario_player.hpp"
 
 namespace millrace::demo {

@@ -6,8 +6,8 @@
 #include <filesystem>
 #include <fstream>
 
-#include "cluster/curve_key.hpp"
-#include "cluster/local_port.hpp"
+#include "cluster/base/local_port.hpp"
+#include "cluster/transport/curve_key.hpp"
 
 namespace millrace {
 namespace {

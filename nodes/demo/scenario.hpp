@@ -41,7 +41,7 @@
 #include <utility>
 #include <vector>
 
-#include "nodes/json/json_value.hpp"
+#include "nodes/common/json_value.hpp"
 #include "schemas/result.hpp"
 
 namespace millrace::demo {

@@ -7,11 +7,11 @@
 #include <string>
 #include <vector>
 
-#include "nodes/client/http_client.hpp"
+#include "nodes/common/json_value.hpp"
 #include "nodes/demo/dev_cluster.hpp"
 #include "nodes/demo/process.hpp"
 #include "nodes/demo/scenario.hpp"
-#include "nodes/json/json_value.hpp"
+#include "nodes/http/http_client.hpp"
 
 namespace millrace::demo {
 

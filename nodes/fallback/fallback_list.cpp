@@ -4,7 +4,7 @@
 #include <chrono>
 #include <functional>
 
-#include "nodes/client/http_client.hpp"
+#include "nodes/http/http_client.hpp"
 #include "schemas/native.hpp"
 
 namespace millrace::fallback {

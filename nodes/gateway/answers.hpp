@@ -6,8 +6,8 @@
 #include <string_view>
 #include <vector>
 
+#include "nodes/common/json_text.hpp"
 #include "nodes/gateway/call.hpp"
-#include "nodes/gateway/json_text.hpp"
 
 namespace millrace::gateway {
 

@@ -6,7 +6,7 @@
 #include <memory>
 #include <vector>
 
-#include "cluster/engine.hpp"
+#include "cluster/api/engine.hpp"
 #include "nodes/http/message.hpp"
 
 namespace millrace::gateway {

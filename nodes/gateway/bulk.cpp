@@ -3,9 +3,9 @@
 // plant's, so that commands to an actor keep their order.
 #include <optional>
 
+#include "nodes/common/json_value.hpp"
+#include "nodes/common/utf8.hpp"
 #include "nodes/gateway/command_parts.hpp"
-#include "nodes/gateway/utf8.hpp"
-#include "nodes/json/json_value.hpp"
 #include "schemas/errors.hpp"
 
 namespace millrace::gateway {

@@ -7,11 +7,11 @@
 #include <string>
 #include <string_view>
 
-#include "nodes/gateway/auth.hpp"
-#include "nodes/gateway/metrics.hpp"
-#include "nodes/gateway/path.hpp"
+#include "nodes/common/path.hpp"
 #include "nodes/http/message.hpp"
 #include "nodes/http/problem.hpp"
+#include "nodes/ingress/auth.hpp"
+#include "nodes/ingress/metrics.hpp"
 #include "schemas/result.hpp"
 
 namespace millrace::gateway {

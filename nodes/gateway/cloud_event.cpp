@@ -7,8 +7,8 @@
 #include <charconv>
 #include <limits>
 
-#include "nodes/gateway/json_text.hpp"
-#include "nodes/gateway/path.hpp"
+#include "nodes/common/json_text.hpp"
+#include "nodes/common/path.hpp"
 
 namespace millrace::gateway {
 namespace {

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/engine.hpp"
+#include "cluster/api/engine.hpp"
 #include "schemas/model.hpp"
 
 namespace millrace::gateway {

@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
-#include "nodes/gateway/utf8.hpp"
-#include "nodes/json/json_value.hpp"
+#include "nodes/common/json_value.hpp"
+#include "nodes/common/utf8.hpp"
 
 namespace millrace::gateway {
 namespace {

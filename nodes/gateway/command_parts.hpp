@@ -4,8 +4,8 @@
 
 #include <string_view>
 
+#include "nodes/common/json_text.hpp"
 #include "nodes/gateway/core.hpp"
-#include "nodes/gateway/json_text.hpp"
 
 namespace millrace::gateway {
 

@@ -1,6 +1,6 @@
 // Commands over HTTP, one by one: from their owner, or from who it is delegated to.
+#include "nodes/common/utf8.hpp"
 #include "nodes/gateway/command_parts.hpp"
-#include "nodes/gateway/utf8.hpp"
 #include "schemas/platform/plant_generated.h"
 
 namespace millrace::gateway {

@@ -7,16 +7,16 @@
 #include <optional>
 #include <string>
 
-#include "cluster/cluster_api.hpp"
-#include "cluster/engine.hpp"
+#include "cluster/api/cluster_api.hpp"
+#include "cluster/api/engine.hpp"
 #include "nodes/adapters/mapping.hpp"
-#include "nodes/gateway/auth.hpp"
+#include "nodes/common/json_value.hpp"
 #include "nodes/gateway/batcher.hpp"
 #include "nodes/gateway/call.hpp"
-#include "nodes/gateway/foreign_commands.hpp"
 #include "nodes/gateway/last_heard.hpp"
-#include "nodes/gateway/metrics.hpp"
-#include "nodes/json/json_value.hpp"
+#include "nodes/ingress/auth.hpp"
+#include "nodes/ingress/foreign_commands.hpp"
+#include "nodes/ingress/metrics.hpp"
 #include "schemas/model.hpp"
 
 namespace millrace::gateway {

@@ -5,10 +5,10 @@
 #include <atomic>
 #include <chrono>
 
+#include "nodes/common/json_text.hpp"
 #include "nodes/gateway/cloud_event.hpp"
 #include "nodes/gateway/core.hpp"
 #include "nodes/gateway/event_hub.hpp"
-#include "nodes/gateway/json_text.hpp"
 
 namespace millrace::gateway {
 namespace {

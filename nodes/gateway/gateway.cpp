@@ -5,21 +5,21 @@
 
 #include <chrono>
 
+#include "nodes/common/correlation.hpp"
+#include "nodes/common/utf8.hpp"
+#include "nodes/gateway/admin/audit.hpp"
+#include "nodes/gateway/admin/cluster.hpp"
+#include "nodes/gateway/admin/conflicts.hpp"
+#include "nodes/gateway/admin/joining.hpp"
+#include "nodes/gateway/admin/slas.hpp"
 #include "nodes/gateway/answers.hpp"
-#include "nodes/gateway/audit.hpp"
-#include "nodes/gateway/batch_record.hpp"
-#include "nodes/gateway/cluster.hpp"
-#include "nodes/gateway/conflicts.hpp"
-#include "nodes/gateway/correlation.hpp"
+#include "nodes/gateway/domain/batch_record.hpp"
+#include "nodes/gateway/domain/rules.hpp"
+#include "nodes/gateway/domain/views.hpp"
 #include "nodes/gateway/event_hub.hpp"
 #include "nodes/gateway/export.hpp"
-#include "nodes/gateway/isolation.hpp"
-#include "nodes/gateway/joining.hpp"
 #include "nodes/gateway/rows.hpp"
-#include "nodes/gateway/rules.hpp"
-#include "nodes/gateway/slas.hpp"
-#include "nodes/gateway/utf8.hpp"
-#include "nodes/gateway/views.hpp"
+#include "nodes/services/isolation.hpp"
 
 namespace millrace::gateway {
 namespace {

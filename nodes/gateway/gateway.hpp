@@ -6,11 +6,11 @@
 #include <functional>
 #include <memory>
 
-#include "cluster/entry_source.hpp"
+#include "cluster/api/entry_source.hpp"
+#include "nodes/gateway/admin/backups.hpp"
+#include "nodes/gateway/admin/failover.hpp"
 #include "nodes/gateway/asyncapi.hpp"
-#include "nodes/gateway/backups.hpp"
 #include "nodes/gateway/core.hpp"
-#include "nodes/gateway/failover.hpp"
 #include "nodes/http/message.hpp"
 
 namespace millrace::slas {

@@ -5,7 +5,7 @@
 #include <map>
 #include <mutex>
 
-#include "cluster/cluster_api.hpp"
+#include "cluster/api/cluster_api.hpp"
 
 namespace millrace::gateway {
 

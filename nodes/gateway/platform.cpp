@@ -1,9 +1,9 @@
 // What the platform says about itself: plants, kinds and their commands, metrics.
 // All of it is read; nothing here changes anything.
+#include "nodes/common/json_text.hpp"
+#include "nodes/gateway/admin/slas.hpp"
 #include "nodes/gateway/answers.hpp"
 #include "nodes/gateway/core.hpp"
-#include "nodes/gateway/json_text.hpp"
-#include "nodes/gateway/slas.hpp"
 
 namespace millrace::gateway {
 namespace {

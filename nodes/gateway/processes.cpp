@@ -3,8 +3,8 @@
 // "<kind>~<plant>~<id>".
 #include <algorithm>
 
+#include "nodes/common/json_text.hpp"
 #include "nodes/gateway/core.hpp"
-#include "nodes/gateway/json_text.hpp"
 
 namespace millrace::gateway {
 namespace {

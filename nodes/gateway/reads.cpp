@@ -4,10 +4,10 @@
 
 #include <algorithm>
 
+#include "nodes/common/json_text.hpp"
 #include "nodes/gateway/cloud_event.hpp"
 #include "nodes/gateway/core.hpp"
 #include "nodes/gateway/export.hpp"
-#include "nodes/gateway/json_text.hpp"
 #include "nodes/gateway/waiting_read.hpp"
 
 namespace millrace::gateway {

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "nodes/gateway/json_text.hpp"
+#include "nodes/common/json_text.hpp"
 
 namespace millrace::gateway {
 

@@ -2,9 +2,9 @@
 // plants. Kept here so that the same thing looks the same in every answer.
 #include <algorithm>
 
+#include "nodes/common/json_text.hpp"
 #include "nodes/gateway/core.hpp"
 #include "nodes/gateway/event_hub.hpp"
-#include "nodes/gateway/json_text.hpp"
 #include "schemas/errors.hpp"
 
 namespace millrace::gateway {

@@ -8,11 +8,11 @@
 #include <cstdio>
 #include <memory>
 
-#include "cluster/chain_hash.hpp"
-#include "cluster/crc32c.hpp"
-#include "cluster/curve_key.hpp"
+#include "cluster/base/crc32c.hpp"
+#include "cluster/journal/chain_hash.hpp"
+#include "cluster/transport/curve_key.hpp"
 #include "nodes/audit/audit_file.hpp"
-#include "nodes/json/json_value.hpp"
+#include "nodes/common/json_value.hpp"
 
 namespace millrace::joining {
 namespace {

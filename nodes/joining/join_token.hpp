@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-#include "nodes/config.hpp"
+#include "nodes/config/config.hpp"
 #include "schemas/result.hpp"
 
 namespace millrace::joining {

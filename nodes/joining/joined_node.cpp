@@ -8,12 +8,12 @@
 #include <iterator>
 #include <thread>
 
-#include "cluster/curve_key.hpp"
-#include "cluster/directory_lock.hpp"
-#include "cluster/durable_file.hpp"
-#include "nodes/client/http_client.hpp"
+#include "cluster/base/directory_lock.hpp"
+#include "cluster/base/durable_file.hpp"
+#include "cluster/transport/curve_key.hpp"
+#include "nodes/common/json_value.hpp"
+#include "nodes/http/http_client.hpp"
 #include "nodes/joining/join_token.hpp"
-#include "nodes/json/json_value.hpp"
 
 namespace millrace::joining {
 namespace {

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "nodes/config.hpp"
+#include "nodes/config/config.hpp"
 #include "schemas/result.hpp"
 
 namespace millrace::joining {

@@ -8,11 +8,11 @@
 #include <vector>
 #include <zmq.hpp>
 
-#include "cluster/clock.hpp"
-#include "nodes/client_envelope.hpp"
-#include "nodes/json/json_value.hpp"
+#include "cluster/base/clock.hpp"
+#include "nodes/common/json_value.hpp"
 #include "nodes/load/http_connection.hpp"
 #include "nodes/load/load.hpp"
+#include "nodes/native/client_envelope.hpp"
 #include "schemas/engine/envelope_generated.h"
 #include "schemas/inventory/batch_generated.h"
 #include "schemas/production/order_generated.h"

@@ -6,8 +6,8 @@
 #include <vector>
 #include <zmq.hpp>
 
-#include "nodes/client_envelope.hpp"
 #include "nodes/load/load.hpp"
+#include "nodes/native/client_envelope.hpp"
 #include "schemas/engine/envelope_generated.h"
 #include "schemas/production/order_generated.h"
 

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "nodes/client/http_client.hpp"
-#include "nodes/json/json_value.hpp"
+#include "nodes/common/json_value.hpp"
+#include "nodes/http/http_client.hpp"
 #include "nodes/onboarding/lines.hpp"
 
 namespace millrace::onboarding_file {

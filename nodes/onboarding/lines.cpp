@@ -6,7 +6,7 @@
 #include <set>
 #include <utility>
 
-#include "cluster/sha256.hpp"
+#include "cluster/base/sha256.hpp"
 #include "nodes/onboarding/record.hpp"
 
 namespace millrace::onboarding_file {

@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "nodes/adapters/mapping.hpp"
-#include "nodes/config_reader.hpp"
+#include "nodes/common/config_reader.hpp"
 #include "schemas/model.hpp"
 #include "schemas/text.hpp"
 

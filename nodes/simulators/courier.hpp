@@ -12,7 +12,7 @@
 #include <thread>
 #include <vector>
 
-#include "nodes/client/http_client.hpp"
+#include "nodes/http/http_client.hpp"
 #include "nodes/simulators/faults.hpp"
 #include "nodes/simulators/simulator_model.hpp"
 

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "nodes/json/json_value.hpp"
+#include "nodes/common/json_value.hpp"
 #include "schemas/native.hpp"
 
 namespace millrace::simulator {

@@ -5,7 +5,7 @@
 #include <mutex>
 #include <random>
 
-#include "nodes/json/json_value.hpp"
+#include "nodes/common/json_value.hpp"
 
 namespace millrace::simulator {
 

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "nodes/json/json_value.hpp"
+#include "nodes/common/json_value.hpp"
 
 namespace millrace::simulator {
 

@@ -12,7 +12,7 @@
 
 #include "nodes/adapters/mapping.hpp"
 #include "nodes/adapters/webhook_signature.hpp"
-#include "nodes/client/http_client.hpp"
+#include "nodes/http/http_client.hpp"
 #include "nodes/http/server.hpp"
 #include "nodes/simulators/built_in_mapping.hpp"
 #include "nodes/simulators/courier.hpp"

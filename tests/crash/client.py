@@ -18,7 +18,7 @@ claims = []  # sockets whose names keep a port this process's own
 
 
 def free_port():
-    """A port on loopback that nobody listens on, and that is this process's until it ends; as cluster/local_port.hpp."""
+    """A port on loopback that nobody listens on, and that is this process's until it ends; as cluster/base/local_port.hpp."""
     start = random.randrange(len(PORTS))
     for port in (PORTS[(start + n) % len(PORTS)] for n in range(len(PORTS))):
         claim = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)

@@ -1,7 +1,7 @@
 // layer: nodes
 // The node's configuration: bad TOML and bad values are findings, never a crash; what is accepted
 // has its values within their bounds.
-#include "nodes/config.hpp"
+#include "nodes/config/config.hpp"
 #include "tests/fuzz/fuzz.hpp"
 
 namespace millrace::fuzz {

@@ -1,9 +1,9 @@
 // layer: nodes
 // Request targets and cursors of the event feed: what is read is written as the same place.
+#include "nodes/common/correlation.hpp"
+#include "nodes/common/path.hpp"
+#include "nodes/common/utf8.hpp"
 #include "nodes/gateway/cloud_event.hpp"
-#include "nodes/gateway/correlation.hpp"
-#include "nodes/gateway/path.hpp"
-#include "nodes/gateway/utf8.hpp"
 #include "tests/fuzz/fuzz.hpp"
 
 namespace millrace::fuzz {

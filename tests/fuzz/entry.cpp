@@ -1,12 +1,12 @@
 // layer: actors
 // Journal entries and rows of both environments. A damaged disk is caught by checksums; here they
 // are right, so that what reads the fields behind them must stand by itself.
-#include "cluster/entry.hpp"
+#include "cluster/journal/entry.hpp"
 #include "actors/registry.hpp"
-#include "cluster/crc32c.hpp"
-#include "cluster/journal_events.hpp"
-#include "cluster/journal_rows.hpp"
-#include "cluster/row.hpp"
+#include "cluster/base/crc32c.hpp"
+#include "cluster/base/row.hpp"
+#include "cluster/host/journal_events.hpp"
+#include "cluster/journal/journal_rows.hpp"
 #include "tests/fuzz/fuzz.hpp"
 
 namespace millrace::fuzz {

@@ -1,10 +1,10 @@
 // layer: nodes
 // Frames of the client port: verified whole, then command by command against the schemas.
-#include "nodes/client_envelope.hpp"
-#include "nodes/config.hpp"
+#include "nodes/config/config.hpp"
+#include "nodes/native/client_envelope.hpp"
 #include "schemas/json.hpp"
-#include "tests/engine_double.hpp"
 #include "tests/fuzz/fuzz.hpp"
+#include "tests/support/engine_double.hpp"
 
 namespace millrace::fuzz {
 

@@ -4,15 +4,15 @@
 // request gets one answer that HTTP allows and JSON clients can read.
 #include <spdlog/spdlog.h>
 
-#include "nodes/config.hpp"
+#include "nodes/common/json_value.hpp"
+#include "nodes/config/config.hpp"
 #include "nodes/gateway/gateway.hpp"
 #include "nodes/http/framing.hpp"
 #include "nodes/http/parser.hpp"
-#include "nodes/json/json_value.hpp"
 #include "schemas/production/order_kind.hpp"
-#include "tests/engine_double.hpp"
-#include "tests/exchange_double.hpp"
 #include "tests/fuzz/fuzz.hpp"
+#include "tests/support/engine_double.hpp"
+#include "tests/support/exchange_double.hpp"
 
 namespace millrace::fuzz {
 namespace {

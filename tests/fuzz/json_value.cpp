@@ -1,7 +1,7 @@
 // layer: nodes
 // JSON documents as values (mappings, answers of outer systems, bulk requests): what is read is
 // written as the same document, and pointers stay inside it.
-#include "nodes/json/json_value.hpp"
+#include "nodes/common/json_value.hpp"
 #include "tests/fuzz/fuzz.hpp"
 
 namespace millrace::fuzz {

@@ -1,6 +1,6 @@
 // layer: actors
 // Decimals, times, durations and ids: what is read is written as the same value.
-#include "actors/duration.hpp"
+#include "actors/common/duration.hpp"
 #include "schemas/json_scalar.hpp"
 #include "schemas/text.hpp"
 #include "tests/fuzz/fuzz.hpp"

@@ -14,9 +14,9 @@ COLUMNS_MAX = 100
 # Files that may be longer, each with its reason.
 LONGER = {
     "tests/": "tests read top to bottom, one case after the other",
-    "cluster/cell_run.cpp": "one pass over an actor's stash: the steps of one class, read in their order",
-    "cluster/host.hpp": "one state machine: its inputs, outputs and all of its state in one place",
-    "nodes/client_port.cpp": "one thread with its socket, its clients and their limits",
+    "cluster/cell/cell_run.cpp": "one pass over an actor's stash: the steps of one class, read in their order",
+    "cluster/host/host.hpp": "one state machine: its inputs, outputs and all of its state in one place",
+    "nodes/native/client_port.cpp": "one thread with its socket, its clients and their limits",
 }
 SOURCES = (".cpp", ".hpp", ".c", ".h")
 

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "cluster/entry.hpp"
+#include "cluster/journal/entry.hpp"
 #include "schemas/inventory/batch_kind.hpp"
 #include "schemas/production/order_kind.hpp"
 #include "tests/simulation/clients.hpp"

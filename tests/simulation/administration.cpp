@@ -3,9 +3,9 @@
 
 #include <utility>
 
-#include "actors/onboarding.hpp"
-#include "actors/ownership.hpp"
-#include "actors/service_level.hpp"
+#include "actors/platform/onboarding.hpp"
+#include "actors/platform/service_level.hpp"
+#include "actors/policy/ownership.hpp"
 #include "schemas/inventory/batch_kind.hpp"
 #include "tests/simulation/clients.hpp"
 

@@ -8,8 +8,8 @@
 #include <set>
 #include <tuple>
 
-#include "actors/row_keys.hpp"
-#include "cluster/state_tables.hpp"
+#include "actors/common/row_keys.hpp"
+#include "cluster/state/state_tables.hpp"
 #include "schemas/inventory/stock_reconciliation_kind.hpp"
 #include "schemas/logistics/shipment_kind.hpp"
 #include "schemas/maintenance/work_center_kind.hpp"

@@ -7,9 +7,9 @@
 #include <set>
 #include <utility>
 
-#include "actors/ownership.hpp"
-#include "cluster/journal_verify.hpp"
-#include "cluster/state_tables.hpp"
+#include "actors/policy/ownership.hpp"
+#include "cluster/journal/journal_verify.hpp"
+#include "cluster/state/state_tables.hpp"
 #include "tests/simulation/agreement.hpp"
 #include "tests/simulation/rows.hpp"
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "cluster/log_entry.hpp"
+#include "cluster/raft/log_entry.hpp"
 #include "tests/simulation/clients.hpp"
 #include "tests/simulation/endpoint.hpp"
 #include "tests/simulation/fleet.hpp"

@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "cluster/api/engine.hpp"
 #include "cluster/decision.hpp"
-#include "cluster/engine.hpp"
 #include "tests/simulation/fleet.hpp"
 
 namespace millrace::simulation {

@@ -7,7 +7,7 @@
 #include <set>
 #include <string>
 
-#include "cluster/engine.hpp"
+#include "cluster/api/engine.hpp"
 #include "tests/simulation/faults.hpp"
 
 namespace millrace::simulation {

@@ -5,8 +5,8 @@
 #include <map>
 #include <utility>
 
-#include "cluster/entry.hpp"
-#include "cluster/window.hpp"
+#include "cluster/journal/entry.hpp"
+#include "cluster/state/window.hpp"
 #include "tests/simulation/checks.hpp"
 #include "tests/simulation/linear.hpp"
 

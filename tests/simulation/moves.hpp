@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "cluster/loop_core.hpp"
+#include "cluster/replication/loop_core.hpp"
 #include "tests/simulation/faults.hpp"
 
 namespace millrace::simulation {

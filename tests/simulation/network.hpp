@@ -6,7 +6,7 @@
 #include <set>
 #include <utility>
 
-#include "cluster/peer_transport.hpp"
+#include "cluster/transport/peer_transport.hpp"
 #include "tests/simulation/faults.hpp"
 
 namespace millrace::simulation {

@@ -7,9 +7,9 @@
 #include <cstring>
 #include <utility>
 
-#include "cluster/crc32c.hpp"
-#include "cluster/journal_rows.hpp"
-#include "cluster/state_tables.hpp"
+#include "cluster/base/crc32c.hpp"
+#include "cluster/journal/journal_rows.hpp"
+#include "cluster/state/state_tables.hpp"
 #include "tests/simulation/fleet.hpp"
 #include "tests/simulation/process.hpp"
 #include "tests/simulation/rows.hpp"

@@ -10,10 +10,10 @@
 #include <string>
 #include <vector>
 
-#include "cluster/file_area.hpp"
-#include "cluster/host.hpp"
-#include "cluster/loop_core.hpp"
-#include "cluster/memory_store.hpp"
+#include "cluster/base/file_area.hpp"
+#include "cluster/host/host.hpp"
+#include "cluster/replication/loop_core.hpp"
+#include "cluster/storage/memory_store.hpp"
 #include "tests/simulation/endpoint.hpp"
 
 namespace millrace::simulation {

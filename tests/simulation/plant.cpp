@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "cluster/entry.hpp"
-#include "cluster/state_tables.hpp"
+#include "cluster/journal/entry.hpp"
+#include "cluster/state/state_tables.hpp"
 
 namespace millrace::simulation {
 

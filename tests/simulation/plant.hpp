@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "cluster/plant_mail.hpp"
+#include "cluster/runtime/plant_mail.hpp"
 #include "tests/simulation/node.hpp"
 
 namespace millrace::simulation {

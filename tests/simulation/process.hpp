@@ -8,12 +8,12 @@
 #include <string>
 #include <utility>
 
-#include "cluster/generation_talk.hpp"
-#include "cluster/membership.hpp"
-#include "cluster/peer_bulk.hpp"
-#include "cluster/plant_mail.hpp"
-#include "cluster/snapshot_keeper.hpp"
-#include "cluster/state_tables.hpp"
+#include "cluster/raft/membership.hpp"
+#include "cluster/replication/generation_talk.hpp"
+#include "cluster/runtime/plant_mail.hpp"
+#include "cluster/snapshot/snapshot_keeper.hpp"
+#include "cluster/state/state_tables.hpp"
+#include "cluster/transport/peer_bulk.hpp"
 #include "tests/simulation/fleet.hpp"
 #include "tests/simulation/network.hpp"
 #include "tests/simulation/node.hpp"

@@ -6,8 +6,8 @@
 #include <set>
 #include <tuple>
 
-#include "cluster/list_overlay.hpp"
-#include "cluster/state_tables.hpp"
+#include "cluster/cell/list_overlay.hpp"
+#include "cluster/state/state_tables.hpp"
 
 namespace millrace::simulation {
 namespace {

@@ -2,8 +2,8 @@
 
 #include "tests/simulation/scrub.hpp"
 
-#include "cluster/journal_rows.hpp"
-#include "cluster/journal_verify.hpp"
+#include "cluster/journal/journal_rows.hpp"
+#include "cluster/journal/journal_verify.hpp"
 
 namespace millrace::simulation {
 

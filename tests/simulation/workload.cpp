@@ -4,7 +4,7 @@
 
 #include <utility>
 
-#include "actors/onboarding.hpp"
+#include "actors/platform/onboarding.hpp"
 #include "schemas/inventory/batch_kind.hpp"
 #include "schemas/logistics/shipment_kind.hpp"
 #include "schemas/maintenance/work_center_kind.hpp"

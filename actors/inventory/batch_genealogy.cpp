@@ -1,0 +1,230 @@
+// Links between lots. The input lot keeps the way to its outputs, so it alone
+// can tell them its holds; the output is told the holds before the link, so
+// that whoever sees the link sees the holds. Removing ends a link, history
+// keeps it.
+#include <algorithm>
+#include <set>
+
+#include "actors/inventory/batch_step.hpp"
+
+namespace millrace::actors::batches {
+
+namespace {
+
+/// The stored link, nullopt when there is none.
+template <class Row>
+std::optional<Row> find_link(step& s, std::string_view direction, std::string_view table,
+                             std::string_view end, std::string_view order,
+                             std::string_view report) {
+  const auto number =
+      s.ctx.row<lot::LinkRowT>("link_numbers", key_of(direction, end, order, report));
+  return number ? s.ctx.row<Row>(table, number_key(number->number)) : std::nullopt;
+}
+
+template <class Command>
+lot::LinkT link_of(const Command& c, const std::string& other, const std::string& plant,
+                   timestamp now) {
+  lot::LinkT link;
+  link.batch = other;
+  link.material = c.material;
+  link.plant = plant;
+  link.quantity = c.quantity;
+  link.unit = c.unit;
+  link.order = c.order;
+  link.operation = c.operation;
+  link.basis = c.basis;
+  link.at = c.at.given() ? c.at : now;
+  link.report = c.report;
+  link.serials = c.serials;
+  link.output_serials = c.output_serials;
+  link.person = c.person;
+  return link;
+}
+
+bool awaits(const lot::StateT& state, std::string_view input) {
+  return std::find(state.awaiting.begin(), state.awaiting.end(), input) != state.awaiting.end();
+}
+
+void tell_unlink_input(step& s, const lot::LinkT& link, const std::string& reason) {
+  lot::UnlinkInputT unlink;
+  unlink.input = s.ctx.id();
+  unlink.order = link.order;
+  unlink.report = link.report;
+  unlink.reason = reason;
+  s.d.tell<lot::schema>(link.batch, unlink, Lane::hold, link.plant);
+}
+
+/// Whether the output itself waits for the answer, not somebody who speaks of it.
+bool asks_itself(step& s, const lot::LinkT& link) {
+  return s.ctx.from().from == "batch/" + link.batch && plant_seen(s.ctx) == link.plant;
+}
+
+/// The output was taken back entirely, which ended its links, and is made again: what was used for
+/// it is in it again, unless that was taken back as well.
+bool still_used(step& s, const lot::LinkT& link) {
+  if (link.order.empty()) return false;
+  const auto used =
+      s.ctx.row<lot::MovementRowT>("movements", key_of("consume", link.order, link.report));
+  return !used || !used->reversed;
+}
+
+}  // namespace
+
+std::vector<lot::InputT> inputs_to_link(step& s, const lot::ProduceT& c) {
+  std::vector<lot::InputT> out;
+  std::set<std::string> seen;
+  for (const auto& input : c.inputs) {
+    seen.insert(key_of(input.batch, input.report));
+    const auto stored = find_link<lot::GenealogyUpRowT>(s, "up", "genealogy_up", input.batch,
+                                                        c.order, input.report);
+    const bool linked = stored && !stored->removed_at.given();
+    if (input.batch != s.ctx.id() && !linked) out.push_back(input);
+  }
+  const auto before = s.ctx.row<lot::MovementRowT>("movements", key_of("output", c.order));
+  if (!before || !before->quantity.is_zero()) return out;
+  for (std::uint32_t n = 1; n <= s.next.inputs; ++n) {
+    const auto row = s.ctx.row<lot::GenealogyUpRowT>("genealogy_up", number_key(n));
+    if (!row || !row->removed_at.given()) continue;
+    const auto& link = *row->link;
+    if (link.order != c.order || !seen.insert(key_of(link.batch, link.report)).second) continue;
+    auto& input = out.emplace_back();
+    input.batch = link.batch;
+    input.quantity = link.quantity;
+    input.unit = link.unit;
+    input.operation = link.operation;
+    input.report = link.report;
+    input.basis = link.basis;
+    input.at = link.at;
+    input.serials = link.serials;
+    input.output_serials = link.output_serials;
+    input.person = link.person;
+  }
+  return out;
+}
+
+void link_to_output(step& s, const lot::LinkT& link) {
+  const auto stored = find_link<lot::GenealogyDownRowT>(
+      s, "down", "genealogy_down", end_name(link.plant, link.batch), link.order, link.report);
+  const bool ended = stored && stored->removed_at.given();
+  if (ended && !asks_itself(s, link)) return;  // a late word
+  if (ended && !still_used(s, link)) return tell_unlink_input(s, link, stored->removed_because);
+  const bool linked = stored && !ended;
+  if (linked && s.ctx.reposting()) return;  // told when it was parked
+  if (!linked) {
+    lot::OutputLinkedT event;
+    event.link = std::make_unique<lot::LinkT>(link);
+    s.emit(std::move(event));
+  }
+  tell_holds(s, link);
+  lot::LinkInputT told;
+  told.input = s.ctx.id();
+  told.material = s.next.material;
+  told.order = link.order;
+  told.operation = link.operation;
+  told.report = link.report;
+  told.quantity = link.quantity;
+  told.unit = link.unit;
+  told.basis = link.basis;
+  told.at = link.at;
+  told.serials = link.serials;
+  told.output_serials = link.output_serials;
+  told.person = link.person;
+  s.d.tell<lot::schema>(link.batch, told, Lane::hold, link.plant);
+}
+
+made link_output(step& s, const lot::LinkOutputT& c) {
+  const auto plant = plant_seen(s.ctx, c.output_plant);
+  if (c.output == s.ctx.id() && plant.empty()) return s.done();
+  auto link = link_of(c, c.output, plant, s.ctx.now());
+  if (const auto in_unit = in_lot_unit(s, c.quantity, c.unit)) {
+    link.quantity = *in_unit;
+    link.unit = s.next.unit;
+  }
+  link_to_output(s, link);
+  return s.done();
+}
+
+made link_input(step& s, const lot::LinkInputT& c) {
+  const auto plant = plant_seen(s.ctx, c.input_plant);
+  if (c.input == s.ctx.id() && plant.empty()) return s.done();
+  const auto stored = find_link<lot::GenealogyUpRowT>(s, "up", "genealogy_up",
+                                                      end_name(plant, c.input), c.order, c.report);
+  auto link = std::make_unique<lot::LinkT>(link_of(c, c.input, plant, s.ctx.now()));
+  if (stored && !awaits(s.next, awaited_name(*link))) return s.done();
+  lot::InputLinkedT event;
+  event.link = std::move(link);
+  event.again = stored && !stored->removed_at.given();
+  s.emit(std::move(event));
+  return s.done();
+}
+
+made unlink_output(step& s, const lot::UnlinkOutputT& c) {
+  const auto plant = plant_seen(s.ctx);
+  const auto stored = find_link<lot::GenealogyDownRowT>(
+      s, "down", "genealogy_down", end_name(plant, c.output), c.order, c.report);
+  if (!stored || stored->removed_at.given()) return s.done();
+  lot::OutputUnlinkedT event;
+  event.batch = c.output;
+  event.plant = plant;
+  event.order = c.order;
+  event.report = c.report;
+  event.reason = c.reason;
+  s.emit(std::move(event));
+  return s.done();
+}
+
+made unlink_input(step& s, const lot::UnlinkInputT& c) {
+  const auto plant = plant_seen(s.ctx);
+  const auto stored = find_link<lot::GenealogyUpRowT>(s, "up", "genealogy_up",
+                                                      end_name(plant, c.input), c.order, c.report);
+  const auto name = awaited_name(plant, c.input);
+  const bool awaited = awaits(s.next, name) || awaits(s.next, name + '#' + c.report);
+  if (!awaited && (!stored || stored->removed_at.given())) return s.done();
+  lot::InputUnlinkedT event;
+  event.batch = c.input;
+  event.plant = plant;
+  event.order = c.order;
+  event.report = c.report;
+  event.reason = c.reason;
+  s.emit(std::move(event));
+  return s.done();
+}
+
+void unlink_outputs(step& s, std::string_view order, std::string_view report,
+                    const std::string& reason) {
+  for (std::uint32_t n = 1; n <= s.next.outputs; ++n) {
+    const auto row = s.ctx.row<lot::GenealogyDownRowT>("genealogy_down", number_key(n));
+    if (!row || row->removed_at.given() || row->link->order != order) continue;
+    if (!report.empty() && row->link->report != report) continue;
+    lot::OutputUnlinkedT event;
+    event.batch = row->link->batch;
+    event.plant = row->link->plant;
+    event.order = row->link->order;
+    event.report = row->link->report;
+    event.reason = reason;
+    s.emit(std::move(event));
+    tell_unlink_input(s, *row->link, reason);
+  }
+}
+
+void unlink_inputs(step& s, std::string_view order, const std::string& reason) {
+  for (std::uint32_t n = 1; n <= s.next.inputs; ++n) {
+    const auto row = s.ctx.row<lot::GenealogyUpRowT>("genealogy_up", number_key(n));
+    if (!row || row->removed_at.given() || row->link->order != order) continue;
+    lot::InputUnlinkedT event;
+    event.batch = row->link->batch;
+    event.plant = row->link->plant;
+    event.order = row->link->order;
+    event.report = row->link->report;
+    event.reason = reason;
+    s.emit(std::move(event));
+    lot::UnlinkOutputT unlink;
+    unlink.output = s.ctx.id();
+    unlink.order = row->link->order;
+    unlink.report = row->link->report;
+    unlink.reason = reason;
+    s.d.tell<lot::schema>(row->link->batch, unlink, Lane::hold, row->link->plant);
+  }
+}
+
+}  // namespace millrace::actors::batches

@@ -1,0 +1,122 @@
+// Holds on single units of a lot: how far one reaches when it comes from several sides, how much
+// stock it keeps, and how a reworked unit goes free.
+#include <algorithm>
+
+#include "actors/inventory/batch_waves.hpp"
+
+namespace millrace::actors::batches {
+
+namespace {
+
+bool names(const serials& all, const std::string& one) {
+  return std::find(all.begin(), all.end(), one) != all.end();
+}
+
+/// What the lot never heard of may be in it.
+bool is_here(step& s, const std::string& unit) {
+  const auto row = s.ctx.row<lot::SerialRowT>("serials", unit);
+  return !row || (row->order.empty() && row->gone.empty());
+}
+
+/// How many of the units are in stock; those `arriving` are from now on.
+decimal in_stock(step& s, const serials& units, const serials& arriving) {
+  return decimal::from_units(std::ranges::count_if(
+      units, [&](const auto& one) { return names(arriving, one) || is_here(s, one); }));
+}
+
+}  // namespace
+
+bool is_part(const lot::HoldEntryT& hold) {
+  return hold.quantity || !hold.serials.empty() || !hold.location.empty();
+}
+
+void widen(lot::HoldEntryT& into, const lot::HoldEntryT& more) {
+  if (!is_part(into)) return;
+  if (into.serials.empty() || more.serials.empty()) {
+    into.quantity.reset();
+    into.serials.clear();
+    into.location.clear();
+    return;
+  }
+  add_serials(into.serials, more.serials);
+}
+
+void weigh(step& s, lot::HoldEntryT& hold, const serials& arriving) {
+  if (hold.serials.empty()) return;
+  const auto here = in_stock(s, hold.serials, arriving);
+  const bool all = here == decimal::from_units(static_cast<std::int64_t>(hold.serials.size()));
+  hold.quantity = all ? nullptr : std::make_unique<decimal>(here);
+}
+
+void weigh_again(step& s, std::string_view hold, const serials& arriving) {
+  const auto* open = find_hold(s.next, hold);
+  if (!open || open->status == lot::HoldStatus::future) return;
+  auto entry = *open;
+  weigh(s, entry, arriving);
+  if (!entry.quantity && !open->quantity) return;
+  if (entry.quantity && open->quantity && *entry.quantity == *open->quantity) return;
+  lot::HoldPlacedT event;
+  event.hold = std::make_unique<lot::HoldEntryT>(std::move(entry));
+  s.emit(std::move(event));
+}
+
+void units_come_back(step& s, const serials& units) {
+  std::vector<std::string> holds;
+  for (const auto& one : units)
+    for (const auto& hold : s.next.holds)
+      if (names(hold.serials, one)) holds.push_back(hold.hold);
+  for (const auto& one : holds) weigh_again(s, one, units);
+}
+
+serials as_named(const lot::StateT& state, std::string_view hold, const serials& units) {
+  if (units.empty()) return units;
+  serials all;
+  for (const auto& one : state.holds)
+    for (const auto& serial : one.serials)
+      if (one.hold != hold || !names(units, serial)) all.push_back(serial);
+  all.insert(all.end(), units.begin(), units.end());
+  return can_be_named(all) ? units : serials();
+}
+
+std::optional<serials> not_held_yet(const lot::HoldEntryT& open, const serials& units) {
+  if (!is_part(open)) return std::nullopt;
+  if (units.empty()) return units;
+  serials out;
+  for (const auto& one : units)
+    if (!names(open.serials, one)) out.push_back(one);
+  return out.empty() ? std::nullopt : std::optional(std::move(out));
+}
+
+std::vector<lot::StockLineT> held_stock(step& s, const serials& units) {
+  if (units.empty()) return s.next.stock;
+  std::vector<lot::StockLineT> out(1);
+  out.front().quantity = in_stock(s, units, {});
+  return out;
+}
+
+made free_units(step& s, const lot::HoldEntryT& open, const lot::ReleaseHoldT& c,
+                const std::string& by) {
+  for (const auto& one : c.serials)
+    if (!names(open.serials, one))
+      return made::refuse(lot::Refusal::serials_mismatch,
+                          "Hold " + c.hold + " does not name " + one + '.');
+  lot::HoldReleasedT event;
+  event.hold = c.hold;
+  event.reason = c.reason;
+  event.by = by;
+  event.person = c.person;
+  event.serials = c.serials;
+  s.emit(std::move(event));
+  weigh_again(s, c.hold, {});
+  process::FreeUnitsT units;
+  units.batch = s.ctx.id();
+  for (const auto& one : c.serials)  // of what has left the outer systems keep nothing here
+    if (is_here(s, one)) units.serials.push_back(one);
+  if (units.serials.empty()) return s.done();
+  units.reason = c.reason;
+  units.by = by;
+  s.d.tell<process::schema>(c.hold, units, Lane::hold);
+  return s.done();
+}
+
+}  // namespace millrace::actors::batches

@@ -1,0 +1,241 @@
+// What of a lot grows without bound and is kept as child rows: postings, links,
+// serials, shipments, holds past.
+#include "actors/inventory/batch_step.hpp"
+#include "actors/inventory/units.hpp"
+
+namespace millrace::actors::batches {
+
+namespace {
+
+void put_movement(evolution& evo, const std::string& key, std::string what, decimal quantity,
+                  std::vector<lot::StockLineT> lines, const std::string& operation) {
+  lot::MovementRowT row;
+  row.what = std::move(what);
+  row.quantity = quantity;
+  row.lines = std::move(lines);
+  row.at = evo.stamp();
+  row.operation = operation;
+  evo.put_row("movements", key, row);
+}
+
+/// Marks a posting as taken back; one that never was is noted, so that it
+/// cannot come later.
+void reverse_movement(evolution& evo, const std::string& key, const std::string& what) {
+  auto row = evo.row<lot::MovementRowT>("movements", key).value_or(lot::MovementRowT());
+  if (row.what.empty()) row.what = what;
+  row.reversed = true;
+  evo.put_row("movements", key, row);
+}
+
+/// How much of the lot an order has made in all.
+void add_output(evolution& evo, const std::string& order, decimal quantity) {
+  const auto key = key_of("output", order);
+  auto row = evo.row<lot::MovementRowT>("movements", key).value_or(lot::MovementRowT());
+  row.what = "output";
+  row.quantity += quantity;
+  row.at = evo.stamp();
+  evo.put_row("movements", key, row);
+}
+
+lot::StockLineT line_of(const std::string& location, lot::StockType type, decimal quantity) {
+  lot::StockLineT line;
+  line.location = location;
+  line.type = type;
+  line.quantity = quantity;
+  return line;
+}
+
+/// Under which units a lot lists a link; the empty one is for all of them.
+serials listed_under(const lot::StateT& state, const lot::LinkT& link, bool up) {
+  const auto& own = up ? link.output_serials : link.serials;
+  return own.empty() && state.serial_managed ? serials{std::string()} : own;
+}
+
+template <class Row>
+void put_link(const lot::StateT& state, evolution& evo, std::string_view direction,
+              std::string_view table, std::uint32_t number, const lot::LinkT& link) {
+  Row row;
+  row.link = std::make_unique<lot::LinkT>(link);
+  evo.put_row(table, number_key(number), row);
+  const bool up = direction == "up";
+  for (const auto& serial : listed_under(state, link, up)) {
+    lot::UnitLinkRowT unit;
+    unit.link = std::make_unique<lot::LinkT>(link_of_unit(link, up, serial));
+    evo.put_row("unit_links", unit_links_of(up, serial) + number_key(number), unit);
+  }
+  lot::LinkRowT by_key;
+  by_key.number = number;
+  evo.put_row("link_numbers",
+              key_of(direction, end_name(link.plant, link.batch), link.order, link.report), by_key);
+}
+
+template <class Row, class Event>
+void end_link(const lot::StateT& state, evolution& evo, std::string_view direction,
+              std::string_view table, const Event& e) {
+  const auto number = evo.row<lot::LinkRowT>(
+      "link_numbers", key_of(direction, end_name(e.plant, e.batch), e.order, e.report));
+  if (!number) return;
+  auto row = evo.row<Row>(table, number_key(number->number));
+  if (!row || row->removed_at.given()) return;
+  row->removed_at = evo.stamp();
+  row->removed_because = e.reason;
+  evo.put_row(table, number_key(number->number), *row);
+  const bool up = direction == "up";
+  for (const auto& serial : listed_under(state, *row->link, up)) {
+    const auto key = unit_links_of(up, serial) + number_key(number->number);
+    auto unit = evo.row<lot::UnitLinkRowT>("unit_links", key);
+    if (!unit) continue;
+    unit->removed_at = row->removed_at;
+    unit->removed_because = row->removed_because;
+    evo.put_row("unit_links", key, *unit);
+  }
+}
+
+/// The hold as it stands now, or how it ended.
+void put_hold(const lot::StateT& state, evolution& evo, const std::string& hold,
+              const std::string& by, const std::string& reason) {
+  auto row = evo.row<lot::HoldRowT>("holds", hold).value_or(lot::HoldRowT());
+  if (const auto* open = find_hold(state, hold)) {
+    row.entry = std::make_unique<lot::HoldEntryT>(*open);
+    row.released_at = {};
+  } else {
+    row.released_at = evo.stamp();
+    row.released_by = by;
+    row.release_reason = reason;
+  }
+  evo.put_row("holds", hold, row);
+}
+
+void put_holds(const lot::StateT& state, const lot::EventUnion& event, evolution& evo) {
+  if (const auto* e = event.AsHoldPlaced()) put_hold(state, evo, e->hold->hold, {}, {});
+  if (const auto* e = event.AsHoldInherited()) put_hold(state, evo, e->hold, {}, {});
+  if (const auto* e = event.AsHoldReleased()) put_hold(state, evo, e->hold, e->by, e->reason);
+  if (const auto* e = event.AsHoldLifted()) put_hold(state, evo, e->hold, e->by, e->reason);
+}
+
+void put_shipped(const lot::StateT& state, evolution& evo, const lot::ShippedT& e) {
+  lot::ShippedRowT row;
+  row.shipment = e.shipment;
+  row.item = e.item;
+  row.customer = e.customer;
+  row.quantity = e.quantity;
+  row.at = evo.stamp();
+  row.serials = e.serials;
+  put_serials(evo, e.serials, {}, "shipment/" + e.shipment);
+  evo.put_row("shipped", number_key(state.shipments), row);
+}
+
+void put_received(evolution& evo, const lot::ReceivedT& e) {
+  if (!e.receipt.empty())
+    put_movement(evo, key_of("receipt", e.receipt), "receipt", e.quantity,
+                 {line_of(e.location, e.stock, e.quantity)}, {});
+  put_serials(evo, e.serials, {});
+}
+
+void put_produced(const lot::StateT& state, evolution& evo, const lot::ProducedT& e) {
+  lot::MovementRowT row;
+  row.what = "produce";
+  row.quantity = e.quantity;
+  row.lines = {line_of(e.location, e.stock, e.quantity)};
+  row.at = evo.stamp();
+  row.operation = e.operation;
+  row.recognised_at = e.recognised_at;
+  row.number = state.movements;
+  evo.put_row("movements", key_of("produce", e.order, e.report), row);
+  add_output(evo, e.order, e.quantity);
+  put_serials(evo, e.serials, {});
+}
+
+void put_production_reversed(evolution& evo, const lot::ProductionReversedT& e) {
+  add_output(evo, e.order, -e.quantity);
+  put_serials(evo, e.serials, {}, "production reversed");
+  reverse_movement(evo, key_of("produce", e.order, e.report), "produce");
+}
+
+void put_consumed(evolution& evo, const lot::ConsumedT& e) {
+  put_movement(evo, key_of("consume", e.order, e.report), "consume", e.quantity, e.taken,
+               e.operation);
+  put_serials(evo, e.serials, e.order);
+}
+
+/// The ERP's document for one report; without a report all of the order's counts.
+void put_recognised(evolution& evo, const lot::RecognisedT& e) {
+  const auto key = key_of("produce", e.order, e.report);
+  auto row = evo.row<lot::MovementRowT>("movements", key);
+  if (!row) return;
+  row->recognised = true;
+  evo.put_row("movements", key, *row);
+}
+
+}  // namespace
+
+void put_rows(const lot::StateT& state, const lot::EventUnion& event, evolution& evo) {
+  switch (event.type) {
+    case lot::Event::Received:
+      return put_received(evo, *event.AsReceived());
+    case lot::Event::Produced:
+      return put_produced(state, evo, *event.AsProduced());
+    case lot::Event::Recognised:
+      return put_recognised(evo, *event.AsRecognised());
+    case lot::Event::ProductionReversed:
+      return put_production_reversed(evo, *event.AsProductionReversed());
+    case lot::Event::Consumed:
+      return put_consumed(evo, *event.AsConsumed());
+    case lot::Event::ConsumptionReversed: {
+      const auto& e = *event.AsConsumptionReversed();
+      put_serials(evo, e.serials, {});
+      return reverse_movement(evo, key_of("consume", e.order, e.report), "consume");
+    }
+    case lot::Event::Shipped:
+      return put_shipped(state, evo, *event.AsShipped());
+    case lot::Event::OutputLinked:
+      return put_link<lot::GenealogyDownRowT>(state, evo, "down", "genealogy_down", state.outputs,
+                                              *event.AsOutputLinked()->link);
+    case lot::Event::InputLinked:
+      if (event.AsInputLinked()->again) return;
+      return put_link<lot::GenealogyUpRowT>(state, evo, "up", "genealogy_up", state.inputs,
+                                            *event.AsInputLinked()->link);
+    case lot::Event::OutputUnlinked:
+      return end_link<lot::GenealogyDownRowT>(state, evo, "down", "genealogy_down",
+                                              *event.AsOutputUnlinked());
+    case lot::Event::InputUnlinked:
+      return end_link<lot::GenealogyUpRowT>(state, evo, "up", "genealogy_up",
+                                            *event.AsInputUnlinked());
+    case lot::Event::HoldPlaced:
+    case lot::Event::HoldInherited:
+    case lot::Event::HoldReleased:
+    case lot::Event::HoldLifted:
+      return put_holds(state, event, evo);
+    case lot::Event::NONE:
+    case lot::Event::Reserved:
+    case lot::Event::Unreserved:
+    case lot::Event::ReservationRevoked:
+    case lot::Event::Allocated:
+    case lot::Event::Deallocated:
+    case lot::Event::AllocationRevoked:
+    case lot::Event::Picked:
+    case lot::Event::StockAdjusted:
+    case lot::Event::StockTransferred:
+    case lot::Event::ReferenceSet:
+    case lot::Event::HeldStockUsed:
+    case lot::Event::InspectionStarted:
+    case lot::Event::InspectionCancelled:
+    case lot::Event::UsageDecided:
+    case lot::Event::Expired:
+    case lot::Event::ConcessionEnded:
+      return;
+    case lot::Event::MovementPosted:
+    case lot::Event::MovementReversed:
+    case lot::Event::StockSent:
+    case lot::Event::StockArrived:
+    case lot::Event::SendingRefused:
+    case lot::Event::StockAskedBack:
+    case lot::Event::AskingBackRefused:
+    case lot::Event::TakenIn:
+    case lot::Event::GivenBack:
+    case lot::Event::RestrictionSet:
+      return put_movement_rows(event, evo);
+  }
+}
+
+}  // namespace millrace::actors::batches

@@ -1,0 +1,210 @@
+// The way of a hold downstream: in waves that fit a decision, over links of this plant and to
+// others.
+#include "actors/inventory/batch_waves.hpp"
+
+#include <algorithm>
+#include <map>
+#include <unordered_set>
+#include <utility>
+
+#include "cluster/feature_level.hpp"
+
+namespace millrace::actors::batches {
+
+namespace {
+
+constexpr std::uint32_t told_max = 200;          // lots told in one decision: an entry has a limit
+constexpr std::uint32_t links_max = 5000;        // looked at in one decision, whoever is told
+constexpr std::size_t told_bytes_max = 300'000;  // of units named to them
+constexpr std::uint32_t escapes_max = 500;       // named in one message
+
+/// A lot that is told, and the units gathered for it so far.
+struct gathered {
+  target to;
+  std::unordered_set<std::string> known;
+
+  /// Adds units, none for all of the lot; how many bytes more it names.
+  std::size_t add(const serials& units) {
+    if (known.empty()) return 0;  // it is all of it already
+    std::size_t bytes = 0;
+    for (const auto& one : units) {
+      if (!known.insert(one).second) continue;
+      to.units.push_back(one);
+      bytes += bytes_of(one);
+    }
+    if (!units.empty() && can_be_named(to.units)) return bytes;
+    known.clear();
+    to.units.clear();
+    return 0;
+  }
+};
+
+/// Calls `tell` for each lot that this one went into, from link number `after` on. `hold`: whose
+/// units count. Without one it is being lifted: then removed links count as well, it may have gone
+/// that way before.
+template <class Tell>
+wave each_descendant(step& s, std::uint32_t after, const lot::HoldEntryT* hold, Tell tell) {
+  wave out;
+  std::vector<gathered> targets;
+  std::size_t bytes = 0;
+  std::map<std::string, std::size_t> seen;
+  for (out.last = after; out.last < s.next.outputs; ++out.last) {
+    if (targets.size() >= told_max || out.last - after >= links_max || bytes >= told_bytes_max) {
+      out.more = true;
+      break;
+    }
+    const auto row = s.ctx.row<lot::GenealogyDownRowT>("genealogy_down", number_key(out.last + 1));
+    if (!row || (row->removed_at.given() && hold)) continue;
+    const auto& link = *row->link;
+    if (link.batch == s.ctx.id() && link.plant.empty()) continue;
+    const auto units = hold ? reached_by(*hold, link) : serials();
+    if (!units) continue;
+    const auto [at, first] = seen.emplace(link.plant + '/' + link.batch, targets.size());
+    if (first)
+      targets.push_back({{link.batch, link.plant, *units}, {units->begin(), units->end()}});
+    else
+      bytes += targets[at->second].add(*units);
+  }
+  for (const auto& [one, known] : targets) {
+    tell(one);
+    if (one.plant.empty()) {
+      out.told.push_back(one.batch);
+    } else {
+      auto& other = out.elsewhere.emplace_back();
+      other.plant = one.plant;
+      other.batch = one.batch;
+    }
+  }
+  return out;
+}
+
+void go_on(step& s, const wave& w, const lot::HoldEntryT& entry, const source& from, bool lift) {
+  if (!w.more) return;
+  lot::ContinueHoldT rest;
+  rest.hold = entry.hold;
+  rest.origin = from.batch;
+  rest.origin_plant = from.plant;
+  rest.after = w.last;
+  rest.lift = lift;
+  rest.type = entry.type;
+  rest.reason = entry.reason;
+  rest.by = entry.placed_by;
+  s.d.tell<lot::schema>(s.ctx.id(), rest, Lane::hold);
+}
+
+}  // namespace
+
+bool goes_downstream(const lot::HoldEntryT& hold) {
+  return hold.location.empty() && hold.status != lot::HoldStatus::future;
+}
+
+source source_of(const lot::HoldEntryT& hold, std::size_t i) {
+  return {hold.origins[i], i < hold.origin_plants.size() ? hold.origin_plants[i] : std::string()};
+}
+
+void tell_inherit(step& s, const lot::HoldEntryT& entry, const source& from, const target& to) {
+  lot::InheritHoldT inherit;
+  inherit.hold = entry.hold;
+  inherit.type = entry.type;
+  inherit.reason = entry.reason;
+  inherit.origin = from.batch;
+  inherit.origin_plant = from.plant;
+  inherit.via = s.ctx.id();
+  inherit.placed_by = entry.placed_by;
+  inherit.serials = to.units;
+  s.d.tell<lot::schema>(to.batch, inherit, Lane::hold, to.plant);
+}
+
+wave tell_descendants(step& s, const lot::HoldEntryT& entry, const source& from,
+                      std::uint32_t after) {
+  if (!goes_downstream(entry)) return {};
+  auto w = each_descendant(s, after, &entry,
+                           [&](const target& to) { tell_inherit(s, entry, from, to); });
+  go_on(s, w, entry, from, false);
+  return w;
+}
+
+wave tell_descendants_later(step& s, const lot::HoldEntryT& entry, const source& from) {
+  wave w;
+  w.more = goes_downstream(entry) && s.next.outputs != 0;
+  go_on(s, w, entry, from, false);
+  return w;
+}
+
+void tell_lifted(step& s, const lot::HoldEntryT& entry, const source& from,
+                 const std::string& reason, std::uint32_t after) {
+  const auto w = each_descendant(s, after, nullptr, [&](const target& to) {
+    lot::LiftHoldT lift;
+    lift.hold = entry.hold;
+    lift.origin = from.batch;
+    lift.origin_plant = from.plant;
+    lift.reason = reason;
+    lift.released_by = entry.placed_by;
+    s.d.tell<lot::schema>(to.batch, lift, Lane::hold, to.plant);
+  });
+  go_on(s, w, entry, from, true);
+}
+
+void tell_extend(step& s, const lot::HoldEntryT& entry, process::ExtendT extend) {
+  std::set<std::string> homes;
+  for (std::size_t i = 0; i < entry.origins.size(); ++i) homes.insert(source_of(entry, i).plant);
+  extend.foreign = homes.erase(std::string()) == 0;
+  extend.homes.assign(homes.begin(), homes.end());
+  s.d.tell<process::schema>(entry.hold, extend, Lane::hold);
+}
+
+static bool may_follow(const lot::HoldEntryT& entry, const lot::TransitT& transit) {
+  if (transit.back || !goes_downstream(entry)) return false;
+  lot::LinkT link;
+  link.serials = link.output_serials = transit.serials;
+  return reached_by(entry, link).has_value();
+}
+
+bool has_more_to_follow(const step& s, const lot::HoldEntryT& entry) {
+  return in_force(s.ctx, feature::holds_in_transit) &&
+         std::ranges::any_of(s.next.transits,
+                             [&](const auto& one) { return may_follow(entry, one); });
+}
+
+void end_waiting(step& s) {
+  for (const auto& entry : s.next.holds) {
+    if (!goes_downstream(entry) || has_more_to_follow(s, entry)) continue;
+    process::ExtendT extend;
+    extend.batch = s.ctx.id();
+    extend.ends = true;
+    tell_extend(s, entry, std::move(extend));
+  }
+}
+
+std::vector<process::EscapeT> escapes(step& s, const std::string& hold, std::uint32_t after,
+                                      const serials& units) {
+  std::vector<process::EscapeT> out;
+  const auto last = std::min(s.next.shipments, after + escapes_max);
+  for (std::uint32_t n = after + 1; n <= last; ++n) {
+    const auto row = s.ctx.row<lot::ShippedRowT>("shipped", number_key(n));
+    if (!row) continue;
+    serials gone;
+    for (const auto& serial : row->serials)
+      if (std::find(units.begin(), units.end(), serial) != units.end()) gone.push_back(serial);
+    if (!units.empty() && !row->serials.empty() && gone.empty()) continue;
+    process::EscapeT one;
+    one.shipment = row->shipment;
+    one.item = row->item;
+    one.customer = row->customer;
+    one.quantity = row->quantity;
+    one.batch = s.ctx.id();
+    one.at = row->at;
+    one.serials = units.empty() ? row->serials : std::move(gone);
+    out.push_back(std::move(one));
+  }
+  if (last < s.next.shipments) {
+    lot::ContinueHoldT rest;
+    rest.hold = hold;
+    rest.origin = s.ctx.id();
+    rest.escapes_after = last;
+    s.d.tell<lot::schema>(s.ctx.id(), rest, Lane::hold);
+  }
+  return out;
+}
+
+}  // namespace millrace::actors::batches

@@ -1,0 +1,80 @@
+// The pairs behind units.hpp. Where it is not known which unit it was, it may have been any.
+#include "actors/inventory/units.hpp"
+
+#include <algorithm>
+
+namespace millrace::actors {
+
+std::optional<serials> across(const serials& here, const serials& there, std::string_view serial) {
+  if (serial.empty() || here.empty()) return there;
+  const auto found = std::find(here.begin(), here.end(), serial);
+  if (found == here.end()) return std::nullopt;
+  if (here.size() != there.size()) return there;
+  return serials{there[static_cast<std::size_t>(found - here.begin())]};
+}
+
+std::optional<serials> reached_by(const millrace::batch::HoldEntryT& hold,
+                                  const millrace::batch::LinkT& link) {
+  if (hold.serials.empty()) {
+    const bool disposed_of = hold.quantity && hold.quantity->is_zero();
+    return disposed_of ? std::nullopt : std::optional(link.output_serials);
+  }
+  std::optional<serials> out;
+  for (const auto& serial : hold.serials) {
+    const auto there = across(link.serials, link.output_serials, serial);
+    if (!there) continue;
+    if (there->empty()) return serials();
+    if (!out) out.emplace();
+    add_serials(*out, *there);
+  }
+  return out;
+}
+
+void add_serials(serials& to, const serials& more) {
+  for (const auto& one : more)
+    if (std::find(to.begin(), to.end(), one) == to.end()) to.push_back(one);
+}
+
+std::string promised_to(const millrace::batch::StateT& lot, std::string_view serial) {
+  for (const auto& one : lot.allocations)
+    if (std::find(one.serials.begin(), one.serials.end(), serial) != one.serials.end())
+      return one.shipment;
+  return {};
+}
+
+std::size_t bytes_of(const std::string& serial) { return serial.size() + 12; }
+
+bool can_be_named(const serials& units) {
+  constexpr std::size_t bytes_max = 60'000;  // a lot's state has room for some such holds
+  std::size_t bytes = 0;
+  for (const auto& one : units) bytes += bytes_of(one);
+  return bytes <= bytes_max;
+}
+
+bool can_be_paired(const serials& in, const serials& out) {
+  return in.size() <= 1 || out.size() <= 1 || in.size() == out.size();
+}
+
+millrace::batch::LinkT link_of_unit(const millrace::batch::LinkT& link, bool up,
+                                    const std::string& serial) {
+  auto out = link;
+  auto& here = up ? out.output_serials : out.serials;
+  auto& there = up ? out.serials : out.output_serials;
+  if (here.empty()) return out;
+  there = across(here, there, serial).value_or(serials());
+  const auto share =
+      decimal::proportion(link.quantity, decimal::from_units(1),
+                          decimal::from_units(static_cast<std::int64_t>(here.size())));
+  out.quantity = share.value_or(link.quantity);
+  here = {serial};
+  return out;
+}
+
+std::string unit_links_of(bool up, std::string_view serial) {
+  std::string out(up ? "up" : "down");
+  out += '\x1f';
+  out += serial;
+  return out += '\x1f';
+}
+
+}  // namespace millrace::actors

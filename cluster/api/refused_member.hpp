@@ -1,0 +1,28 @@
+// What plant_member::role says of a node that the others take nothing of, beside the roles that a
+// group gives.
+#pragma once
+
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "cluster/api/cluster_api.hpp"
+
+namespace millrace {
+
+/// Its data directory is another than the one known under its number.
+inline constexpr const char* role_replaced = "refused";
+/// Its data directory is an older copy: it lacks what it has acknowledged.
+inline constexpr const char* role_rolled_back = "rolled_back";
+/// Two processes speak for it, from copies of one directory.
+inline constexpr const char* role_doubled = "doubled";
+
+[[nodiscard]] constexpr bool is_refused(std::string_view role) {
+  return role == role_replaced || role == role_rolled_back || role == role_doubled;
+}
+
+/// Nodes that others take nothing of, by the role that says why. Who leads a group has a majority
+/// behind it; who is refused by such a leader has no say.
+[[nodiscard]] std::map<node_number, std::string> refused_nodes(const cluster_view& view);
+
+}  // namespace millrace

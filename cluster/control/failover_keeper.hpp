@@ -1,0 +1,60 @@
+// A node's part in failovers while it runs: it keeps the leases of its plants alive, ends a
+// takeover that was declared for it, and when a plant went on without it, it puts its own log
+// aside, so that it can join again, and tells the plant which commands are only there.
+#pragma once
+
+#include <chrono>
+#include <condition_variable>
+#include <cstdint>
+#include <map>
+#include <mutex>
+#include <string>
+#include <thread>
+
+#include "cluster/api/lease.hpp"
+#include "cluster/control/branch_teller.hpp"
+#include "cluster/runtime/node_engine.hpp"
+#include "schemas/system/failover_generated.h"
+
+namespace millrace {
+
+/// Leases have a thread of their own: they cannot wait while a long log is copied.
+class failover_keeper {
+ public:
+  /// Both outlive it. `cluster` reaches every plant's leader.
+  failover_keeper(node_engine& local, engine_api& cluster);
+  ~failover_keeper();
+  void start();
+  void stop();
+
+  /// Whether the plant has a lease, which it may need only with its next members. Asking has one
+  /// asked for and kept for a minute. Thread-safe.
+  [[nodiscard]] bool leased(const std::string& plant);
+
+ private:
+  struct lease_state {
+    timestamp asked, until;  // until: the latest that was given
+    timestamp wanted;        // by leased()
+  };
+
+  void renew();
+  void ask(const std::string& plant, std::uint32_t generation);
+  void heard(const std::string& plant, std::uint32_t generation, timestamp asked,
+             const result<actor_view>& record);
+  void take_over(const std::string& plant, const failover::State& declared);
+  void look_at_branches();
+  /// Does it again and again until the end.
+  void repeat(std::chrono::milliseconds pause, void (failover_keeper::*what)());
+
+  node_engine& local_;
+  engine_api& cluster_;
+  branch_teller teller_;
+  std::mutex mutex_;
+  std::condition_variable cv_;
+  bool stopping_ = false;
+  std::map<std::string, lease_state> leases_;
+  last_leases last_;  // of plants that this node takes over
+  std::thread leases_thread_, branches_thread_;
+};
+
+}  // namespace millrace

@@ -1,0 +1,347 @@
+// The keeper's thread: read, host, tell; and placing, which is a command to the system group.
+// Members that change are in placement_moves.cpp.
+#include "cluster/control/placement_keeper.hpp"
+
+#include <algorithm>
+#include <future>
+
+#include <spdlog/spdlog.h>
+
+#include "cluster/control/placement_commands.hpp"
+#include "schemas/fields.hpp"
+#include "schemas/system/upgrade_kind.hpp"
+
+namespace millrace {
+
+namespace {
+
+constexpr auto look_at_least = std::chrono::milliseconds(2'000);
+constexpr auto look_afar = std::chrono::milliseconds(500);  // nobody tells of changes
+constexpr auto member_every = std::chrono::seconds(3);
+constexpr int member_for_least = 2;
+constexpr auto answer_most = std::chrono::seconds(5);
+constexpr std::uint32_t page = 1000;
+constexpr std::size_t leads_moved_max = 4;  // at a time, two seconds apart
+
+}  // namespace
+
+placement_keeper::placement_keeper(node_engine& local, seams around, std::vector<placed_node> nodes,
+                                   std::vector<node_number> founders)
+    : local_(local),
+      around_(std::move(around)),
+      founders_(std::move(founders)),
+      self_(local.self()) {
+  for (auto& n : nodes) configured_[n.node] = std::move(n);
+}
+
+placement_keeper::~placement_keeper() { stop(); }
+
+void placement_keeper::start() {
+  thread_ = std::thread([this] { run(); });
+}
+
+void placement_keeper::stop() {
+  {
+    const std::scoped_lock lock(mutex_);
+    stopping_ = true;
+  }
+  cv_.notify_all();
+  if (thread_.joinable()) thread_.join();
+}
+
+void placement_keeper::run() {
+  enter_system();
+  watch_ = local_.watch(std::string(system_plant), [this] {
+    const std::scoped_lock lock(mutex_);
+    wanted_ = true;
+    cv_.notify_all();
+  });
+  std::unique_lock lock(mutex_);
+  auto next_look = std::chrono::steady_clock::now();
+  while (!stopping_) {
+    const bool looks = wanted_ || std::chrono::steady_clock::now() >= next_look;
+    wanted_ = false;
+    lock.unlock();
+    if (looks) {
+      look();
+      next_look = std::chrono::steady_clock::now() + (afar_ ? look_afar : look_at_least);
+    }
+    const auto soon = regroup(looks);
+    lock.lock();
+    cv_.wait_until(lock, soon.count() > 0 ? std::chrono::steady_clock::now() + soon : next_look,
+                   [this] { return stopping_ || wanted_; });
+  }
+  lock.unlock();
+  watch_.reset();
+}
+
+template <class State>
+bool placement_keeper::list(const char* kind,
+                            const std::function<void(const std::string&, const State&)>& each) {
+  engine_api& from = afar_ ? around_.cluster : static_cast<engine_api&>(local_);
+  list_query q;
+  q.plant = std::string(system_plant);
+  q.kind = kind;
+  q.limit = page;
+  while (true) {
+    auto answered = std::make_shared<std::promise<result<list_page>>>();
+    auto answer = answered->get_future();
+    from.list(q, [answered](result<list_page> r) { answered->set_value(std::move(r)); });
+    if (answer.wait_for(answer_most) != std::future_status::ready) return false;
+    const auto got = answer.get();
+    if (!got) return false;
+    for (const auto& item : got->items)
+      if (!item.state.empty()) each(item.where.id, *flatbuffers::GetRoot<State>(item.state.data()));
+    if (got->next.empty()) return true;
+    q.after = got->next;
+  }
+}
+
+template bool placement_keeper::list(  // placement_programs.cpp reads them
+    const char*, const std::function<void(const std::string&, const upgrade::State&)>&);
+
+bool placement_keeper::reads_afar() {
+  if (!local_.has_plant(system_plant)) {
+    const std::scoped_lock lock(mutex_);
+    member_for_ = 0;  // what comes first of a copy is old
+    return true;
+  }
+  const auto now = std::chrono::steady_clock::now();
+  if (!local_.leads(system_plant) && now - member_at_ > member_every) {
+    member_at_ = now;
+    const std::string system(system_plant);
+    around_.cluster.read(
+        {system, "placement", system}, consistency::leader, [this](const result<actor_view>& r) {
+          if (!r || r->state.empty()) return;
+          const auto& s = *flatbuffers::GetRoot<placement::State>(r->state.data());
+          const bool votes =
+              s.life() != placement::Life::moving && s.voters() != nullptr &&
+              std::find(s.voters()->begin(), s.voters()->end(), self_) != s.voters()->end();
+          const std::scoped_lock lock(mutex_);
+          member_for_ = votes ? member_for_ + 1 : 0;
+        });
+  }
+  const std::scoped_lock lock(mutex_);
+  return member_for_ < member_for_least && !local_.leads(system_plant);
+}
+
+void placement_keeper::look() {
+  mind_exclusion();
+  steady_.see(around_.up(), std::chrono::steady_clock::now());
+  afar_ = reads_afar();
+  std::set<node_number> removed;
+  std::map<node_number, placed_node> nodes;
+  placed_plants plants;
+  cluster_programs programs;
+  const bool seen =
+      list<node::State>("node",
+                        [&](const std::string&, const node::State& s) {
+                          if (s.life() == node::Life::removed) {
+                            removed.insert(s.number());
+                            return;
+                          }
+                          if (s.life() == node::Life::invited) return;
+                          auto& n = nodes[s.number()];
+                          n.node = s.number();
+                          n.region = text(s.region());
+                          n.consensus = text(s.consensus());
+                          n.bulk = text(s.bulk());
+                          n.public_key = text(s.public_key());
+                          n.reason = text(s.reason());
+                          n.drained = s.life() != node::Life::active;
+                          n.leaving = s.life() == node::Life::leaving;
+                        }) &&
+      list<placement::State>("placement",
+                             [&](const std::string& plant, const placement::State& s) {
+                               auto& p = plants[plant];
+                               p.region = text(s.region());
+                               p.serving = s.life() != placement::Life::founding;
+                               p.moving = s.life() == placement::Life::moving;
+                               p.reason = text(s.reason());
+                               p.moves = s.moves();
+                               p.settled = {s.settled_term(), s.settled_index()};
+                               const auto take = [](const flatbuffers::Vector<std::uint64_t>* from,
+                                                    auto& to) {
+                                 if (from != nullptr) to.assign(from->begin(), from->end());
+                               };
+                               take(s.voters(), p.voters);
+                               take(s.standbys(), p.standbys);
+                               take(s.leaving(), p.leaving);
+                               take(s.founders(), p.founders);
+                             }) &&
+      list_programs(programs);
+  if (!seen || !local_.levels().learn(programs.level)) return;
+  {
+    const std::scoped_lock lock(mutex_);
+    known_ = std::move(nodes);
+    plants_ = std::move(plants);
+    programs_ = std::move(programs);
+    removed_ = std::move(removed);
+  }
+  know_nodes();
+  host();
+  leave();
+  tell_self();
+  tell_program();
+  keep_system();
+  place_own();
+  finish_upgrade();
+  give_leads_away();
+  share_leads();
+  const std::scoped_lock lock(mutex_);
+  settled_ = true;
+}
+
+void placement_keeper::host() {
+  for (const auto& [plant, p] : plants()) {
+    if (local_.has_plant(plant) || !p.members().role_of(self_)) continue;
+    // Who is none of the founders joins with an empty log.
+    local_.host_plant(plant, membership::of_voters(p.founders.empty() ? p.voters : p.founders),
+                      [plant = plant](const result<void>& r) {
+                        if (r)
+                          spdlog::info("plant={} is placed on this node", plant);
+                        else
+                          spdlog::error("plant={} {}: {}", plant, r.error().code, r.error().detail);
+                      });
+  }
+}
+
+/// A drained node leads nothing that one can lead that is not drained: another drained one would
+/// hand it back at once. Who has just come back gets only what nobody else can lead.
+void placement_keeper::give_leads_away() {
+  auto all = nodes();
+  const auto mine = std::ranges::find(all, self_, &placed_node::node);
+  if (mine == all.end() || !mine->drained) return;
+  const auto now = std::chrono::steady_clock::now();
+  const auto placed = plants();
+  const auto any = choose_leaders(all, placed);
+  for (auto& n : all) n.up = n.up && steady_.has(n.node, now);
+  auto heirs = choose_leaders(all, placed);
+  heirs.insert(any.begin(), any.end());  // where there is none yet
+  for (const auto& [plant, heir] : heirs)
+    if (local_.leads(plant)) local_.transfer(plant, heir);
+}
+
+/// While this node leads more than its share, it hands plants over to those that are to lead them,
+/// a few at a time. A node that has just come back gets none yet.
+void placement_keeper::share_leads() {
+  const auto now = std::chrono::steady_clock::now();
+  auto all = nodes();
+  for (auto& n : all) n.up = n.up && (n.node == self_ || steady_.has(n.node, now));
+  if (now - shared_at_ < look_at_least) return;
+  std::size_t share = 0, led = 0;
+  std::vector<std::pair<std::string, node_number>> elsewhere;
+  auto still = plants();
+  std::erase_if(still, [](const auto& p) { return p.second.moving; });
+  for (auto& [plant, leader] : choose_leaders(all, still)) {
+    share += leader == self_ ? 1 : 0;
+    if (!local_.leads(plant)) continue;
+    ++led;
+    if (leader != self_) elsewhere.emplace_back(plant, leader);
+  }
+  if (led <= share) return;
+  elsewhere.resize(std::min({elsewhere.size(), led - share, leads_moved_max}));
+  for (const auto& [plant, leader] : elsewhere) {
+    spdlog::info("plant={} is handed over to node {}: this one leads {}, its share is {}", plant,
+                 leader, led, share);
+    local_.transfer(plant, leader);
+  }
+  shared_at_ = now;
+}
+
+/// Tells the group who this node is, unless it says so already.
+void placement_keeper::tell_self() {
+  node::JoinT join;
+  {
+    const std::scoped_lock lock(mutex_);
+    const auto mine = configured_.find(self_);
+    if (telling_ || stopping_ || mine == configured_.end() || removed_.contains(self_)) return;
+    const auto& c = mine->second;
+    if (const auto k = known_.find(self_);
+        k != known_.end() && k->second.region == c.region && k->second.consensus == c.consensus &&
+        k->second.bulk == c.bulk && k->second.public_key == c.public_key)
+      return;
+    telling_ = true;
+    join.number = self_;
+    join.region = c.region;
+    join.consensus = c.consensus;
+    join.bulk = c.bulk;
+    join.public_key = c.public_key;
+  }
+  send({std::string(system_plant), "node", std::to_string(self_)},
+       static_cast<std::uint8_t>(node::schema::command_member<node::JoinT>()), join,
+       [this](const reply& r) {
+         if (!r.code.empty()) spdlog::warn("joining the system group: {} {}", r.code, r.detail);
+         const std::scoped_lock lock(mutex_);
+         telling_ = false;
+       });
+}
+
+void placement_keeper::place(std::string plant, std::string region, done<void> cb) {
+  placement::PlaceT place;
+  place.voters = choose_voters(nodes(), plants(), plant, region);
+  if (place.voters.empty())
+    return cb(error{"node.not_ready", "no node takes plants: all are drained"});
+  place.region = std::move(region);
+  send({std::string(system_plant), "placement", std::move(plant)},
+       static_cast<std::uint8_t>(placement::schema::command_member<placement::PlaceT>()), place,
+       [cb = std::move(cb)](const reply& r) {
+         // Whoever was first has placed it: that is as good.
+         if (r.code.empty() || r.code == "placement.exists") return cb({});
+         cb(error{r.code, r.detail});
+       });
+}
+
+void placement_keeper::confirm(const std::string& plant) {
+  {
+    const std::scoped_lock lock(mutex_);
+    const auto p = plants_.find(plant);
+    if (p == plants_.end() || p->second.serving) return;
+  }
+  send({std::string(system_plant), "placement", plant},
+       static_cast<std::uint8_t>(placement::schema::command_member<placement::ConfirmT>()),
+       placement::ConfirmT(), [](const reply&) {});
+}
+
+bool placement_keeper::knows(std::string_view plant) const {
+  const std::scoped_lock lock(mutex_);
+  return plants_.find(plant) != plants_.end();
+}
+
+std::vector<node_number> placement_keeper::voters(std::string_view plant) const {
+  const std::scoped_lock lock(mutex_);
+  const auto p = plants_.find(plant);
+  if (p == plants_.end()) return plant == system_plant ? founders_ : std::vector<node_number>();
+  return p->second.voters;
+}
+
+std::vector<placed_node> placement_keeper::nodes() const {
+  const auto up = around_.up();
+  const std::scoped_lock lock(mutex_);
+  auto all = known_;
+  for (const auto& [number, n] : configured_)
+    if (!removed_.contains(number)) all.emplace(number, n);
+  std::vector<placed_node> out;
+  for (auto& [number, n] : all) {
+    n.up = number == self_ || std::find(up.begin(), up.end(), number) != up.end();
+    out.push_back(std::move(n));
+  }
+  return out;
+}
+
+placed_plants placement_keeper::plants() const {
+  const std::scoped_lock lock(mutex_);
+  return plants_;
+}
+
+bool placement_keeper::settled() const {
+  const std::scoped_lock lock(mutex_);
+  return settled_ && excluded_.is != exclusion::kind::removed;
+}
+
+placement_keeper::exclusion placement_keeper::excluded() const {
+  const std::scoped_lock lock(mutex_);
+  return excluded_;
+}
+
+}  // namespace millrace

@@ -1,0 +1,137 @@
+// Keeps this node in step with the system group: tells who it is, hosts the plants that are placed
+// here, knows the others, places new ones, and takes those that it leads to the members that they
+// are to have. Level-triggered: it looks at its own copy of the group, after each change of it and
+// every two seconds, so a step that was lost is made up for.
+#pragma once
+
+#include <chrono>
+#include <condition_variable>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <set>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "cluster/api/cluster_api.hpp"
+#include "cluster/api/placement.hpp"
+#include "cluster/control/steady_nodes.hpp"
+#include "cluster/runtime/node_engine.hpp"
+
+namespace millrace {
+
+class placement_keeper {
+ public:
+  struct seams {
+    /// The cluster's engine: reaches the system group's leader wherever it is.
+    engine_api& cluster;
+    /// Numbers of the nodes that are up.
+    std::function<std::vector<node_number>()> up;
+    /// The feature level rises by itself once all nodes reach the next.
+    bool finishes_upgrades = false;
+    /// Asks every node that is up.
+    std::function<void(done<cluster_view>)> look;
+    /// Whether the plant may get members among whom it needs a lease; empty: nobody needs any.
+    std::function<bool(const std::string& plant)> leased = {};
+  };
+  /// Both engines outlive it. `nodes`: what the configuration says, this one among them.
+  placement_keeper(node_engine& local, seams around, std::vector<placed_node> nodes,
+                   std::vector<node_number> founders);
+  ~placement_keeper();
+  void start();
+  void stop();
+
+  /// Places the plant unless it is placed; `cb` when it is. Errors: node.not_ready (all are
+  /// drained) and those of a command to the system group.
+  void place(std::string plant, std::string region, done<void> cb);
+  /// The plant has had a leader.
+  void confirm(const std::string& plant);
+
+  [[nodiscard]] bool knows(std::string_view plant) const;
+  [[nodiscard]] std::vector<node_number> voters(std::string_view plant) const;
+  [[nodiscard]] std::vector<placed_node> nodes() const;
+  [[nodiscard]] placed_plants plants() const;
+  [[nodiscard]] cluster_programs programs() const;
+  /// It has looked at the system group at least once, hosts what it saw, and was not removed since.
+  [[nodiscard]] bool settled() const;
+
+  /// What keeps this node out of its cluster, as far as it can know.
+  struct exclusion {
+    enum class kind : std::uint8_t {
+      none,
+      unheard,  // nobody says anything to it; it may still lead plants that it carries alone
+      refused,  // nobody takes anything of it
+      removed
+    } is = kind::none;
+    std::string why;  // for people, with what to do
+  };
+  [[nodiscard]] exclusion excluded() const;
+
+ private:
+  void run();
+  void look();
+  /// The system group is read from whoever leads it: there is no copy here, or the group has left
+  /// this node, which hears nothing of that from the group itself.
+  [[nodiscard]] bool reads_afar();
+  void host();
+  void tell_self();
+  void give_leads_away();
+  void share_leads();
+
+  // placement_founding.cpp: the system group at the start, and what was there before it
+  void enter_system();
+  [[nodiscard]] bool may_found();
+  void place_own();
+  void mind_exclusion();
+  [[nodiscard]] exclusion find_exclusion(bool silent, bool reached) const;  // under the mutex
+
+  // placement_programs.cpp: which program runs where
+  [[nodiscard]] bool list_programs(cluster_programs& to);
+  void tell_program();
+  void finish_upgrade();
+
+  // placement_moves.cpp: who carries what
+  void know_nodes();
+  void leave();
+  /// When to go on; 0 = nothing is under way. `all`: also what has come to its end, since somebody
+  /// who led and had not heard of the last move may have gone back.
+  [[nodiscard]] std::chrono::milliseconds regroup(bool all);
+  void keep_system();
+  void see_off(const std::vector<placed_node>& nodes, placed_plants plants);
+  void settle(const std::string& plant, std::uint64_t moves, log_position at);
+
+  template <class CommandT>
+  void send(address to, std::uint8_t command, const CommandT& table, std::function<void(reply)> cb);
+  /// All actors of a kind of the system group, from the own copy where there is one.
+  template <class State>
+  bool list(const char* kind, const std::function<void(const std::string&, const State&)>& each);
+
+  node_engine& local_;
+  seams around_;
+  std::vector<node_number> founders_;
+  node_number self_;
+  mutable std::mutex mutex_;
+  std::condition_variable cv_;
+  std::map<node_number, placed_node> configured_, known_;
+  std::set<node_number> removed_;
+  steady_nodes steady_;  // the thread's own,
+  std::chrono::steady_clock::time_point shared_at_, asked_at_, member_at_, minded_at_, heard_at_,
+      told_at_, begun_at_ = std::chrono::steady_clock::now();                // these too
+  std::map<node_number, std::chrono::steady_clock::time_point> free_since_;  // likewise
+  std::map<std::string, std::string> said_;  // of each move, what was logged last; likewise
+  placed_plants plants_;
+  cluster_programs programs_;
+  std::string refused_;  // the role that others give this node; empty: they take what it says
+  exclusion excluded_;
+  bool reporting_ = false, reported_ = false;  // this program, to the system group
+  bool wanted_ = true, settled_ = false, stopping_ = false, telling_ = false;
+  /// How often the system group's leader has said that this node votes there, and that nobody
+  /// moves.
+  int member_for_ = 1 << 20;  // a start knows no better
+  bool afar_ = false;         // the thread's own: as of this look
+  std::shared_ptr<void> watch_;
+  std::thread thread_;
+};
+
+}  // namespace millrace

@@ -1,0 +1,132 @@
+// Plants that others carry from now on: their log, host and rows end here in that order, so that
+// whatever a crash leaves is known for what it is at the next start.
+#include <algorithm>
+#include <future>
+
+#include <spdlog/spdlog.h>
+
+#include "cluster/runtime/node_engine.hpp"
+#include "cluster/state/state_tables.hpp"
+
+namespace millrace {
+
+namespace {
+
+constexpr std::int64_t late_us_max = 60'000'000;  // requests that were on their way are turned away
+constexpr auto answer_most = std::chrono::seconds(5);
+
+}  // namespace
+
+result<void> node_engine::leave_plant(const std::string& plant, log_position until,
+                                      node_number leader) {
+  const auto shell = find(plant);
+  if (!shell) return {};
+  return end_plant(plant, leader, [group = shell->group_id(), until](loop_core& core) {
+    return core.leave(group, until);
+  });
+}
+
+result<void> node_engine::end_plant(const std::string& plant, node_number leader,
+                                    std::function<result<void>(loop_core&)> close) {
+  const std::scoped_lock lock(opening_mutex_);
+  const auto shell = find(plant);
+  if (!shell || stopping_) return {};
+  auto held = std::make_shared<std::promise<bool>>();
+  auto still = held->get_future();
+  shell->hold_state([held](bool is) { held->set_value(is); });
+  if (still.wait_for(answer_most) != std::future_status::ready || !still.get())
+    return error{"node.not_ready", "a snapshot is being put in place"};
+  const auto group = shell->group_id();
+  auto closed = std::make_shared<std::promise<result<void>>>();
+  auto left = closed->get_future();
+  loop_->call([closed, close](loop_core& core) { closed->set_value(close(core)); });
+  if (auto done = left.get(); !done) {
+    shell->go_on_as_it_is();
+    return done;
+  }
+  {
+    const std::unique_lock plants_lock(plants_mutex_);
+    plants_.erase(plant);
+    left_.emplace_back(clock_.monotonic_us(), shell);
+  }
+  if (snapshots_) snapshots_->call([plant](snapshot_keeper& k, std::uint64_t) { k.leave(plant); });
+  auto wiped = std::make_shared<std::promise<void>>();
+  auto gone = wiped->get_future();
+  shell->forget(leader, [wiped] { wiped->set_value(); });
+  gone.wait();  // before anybody may open the plant here again
+  loop_->forget(group);
+  spdlog::info("plant={} is carried by others: it has ended on this node", plant);
+  return {};
+}
+
+bool node_engine::has_left(std::string_view plant) {
+  auto told = std::make_shared<std::promise<bool>>();
+  auto left = told->get_future();
+  loop_->call([told, name = std::string(plant)](loop_core& core) {
+    const auto* g = core.log().find(name);
+    told->set_value(g != nullptr && g->closed);
+  });
+  return left.get();
+}
+
+/// A process that ended on the way leaves rows of a plant whose log is closed.
+result<void> node_engine::wipe_left() {
+  auto listed = std::make_shared<std::promise<std::vector<std::pair<std::string, group_number>>>>();
+  auto list = listed->get_future();
+  loop_->call([listed](loop_core& core) {
+    std::vector<std::pair<std::string, group_number>> out;
+    for (const auto* g : core.log().groups())
+      if (g->closed) out.emplace_back(g->name, g->number);
+    listed->set_value(std::move(out));
+  });
+  for (const auto& [plant, group] : list.get()) {
+    write_batch wipe;
+    wipe_plant(wipe, plant);
+    if (auto done = state_->commit(wipe.writes()); !done) return done;
+    loop_->forget(group);
+  }
+  return {};
+}
+
+/// Their actors still refer to them when they are told to stop: they go when those have ended.
+void node_engine::end_left(bool all) {
+  const std::unique_lock lock(plants_mutex_);
+  const auto now = clock_.monotonic_us();
+  std::erase_if(left_, [](const auto& l) { return l.second->ended(); });
+  for (const auto& [since, shell] : left_)
+    if (all || now - since >= late_us_max) shell->stop();
+}
+
+regroup_report node_engine::regroup(std::string_view plant, const wanted_members& to,
+                                    std::uint64_t move) {
+  const auto shell = find(plant);
+  if (!shell || !shell->leading()) return {};
+  regroup_order order{to, move, {}};
+  for (const auto& p : peers())
+    if (p.up) order.up.insert(p.node);
+  auto told = std::make_shared<std::promise<regroup_report>>();
+  auto report = told->get_future();
+  loop_->regroup(shell->group_id(), std::move(order),
+                 [told](regroup_report r) { told->set_value(std::move(r)); });
+  if (report.wait_for(answer_most) != std::future_status::ready) return {};
+  return report.get();
+}
+
+void node_engine::know_peers(const std::vector<peer_entry>& more,
+                             const std::set<node_number>& gone) {
+  if (!link_) return;
+  auto all = options_.peers->peers;
+  for (const auto& p : more)
+    if (p.node != self() && std::ranges::find(all, p.node, &peer_entry::node) == all.end())
+      all.push_back(p);
+  std::erase_if(all, [&](const auto& p) { return gone.contains(p.node); });
+  if (known_peers_.empty()) known_peers_ = options_.peers->peers;
+  if (all == known_peers_) return;
+  known_peers_ = all;
+  if (auto done = set_peers(options_.peers->key, std::move(all)); !done)
+    spdlog::error("peers of the cluster: {}: {}", done.error().code, done.error().detail);
+  else
+    spdlog::info("this node has {} peers now", known_peers_.size());
+}
+
+}  // namespace millrace

@@ -1,0 +1,73 @@
+// One plant in a backup, as a file: its state at a finished checkpoint, then its journal from where
+// the plant itself still reads it up to the cut. And the way back: a group that begins anew.
+//
+//   part  := snapshot chunk*                snapshot: snapshot_file.hpp, as its state was
+//   chunk := size:u32 history_part          history_wire.hpp: entries in order, the first chunk
+//                                           says what they follow
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "cluster/journal/founding.hpp"
+#include "cluster/snapshot/snapshot_file.hpp"
+
+namespace millrace {
+
+/// What a part holds, and how it is known.
+struct backup_part {
+  std::string plant;
+  std::uint32_t generation = 1;
+  journal_index checkpoint = 0;
+  journal_index first = 0, last = 0;  // of the journal; everything up to `last` is in the backup
+  timestamp stamp;                    // of the last command in it
+  std::string chain;                  // hex, at `last`
+  std::uint64_t size = 0;
+  std::string sha256;  // hex, of the file
+  bool operator==(const backup_part&) const = default;
+};
+
+/// Writes a part piece by piece. Single-threaded.
+class backup_part_maker {
+ public:
+  /// Of the last finished checkpoint. `needed_from`: what the plant reads of its journal. All
+  /// outlive it. Errors: those of snapshot_maker::begin, node.not_ready (the replica's history is
+  /// still being fetched).
+  [[nodiscard]] static result<std::unique_ptr<backup_part_maker>> begin(
+      const snapshot_maker::source& of, file_area& files, std::string name,
+      journal_index needed_from);
+  /// About so many bytes more of the state; true when it is whole. Errors: as snapshot_maker::step.
+  [[nodiscard]] result<bool> step(std::size_t bytes_max);
+  /// The journal up to there, which has to be committed and durable here. Errors: journal.damaged,
+  /// disk.failed.
+  [[nodiscard]] result<backup_part> end(journal_index cut);
+
+ private:
+  backup_part_maker(const snapshot_maker::source& of, file_area& files, std::string name)
+      : of_(of), files_(files), name_(std::move(name)) {}
+  [[nodiscard]] result<void> append(const journal_anchor& before, std::vector<journal_entry> read);
+
+  snapshot_maker::source of_;
+  file_area& files_;
+  std::string name_;
+  std::unique_ptr<snapshot_maker> state_;
+  backup_part part_;
+};
+
+/// SHA-256 of a file, read from its beginning. Error: disk.failed.
+[[nodiscard]] result<std::string> sha256_of(file_area& files, const std::string& name);
+
+/// Founds the part's plant anew in environments that do not know it: the state as it was, the
+/// journal up to the cut, and behind it the new generation. Without members in `how` the group
+/// keeps those that it had. A node that is not among them gets nothing. Errors: state.damaged,
+/// journal.damaged (the part is not whole), disk.failed, config.invalid (the generation is not a
+/// later one).
+struct founded_part {
+  membership members;
+  bool here = false;
+};
+[[nodiscard]] result<founded_part> found_from(const backup_part& part, file_area& files,
+                                              const std::string& name, store& state,
+                                              store& journal_store, node_number self, founding how);
+
+}  // namespace millrace

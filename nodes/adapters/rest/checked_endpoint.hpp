@@ -1,0 +1,26 @@
+// Endpoints as the configuration gives them, checked and with everything parsed.
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <vector>
+
+#include "nodes/adapters/address_guard.hpp"
+#include "nodes/adapters/rest/rest_adapter.hpp"
+#include "nodes/adapters/webhook_signature.hpp"
+
+namespace millrace {
+
+struct checked_endpoint {
+  rest_endpoint settings;
+  std::shared_ptr<const mapping> map;
+  webhook_secrets secrets;
+  address_guard guard;
+  std::size_t host = 0;  // the first endpoint that leads to the same one
+};
+
+/// Errors: config.invalid (URL, secret, network, header, endpoint given twice).
+[[nodiscard]] result<std::vector<checked_endpoint>> check_endpoints(
+    std::vector<rest_endpoint> endpoints, bool allow_loopback);
+
+}  // namespace millrace

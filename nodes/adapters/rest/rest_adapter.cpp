@@ -1,0 +1,274 @@
+// All transfers on one thread: what waits for a host, and what goes next.
+#include "nodes/adapters/rest/rest_adapter.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <deque>
+#include <mutex>
+#include <thread>
+#include <unordered_map>
+
+#include "nodes/adapters/rest/rest_transfer.hpp"
+#include "nodes/http/curl_loop.hpp"
+
+namespace millrace {
+namespace {
+
+constexpr std::chrono::milliseconds wait_max{1'000};
+constexpr std::size_t batch_bytes_max = 1 << 19;  // the message that goes beyond it is the last
+
+using clock = std::chrono::steady_clock;
+
+error no_endpoint(const attempt& a) {
+  return {"endpoint.unknown",
+          "no endpoint for " + std::string(EnumNameSystem(a.system)) + " of " + a.plant};
+}
+
+std::string text_of(const error& e) { return e.code + ": " + e.detail; }
+
+attempt_result to_try_again(std::string why, bool tried = true) {
+  return {attempt_result::verdict::retry, {}, std::move(why), 0, false, tried};
+}
+
+class curl_rest_adapter final : public rest_adapter {
+ public:
+  curl_rest_adapter(const schema_model& model, std::vector<checked_endpoint> endpoints,
+                    rest_options options)
+      : model_(model),
+        endpoints_(std::move(endpoints)),
+        options_(std::move(options)),
+        hosts_(endpoints_.size()),
+        loop_(options_.connections_max, [this](CURL* easy, CURLcode how) { end(easy, how); }) {
+    if (!options_.unix_seconds)
+      options_.unix_seconds = [] {
+        return std::chrono::duration_cast<std::chrono::seconds>(
+                   std::chrono::system_clock::now().time_since_epoch())
+            .count();
+      };
+    for (const auto& e : endpoints_) together_.emplace(&e, e.settings.batch);
+    thread_ = std::thread([this] { run(); });
+  }
+  ~curl_rest_adapter() override { stop(); }
+
+  void attempt_delivery(attempt a, std::function<void(attempt_result)> cb) override {
+    {
+      const std::lock_guard lock(mutex_);
+      if (!stopping_) {
+        arrived_.push_back({std::move(a), std::move(cb), clock::now()});
+        if (arrived_.size() == 1) loop_.wake();
+        return;
+      }
+    }
+    cb(to_try_again("the node is stopping"));
+  }
+
+  bool bound(std::string_view plant, System system) const override {
+    return find(plant, system) != nullptr;
+  }
+
+  result<mapped_request> preview(const attempt& a) const override {
+    const auto* at = find(a.plant, a.system);
+    if (at == nullptr) return no_endpoint(a);
+    return request_of(model_, a, *at->map);
+  }
+
+  void stop() override {
+    {
+      const std::lock_guard lock(mutex_);
+      stopping_ = true;
+      loop_.wake();
+    }
+    if (thread_.joinable()) thread_.join();
+  }
+
+ private:
+  /// Endpoints of many plants may lead to one host: what it cannot take yet waits here, holds apart
+  /// from the rest.
+  struct host {
+    long under_way = 0;  // requests
+    std::deque<outgoing> holds, others;
+  };
+
+  const checked_endpoint* find(std::string_view plant, System system) const {
+    const checked_endpoint* any = nullptr;
+    for (const auto& e : endpoints_) {
+      if (e.settings.system != system) continue;
+      if (e.settings.plant == plant) return &e;
+      if (e.settings.plant == "*") any = &e;
+    }
+    return any;
+  }
+
+  void run() {
+    for (;;) {
+      std::deque<outgoing> fresh;
+      bool stopping = false;
+      {
+        const std::lock_guard lock(mutex_);
+        fresh.swap(arrived_);
+        stopping = stopping_;
+      }
+      for (auto& a : fresh) take(std::move(a));
+      if (stopping) return end_all();
+      auto wait = wait_max;
+      for (auto& h : hosts_) wait = std::min(wait, begin_some(h));
+      loop_.turn(wait);
+    }
+  }
+
+  void take(outgoing m) {
+    m.at = find(m.what.plant, m.what.system);
+    if (m.at == nullptr) return m.end(to_try_again(text_of(no_endpoint(m.what))));
+    auto& h = hosts_[m.at->host];
+    (m.what.lane == Lane::hold ? h.holds : h.others).push_back(std::move(m));
+  }
+
+  /// The time after which it wants to be asked again, at the latest.
+  std::chrono::milliseconds begin_some(host& h) {
+    const auto most = options_.connections_per_host_max;
+    while (!h.holds.empty() && h.under_way < most + options_.connections_for_holds)
+      begin(next_of(h.holds), h);
+    while (!h.others.empty() && h.under_way < most) {
+      if (const auto wait = time_for_company(h.others); wait.count() > 0) return wait;
+      begin(next_of(h.others), h);
+    }
+    return wait_max;
+  }
+
+  /// What has failed in company does, and a hold waits for nobody.
+  [[nodiscard]] static bool goes_alone(const outgoing& m) {
+    return m.what.attempt > 1 || m.what.lane == Lane::hold;
+  }
+
+  /// How many may go in its request.
+  [[nodiscard]] std::size_t company_of(const outgoing& m) const {
+    return goes_alone(m) ? 1 : together_.at(m.at).at(clock::now());
+  }
+
+  /// How long the first of them waits yet for others to go with it.
+  [[nodiscard]] std::chrono::milliseconds time_for_company(
+      const std::deque<outgoing>& waiting) const {
+    const auto& first = waiting.front();
+    if (waiting.size() >= company_of(first)) return {};
+    const auto until =
+        std::min(first.since + options_.batch_wait, waiting.back().since + options_.batch_quiet);
+    return std::chrono::ceil<std::chrono::milliseconds>(std::max(until - clock::now(), {}));
+  }
+
+  /// The first message that waits, with those that may go in the same request; none when there was
+  /// nothing to send.
+  std::vector<outgoing> next_of(std::deque<outgoing>& waiting) {
+    std::vector<outgoing> out;
+    const auto* at = waiting.front().at;
+    const auto most = company_of(waiting.front());
+    std::size_t bytes = 0;
+    for (auto m = waiting.begin(); m != waiting.end() && out.size() < most;) {
+      if (m->at != at || (most > 1 && goes_alone(*m))) {
+        ++m;
+        continue;
+      }
+      auto next = std::move(*m);
+      m = waiting.erase(m);
+      if (!make_request(next)) continue;
+      bytes += next.request.body.size();
+      out.push_back(std::move(next));
+      if (bytes >= batch_bytes_max) break;
+    }
+    return out;
+  }
+
+  /// False: it has its verdict already.
+  bool make_request(outgoing& m) const {
+    // With its own time it ends before the outbox gives it up.
+    if (clock::now() > m.since + std::chrono::milliseconds(m.what.timeout_ms) / 2) {
+      m.end(to_try_again("all connections to the system are busy", false));
+      return false;
+    }
+    auto request = request_of(model_, m.what, *m.at->map);
+    if (request) {
+      m.request = *std::move(request);
+      return true;
+    }
+    // A message that cannot be said in the system's form stays so.
+    m.end({attempt_result::verdict::dead, {}, text_of(request.error()), 0});
+    return false;
+  }
+
+  void begin(std::vector<outgoing> messages, host& h) {
+    if (messages.empty()) return;
+    auto t = std::make_unique<rest_transfer>(std::move(messages));
+    curl_easy easy = take_handle();
+    t->prepare(easy.get(), options_);
+    CURL* const raw = easy.get();
+    if (!loop_.add(raw)) {
+      for (const auto& m : t->messages()) m.end(to_try_again("the transfer could not be started"));
+      return;
+    }
+    ++h.under_way;
+    under_way_.emplace(raw, running_transfer{std::move(easy), std::move(t)});
+  }
+
+  curl_easy take_handle() {
+    if (free_.empty()) return curl_easy(curl_easy_init());
+    curl_easy out = std::move(free_.back());
+    free_.pop_back();
+    return out;
+  }
+
+  void end(CURL* easy, CURLcode how) {
+    auto node = under_way_.extract(easy);
+    auto& t = *node.mapped().what;
+    const auto& at = t.at();
+    --hosts_[at.host].under_way;
+    const auto sent = t.messages().size();
+    together_.at(&at).learn(sent, t.end(easy, how), clock::now());
+    curl_easy_reset(easy);
+    free_.push_back(std::move(node.mapped().handle));
+  }
+
+  void end_all() {
+    const auto give_back = [](const outgoing& m) { m.done(to_try_again("the node is stopping")); };
+    for (auto& [easy, running] : under_way_) {
+      loop_.remove(easy);
+      std::ranges::for_each(running.what->messages(), give_back);
+    }
+    under_way_.clear();
+    for (auto& h : hosts_)
+      for (auto* waiting : {&h.holds, &h.others}) {
+        std::ranges::for_each(*waiting, give_back);
+        waiting->clear();
+      }
+  }
+
+  struct running_transfer {
+    curl_easy handle;
+    std::unique_ptr<rest_transfer> what;
+  };
+
+  const schema_model& model_;
+  const std::vector<checked_endpoint> endpoints_;
+  rest_options options_;
+  std::mutex mutex_;  // guards arrived_ and stopping_
+  std::deque<outgoing> arrived_;
+  bool stopping_ = false;
+  std::vector<host> hosts_;  // by endpoint::host; the thread's own, as is what follows
+  std::unordered_map<const checked_endpoint*, batch_size> together_;
+  std::unordered_map<CURL*, running_transfer> under_way_;
+  std::vector<curl_easy> free_;
+  curl_loop loop_;
+  std::thread thread_;
+};
+
+}  // namespace
+
+result<std::unique_ptr<rest_adapter>> rest_adapter::start(const schema_model& model,
+                                                          std::vector<rest_endpoint> endpoints,
+                                                          rest_options options) {
+  curl_begin();
+  auto checked = check_endpoints(std::move(endpoints), options.allow_loopback);
+  if (!checked) return std::move(checked).error();
+  return std::unique_ptr<rest_adapter>(
+      std::make_unique<curl_rest_adapter>(model, *std::move(checked), std::move(options)));
+}
+
+}  // namespace millrace

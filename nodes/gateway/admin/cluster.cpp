@@ -1,0 +1,224 @@
+// The cluster as JSON. What an operator may tell it is in cluster_changes.cpp.
+#include "nodes/gateway/admin/cluster.hpp"
+
+#include <algorithm>
+#include <map>
+
+#include "cluster/api/refused_member.hpp"
+#include "cluster/feature_level.hpp"
+#include "nodes/gateway/answers.hpp"
+#include "nodes/gateway/core.hpp"
+
+namespace millrace::gateway {
+
+std::vector<cluster_plant> plants_of(const cluster_view& view) {
+  std::map<std::string, cluster_plant> all;
+  std::map<std::string, std::pair<std::uint32_t, journal_index>>
+      followed;  // the newest log of each
+  for (const auto& [name, p] : view.plants) {
+    auto& one = all[name];
+    one.region = p.region;
+    one.serving = p.serving;
+    one.voters = p.voters;
+    one.placed = p;
+  }
+  for (const auto& n : view.nodes)
+    for (const auto& r : n.replicas) {
+      auto& one = all[r.plant];
+      one.replicas.push_back({n.node.node, r.role, r.term, r.commit, r.applied, 0, r.chain_head, 0,
+                              r.silent, r.branches});
+      if (one.voters.empty())
+        for (const auto& m : r.members)
+          if (m.role == "voter") one.voters.push_back(m.node);
+      const bool leads = r.role == "leader" || r.role.empty();
+      if (const std::pair has(r.generation, r.commit);
+          !leads && one.leader == 0 && has >= followed[r.plant]) {
+        followed[r.plant] = has;
+        one.members = r.members;
+      }
+      if (!leads || r.term < one.term) continue;
+      one.leader = n.node.node;
+      one.term = r.term;
+      one.commit = r.commit;
+      one.serving = true;
+      one.members = r.members;
+    }
+  for (const auto& n : view.nodes)
+    for (const auto& r : n.replicas)
+      for (const auto& m : r.members)
+        for (auto& replica : all[r.plant].replicas)
+          if (replica.node == m.node) replica.differs = std::max(replica.differs, m.differs);
+  std::vector<cluster_plant> out;
+  for (auto& [name, one] : all) {
+    one.plant = name;
+    for (const auto& m : one.members)
+      if (m.role == "voter" ||
+          (is_refused(m.role) && std::ranges::count(one.placed.standbys, m.node) == 0))
+        one.carried_by.push_back(m.node);
+    for (const auto& n : view.nodes)
+      if (n.node.up) one.up.insert(n.node.node);
+    for (auto& r : one.replicas) r.lag = one.commit > r.applied ? one.commit - r.applied : 0;
+    out.push_back(std::move(one));
+  }
+  return out;
+}
+
+namespace {
+
+/// What is wrong with the node, and what to type.
+std::string why_refused(const std::string& role, node_number node) {
+  const auto number = std::to_string(node);
+  if (role == role_doubled)
+    return "Two processes run as node " + number +
+           ", from copies of one data directory; the others listen to the one that they heard "
+           "first. Stop the other one and remove its copy. For a further node type `millrace "
+           "cluster "
+           "invite`.";
+  const std::string what =
+      role == role_rolled_back
+          ? "Its data directory is an older copy, which lacks what the node has acknowledged. Stop "
+            "it and put the newest directory back."
+          : "Its data directory is not the one that the cluster knows under its number: it was "
+            "wiped, or is another node's. Stop it and put its own directory back.";
+  return what +
+         " If that is lost, the machine comes back as a new node: type `millrace cluster invite`, "
+         "start it with an empty data directory and `--join TOKEN`, then type `millrace cluster "
+         "remove-node " +
+         number + " --reason 'disk lost'`: its plants move to the new one.";
+}
+
+/// What the one who leads does next, from what it says of its group.
+std::string next_of(const cluster_plant& p) {
+  if (p.leader == 0) return "waits for a leader";
+  group_view group;
+  group.self = p.leader;
+  for (const auto& m : p.members) {
+    const auto role = m.role == "standby" ? member_role::standby
+                      : m.role == "spare" ? member_role::spare
+                                          : member_role::voter;
+    group.members = group.members.with(m.node, role);
+  }
+  group.up = p.up;
+  return describe(next_step(group, p.placed.members()));
+}
+
+void append_numbers(const std::vector<node_number>& all, std::string& out) {
+  json_array items(out);
+  for (const auto n : all) items.next() += std::to_string(n);
+}
+
+void append_move(const cluster_plant& p, std::string& out) {
+  json_object o(out);
+  o.text("next", next_of(p)).some("reason", p.placed.reason);
+  append_numbers(p.placed.leaving, o.key("leaving"));
+  json_array members(o.key("members"));
+  for (const auto& m : p.members)
+    json_object(members.next()).number("node", m.node).text("role", m.role).number("has", m.match);
+}
+
+void append_node(const cluster_node_view& n, const std::vector<cluster_plant>& plants,
+                 const std::string& refused, const cluster_programs& programs, std::string& out) {
+  json_object o(out);
+  o.number("node", n.node.node).some("region", n.node.region);
+  o.flag("up", n.node.up && n.failure.empty()).flag("self", n.self);
+  o.flag("drained", n.node.drained)
+      .flag("leaving", n.node.leaving)
+      .some("reason", n.node.reason)
+      .some("failure", n.failure);
+  if (!refused.empty())  // of two processes the one that was heard first goes on
+    o.text("refused", why_refused(refused, n.node.node)).flag("has_vote", refused == role_doubled);
+  o.number("leads", static_cast<std::uint64_t>(
+                        std::count_if(plants.begin(), plants.end(),
+                                      [&](const auto& p) { return p.leader == n.node.node; })));
+  o.number("replicas", n.replicas.size());
+  o.some("consensus", n.node.consensus).some("bulk", n.node.bulk);
+  o.some("public_key", n.node.public_key);
+  const auto program = programs.nodes.find(n.node.node);
+  if (program == programs.nodes.end()) return;
+  const auto& p = program->second;
+  o.text("version", p.version).number("lowest_level", p.lowest).number("highest_level", p.highest);
+  o.when("started_at", p.started_at);
+}
+
+/// What is certain of its members, so that a failover may count on it. Who has taken a plant over
+/// leads it alone for a while, whatever is placed.
+bool led_with_leases(const cluster_plant& p) {
+  const auto& placed = p.placed;
+  const bool alone = p.carried_by.size() == 1;
+  return !alone && placed.serving && !placed.moving && placed.voters.size() > 1 &&
+         !placed.standbys.empty();
+}
+
+void append_plant(const cluster_plant& p, std::string& out) {
+  json_object o(out);
+  o.text("plant", p.plant).some("region", p.region);
+  o.text("state", p.leader == 0 ? "leaderless" : p.serving ? "serving" : "founding");
+  append_numbers(p.voters, o.key("voters"));
+  if (!p.carried_by.empty() && p.carried_by != p.voters)
+    append_numbers(p.carried_by, o.key("carried_by"));
+  if (!p.placed.standbys.empty()) append_numbers(p.placed.standbys, o.key("standbys"));
+  if (p.placed.moving) append_move(p, o.key("move"));
+  if (p.leader != 0) o.number("leader", p.leader);
+  if (p.plant != system_plant) o.text("mode", led_with_leases(p) ? "fenced" : "autonomous");
+  o.number("term", p.term).number("commit", p.commit);
+  json_array replicas(o.key("replicas"));
+  for (const auto& r : p.replicas) {
+    json_object one(replicas.next());
+    one.number("node", r.node).text("role", r.role.empty() ? "leader" : r.role);
+    one.number("term", r.term).number("commit", r.commit).number("applied", r.applied);
+    one.number("lag", r.lag).some("chain_head", r.chain_head);
+    if (r.differs != 0) one.number("differs", r.differs);
+    if (r.silent) one.flag("silent", true);
+    if (r.branches.empty()) continue;
+    json_array branches(one.key("branches"));
+    for (const auto& b : r.branches)
+      json_object(branches.next())
+          .number("generation", b.generation)
+          .number("after", b.after)
+          .number("last", b.last);
+  }
+}
+
+void answer_cluster(const call_ptr& c, const cluster_view& view) {
+  const auto plants = plants_of(view);
+  std::string out;
+  {
+    json_object o(out);
+    o.number("level", view.programs.level);
+    {
+      json_array nodes(o.key("nodes"));
+      const auto refused = refused_nodes(view);
+      for (const auto& n : view.nodes) {
+        const auto why = refused.find(n.node.node);
+        append_node(n, plants, why == refused.end() ? std::string() : why->second, view.programs,
+                    nodes.next());
+      }
+    }
+    json_array all(o.key("plants"));
+    for (const auto& p : plants) append_plant(p, all.next());
+  }
+  c->json(200, std::move(out));
+}
+
+}  // namespace
+
+void get_cluster(core& g, const call_ptr& c) {
+  if (g.cluster != nullptr)
+    return g.cluster->look(on_thread_of<cluster_view>(c, [c](result<cluster_view> view) {
+      view ? answer_cluster(c, *view) : c->fail(view.error());
+    }));
+  g.engine.plants(on_thread_of<std::vector<plant_status>>(c, [c](auto plants) {
+    if (!plants) return c->fail(plants.error());
+    cluster_view alone;
+    auto& n = alone.nodes.emplace_back();
+    n.node.node = 1;
+    n.node.up = n.self = true;
+    const auto program = this_program();
+    alone.programs = {program.highest,
+                      {{1, {std::string(program.version), program.lowest, program.highest, {}}}}};
+    n.replicas = std::move(*plants);
+    answer_cluster(c, alone);
+  }));
+}
+
+}  // namespace millrace::gateway

@@ -1,0 +1,240 @@
+// The plant's branch actors have the conflicts as rows. What type each has is seen when it is asked
+// for: from the actor's version, and from what a dry run under the command's key answers.
+#include "nodes/gateway/admin/conflicts.hpp"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "cluster/api/each_reply.hpp"
+#include "nodes/gateway/answers.hpp"
+#include "nodes/gateway/operator_request.hpp"
+#include "schemas/platform/branch_kind.hpp"
+
+namespace millrace::gateway {
+
+namespace {
+
+namespace kind = millrace::branch;
+
+constexpr char between = '~';  // branch ~ place
+constexpr std::uint32_t page = 200;
+constexpr const char* table = "conflicts";
+
+struct conflict {
+  std::string branch;
+  kind::ConflictRowT row;
+  std::string type = {};
+  [[nodiscard]] const kind::ConflictT& what() const { return *row.conflict; }
+};
+
+address branch_at(const std::string& plant, const std::string& id) { return {plant, "branch", id}; }
+
+/// Nothing when the row has no conflict.
+std::optional<conflict> conflict_in(const std::string& branch, const row_view& from) {
+  conflict out{branch, {}};
+  flatbuffers::GetRoot<kind::ConflictRow>(from.row.data())->UnPackTo(&out.row);
+  return out.row.conflict ? std::optional(std::move(out)) : std::nullopt;
+}
+
+/// The command as it was first sent. Errors: branch.body_unknown, and what is wrong with the body.
+result<request> again(const core& g, const std::string& plant, const conflict& of) {
+  const auto& c = of.what();
+  const auto [kind_name, id] = split_local(c.actor);
+  const auto* k = g.model.kind(kind_name);
+  const auto* command = k != nullptr ? k->command(c.command) : nullptr;
+  if (command == nullptr || c.body.empty() || c.key.empty())
+    return error{"branch.body_unknown",
+                 "the journal has no body of this command: its sender has to repeat it"};
+  auto body = json_to_table(g.model, *command, c.body);
+  if (!body) return body.error();
+  request r;
+  r.to = {plant, std::string(kind_name), std::string(id)};
+  r.command = command->member;
+  r.body = std::move(*body);
+  r.key = c.key;
+  r.from.name = c.principal;
+  r.from.on_behalf_of = c.on_behalf_of;
+  r.from.systems = static_cast<system_set>(1u << static_cast<unsigned>(c.system));
+  r.system = c.system;
+  r.correlation = c.correlation;
+  r.deadline_ms = g.options.deadline_ms;
+  return r;
+}
+
+/// A list on its way: the branches, then their rows, then the type of each conflict.
+struct listing : std::enable_shared_from_this<listing> {
+  listing(core& core_, call_ptr call_, std::string plant_)
+      : g(core_), c(std::move(call_)), plant(std::move(plant_)) {}
+  core& g;
+  call_ptr c;
+  std::string plant, after;
+  bool all = false, more = false;
+  std::size_t limit = 50, branch = 0, typed = 0;
+  std::vector<std::string> branches;
+  std::vector<conflict> found;
+
+  void begin() {
+    list_query q;
+    q.plant = plant;
+    q.kind = "branch";
+    q.limit = page;
+    g.engine.list(
+        q, on_thread_of<list_page>(c, [self = shared_from_this()](const result<list_page>& r) {
+          if (!r) return self->c->fail(r.error());
+          for (const auto& item : r->items) self->branches.push_back(item.where.id);
+          self->next_rows();
+        }));
+  }
+  void next_rows() {
+    if (branch == branches.size() || more) return next_type();
+    g.engine.rows(branch_at(plant, branches[branch]), table, after, page,
+                  on_thread_of<std::vector<row_view>>(
+                      c, [self = shared_from_this()](const result<std::vector<row_view>>& rows) {
+                        if (!rows) return self->c->fail(rows.error());
+                        self->take(*rows);
+                        self->next_rows();
+                      }));
+  }
+  void take(const std::vector<row_view>& rows) {
+    for (const auto& row : rows) {
+      auto one = conflict_in(branches[branch], row);
+      if (!one || (!all && one->row.resolution != kind::Resolution::open)) continue;
+      more = found.size() == limit;
+      if (more) return;
+      found.push_back(std::move(*one));
+    }
+    after = rows.size() < page ? std::string() : rows.back().key;
+    if (after.empty()) ++branch;
+  }
+  void next_type() {
+    if (typed == found.size()) return answer();
+    auto& one = found[typed];
+    const auto [kind_name, id] = split_local(one.what().actor);
+    g.engine.read(
+        {plant, std::string(kind_name), std::string(id)}, consistency::leader,
+        on_thread_of<actor_view>(c, [self = shared_from_this()](const result<actor_view>& now) {
+          auto& of = self->found[self->typed];
+          const auto version = now ? now->sequence : 0;
+          of.type = version == of.what().before ? "missing" : "diverged";
+          self->look_for_key();
+        }));
+  }
+  void look_for_key() {
+    auto r = again(g, plant, found[typed]);
+    if (!r) return ++typed, next_type();
+    r->dry_run = true;
+    submit_one(g.engine, std::move(*r), [self = shared_from_this()](const reply& told) {
+      self->c->later([self, known = told.replayed] {
+        if (known) self->found[self->typed].type = "duplicate";
+        ++self->typed;
+        self->next_type();
+      });
+    });
+  }
+  void answer();
+};
+
+void append(const conflict& one, std::string& out) {
+  const auto& w = one.what();
+  json_object o(out);
+  o.text("id", one.branch + between + w.place).text("type", one.type);
+  o.text("actor", w.actor).some("command", w.command);
+  if (!w.body.empty()) o.raw("body", w.body);
+  o.some("principal", w.principal).some("on_behalf_of", w.on_behalf_of);
+  if (w.system != System::none) o.text("system", EnumNameSystem(w.system));
+  o.some("correlation", w.correlation).when("at", w.at);
+  {
+    json_array events(o.key("events"));
+    for (const auto& e : w.events) append_json_string(e, events.next());
+  }
+  o.text("resolution", kind::EnumNameResolution(one.row.resolution));
+  o.some("reason", one.row.reason).some("by", one.row.by).when("resolved_at", one.row.resolved_at);
+}
+
+void listing::answer() {
+  std::string out;
+  {
+    json_object o(out);
+    {
+      json_array items(o.key("items"));
+      for (const auto& one : found) append(one, items.next());
+    }
+    o.flag("more", more);
+  }
+  c->json(200, std::move(out));
+}
+
+/// Records what became of a conflict, and answers the call with that.
+void resolve(core& g, const call_ptr& c, const std::string& plant, const conflict& of,
+             kind::Resolution how, const std::string& reason) {
+  kind::ResolveT resolved;
+  resolved.place = of.what().place;
+  resolved.resolution = how;
+  resolved.reason = reason;
+  send_request(g, c, operator_request<kind::schema>(g, c, branch_at(plant, of.branch), resolved));
+}
+
+/// Through the ordinary way in: the actor decides as it would on any command.
+void resend(core& g, const call_ptr& c, const std::string& plant, conflict of,
+            const std::string& reason) {
+  auto r = again(g, plant, of);
+  if (!r) return c->fail(r.error());
+  r->causation = "branch/" + of.branch;
+  auto held = std::make_shared<conflict>(std::move(of));
+  submit_one(g.engine, std::move(*r), [&g, c, plant, held, reason](reply told) {
+    c->later([&g, c, plant, held, reason, told = std::move(told)] {
+      const bool taken = told.outcome != engine::Outcome::refused;
+      if (!taken)
+        return c->fail({told.code, told.detail}, title_of(g.model, told.code), told.retry_after_s);
+      resolve(g, c, plant, *held, kind::Resolution::resent, reason);
+    });
+  });
+}
+
+void post_conflict(core& g, const call_ptr& c, const std::string& plant, const std::string& id,
+                   const std::string& verb) {
+  const auto at = id.find(between);
+  const error unknown{"branch.unknown_conflict", "there is no conflict " + id};
+  if (at == std::string::npos || at + 2 > id.size()) return c->fail(unknown);
+  if (verb != "resend" && verb != "discard")
+    return c->fail({"route.unknown", "a conflict ends by resend or discard"});
+  const auto body = object_in(c);
+  if (!body) return;
+  const auto reason = body->text("reason");
+  if (reason.empty() || reason.size() > 1000)
+    return c->fail({"request.invalid", "a reason is needed", {{"/reason", "1-1000 bytes"}}});
+  const auto branch = id.substr(0, at), place = id.substr(at + 1);
+  // Rows are read from behind a key: what stands just before this one is itself without its end.
+  const auto take = [&g, c, plant, branch, place, reason, verb,
+                     unknown](const result<std::vector<row_view>>& rows) {
+    if (!rows) return c->fail(rows.error());
+    const auto row = std::ranges::find(*rows, place, &row_view::key);
+    auto found = row != rows->end() ? conflict_in(branch, *row) : std::nullopt;
+    if (!found) return c->fail(unknown);
+    if (verb == "discard") return resolve(g, c, plant, *found, kind::Resolution::discarded, reason);
+    resend(g, c, plant, std::move(*found), reason);
+  };
+  g.engine.rows(branch_at(plant, branch), table, place.substr(0, place.size() - 1), page,
+                on_thread_of<std::vector<row_view>>(c, take));
+}
+
+}  // namespace
+
+void serve_conflicts(core& g, const call_ptr& c, const std::string& plant) {
+  if (refused_for_operators(c)) return;
+  const auto& s = c->target.segments;
+  const bool gets = c->request().method == "GET";
+  if (s.size() == 6 && c->request().method == "POST") return post_conflict(g, c, plant, s[4], s[5]);
+  if (s.size() != 4 || !gets)
+    return c->fail({"request.method", "conflicts are read, and each is resolved by POST"});
+  const auto limit = limit_of(c->target);
+  if (bad_limit(c, limit)) return;
+  auto list = std::make_shared<listing>(g, c, plant);
+  list->limit = static_cast<std::size_t>(limit);
+  list->all = c->target.get("all") == "true";
+  list->begin();
+}
+
+}  // namespace millrace::gateway

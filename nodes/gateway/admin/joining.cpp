@@ -1,0 +1,139 @@
+// Both are commands to the node actor of the system group, which decides.
+#include "nodes/gateway/admin/joining.hpp"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "cluster/transport/curve_key.hpp"
+#include "nodes/gateway/answers.hpp"
+#include "nodes/gateway/operator_request.hpp"
+#include "nodes/joining/join_token.hpp"
+#include "schemas/system/node_kind.hpp"
+
+namespace millrace::gateway {
+namespace {
+
+namespace kind = millrace::node;
+
+constexpr std::int64_t node_max = 65'535;
+constexpr std::int64_t valid_s_min = 60, valid_s_default = 3'600, valid_s_max = 7 * 86'400;
+constexpr std::size_t peers_in_token = 3;
+constexpr std::size_t urls_max = 8;
+constexpr int numbers_tried = 256;  // kept for others, or given back
+
+template <class CommandT>
+void tell_node(core& g, const call_ptr& c, std::uint64_t number, const CommandT& command,
+               principal from, std::function<void(reply)> then) {
+  auto r = operator_request<kind::schema>(
+      g, c, {std::string(system_plant), "node", std::to_string(number)}, command);
+  r.from = std::move(from);
+  g.commands.push(*c->exchange, std::move(r), std::move(then), c->exchange);
+}
+
+void refuse(core& g, const call_ptr& c, const reply& r) {
+  c->fail({r.code, r.detail}, title_of(g.model, r.code), r.retry_after_s);
+}
+
+/// Whom the new node hears first: this one and others that are up.
+std::vector<cluster_peer_config> peers_of(const cluster_surroundings& around) {
+  auto nodes = around.nodes;
+  std::erase_if(nodes, [](const auto& n) { return !n.up || n.public_key.empty(); });
+  std::stable_partition(nodes.begin(), nodes.end(),
+                        [&](const auto& n) { return n.node == around.self; });
+  nodes.resize(std::min(nodes.size(), peers_in_token));
+  std::vector<cluster_peer_config> out;
+  for (const auto& n : nodes) out.push_back({n.node, {}, n.consensus, n.bulk, {n.public_key}});
+  return out;
+}
+
+struct invitation {
+  joining::join_token token;
+  kind::InviteT command;
+  int tries = 0;
+};
+
+/// The lowest number above all nodes that nobody was promised.
+void keep_number(core& g, const call_ptr& c, std::shared_ptr<invitation> i) {
+  tell_node(g, c, i->token.node, i->command, c->who.who, [&g, c, i](const reply& r) {
+    if (r.code == "node.number_taken" && ++i->tries < numbers_tried) {
+      ++i->token.node;
+      return keep_number(g, c, i);
+    }
+    if (!r.code.empty()) return refuse(g, c, r);
+    std::string out;
+    json_object(out)
+        .text("token", joining::to_text(i->token))
+        .number("node", i->token.node)
+        .number("valid_s", i->command.valid_s);
+    c->json(200, std::move(out));
+  });
+}
+
+}  // namespace
+
+void post_invitation(core& g, const call_ptr& c, const std::string& cluster) {
+  const auto body = object_in(c);
+  if (!body) return;
+  auto i = std::make_shared<invitation>();
+  if (const auto* urls = body->find("urls"))
+    for (const auto& url : urls->items()) i->token.urls.push_back(url.text());
+  const bool sound = std::ranges::all_of(i->token.urls, [](const auto& url) {
+    return url.size() <= 200 && (url.starts_with("http://") || url.starts_with("https://"));
+  });
+  if (i->token.urls.empty() || i->token.urls.size() > urls_max || !sound)
+    return c->fail({"request.invalid",
+                    "a token says where the new node finds this cluster",
+                    {{"/urls", "one to eight http:// or https:// addresses"}}});
+  const auto* valid = body->find("valid_s");
+  const auto valid_s = valid != nullptr ? valid->integer() : valid_s_default;
+  if (valid_s < valid_s_min || valid_s > valid_s_max)
+    return c->fail({"request.invalid",
+                    "a token is good for a minute to a week",
+                    {{"/valid_s", "60 to 604800"}}});
+  const auto around = g.cluster->around();
+  i->token.cluster = cluster;
+  i->token.secret = joining::make_secret();
+  i->token.peers = peers_of(around);
+  for (const auto& n : around.nodes) i->token.node = std::max(i->token.node, n.node);
+  ++i->token.node;
+  i->command.invitation = joining::invitation_of(i->token.secret);
+  i->command.valid_s = static_cast<std::uint32_t>(valid_s);
+  keep_number(g, c, std::move(i));
+}
+
+void post_join(core& g, const call_ptr& c, const std::string& cluster) {
+  const auto body = object_in(c);
+  if (!body) return;
+  joining::join_request r;
+  r.cluster = body->text("cluster");
+  const auto number = parse_number(body->text("node"), node_max);
+  r.node = number > 0 ? static_cast<std::uint64_t>(number) : 0;
+  r.region = body->text("region");
+  r.consensus = body->text("consensus");
+  r.bulk = body->text("bulk");
+  r.public_key = body->text("public_key");
+  kind::AdmitT admit;
+  admit.invitation = body->text("invitation");
+  if (r.cluster != cluster || g.cluster == nullptr)
+    return c->fail({"node.token_unknown", "The token is of another cluster."},
+                   title_of(g.model, "node.token_unknown"));
+  if (r.node == 0 || !is_curve_key(r.public_key) || r.consensus.empty() || r.bulk.empty() ||
+      r.consensus.size() > 200 || r.bulk.size() > 200 || r.region.size() > 80)
+    return c->fail({"request.invalid", "a node joins with number, addresses and key"});
+  if (!joining::is_signed(r, admit.invitation, body->text("signature")))
+    return c->fail({"auth.invalid", "the request is not signed with its token"});
+  admit.region = r.region;
+  admit.consensus = r.consensus;
+  admit.bulk = r.bulk;
+  admit.public_key = r.public_key;
+  const principal from{"joining-node-" + std::to_string(r.node),
+                       static_cast<system_set>(1u << static_cast<unsigned>(System::ops)),
+                       {}};
+  tell_node(g, c, r.node, admit, from, [&g, c, node = r.node](const reply& answer) {
+    if (!answer.code.empty()) return refuse(g, c, answer);
+    c->json(200, "{\"node\":" + std::to_string(node) + '}');
+  });
+}
+
+}  // namespace millrace::gateway
