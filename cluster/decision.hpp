@@ -74,7 +74,12 @@ class context {
   /// version used is journaled.
   template <class Kind>
   [[nodiscard]] const typename Kind::schema::state* look_up(std::string_view id) {
-    return static_cast<const typename Kind::schema::state*>(look_up_raw(Kind::schema::name, id));
+    return look_up_state<typename Kind::schema>(id);
+  }
+  /// The same by schema, for a kind whose header the caller's folder may not include.
+  template <class Schema>
+  [[nodiscard]] const typename Schema::state* look_up_state(std::string_view id) {
+    return static_cast<const typename Schema::state*>(look_up_raw(Schema::name, id));
   }
   /// Child row of this actor, nullopt when there is none.
   template <class Row>  // Row: native row table, e.g. order::ConfirmationRowT

@@ -6,7 +6,7 @@
 
 #include "actors/inventory/stock.hpp"
 #include "actors/masterdata/material.hpp"
-#include "actors/platform/erp_migration.hpp"
+#include "actors/policy/dual_run.hpp"
 #include "schemas/production/production_confirmation_kind.hpp"
 
 namespace millrace::actors::reconciliations {
@@ -130,7 +130,7 @@ void hand_on(step& s, const sr::ReportStockT& c) {
   take.part = c.part;
   take.last = c.last;
   take.lines = c.lines;
-  s.d.tell<millrace::erp_migration::schema>(erp_migration::its_id, take, Lane::rest,
+  s.d.tell<millrace::erp_migration::schema>(erp_migration_id, take, Lane::rest,
                                             s.next.collects_for);
 }
 
@@ -243,7 +243,7 @@ void complete_when_done(step& s) {
     millrace::erp_migration::TakeStockT none;
     none.run = s.next.collect_run;
     none.failed = reason.empty() ? "it does not answer" : reason;
-    s.d.tell<millrace::erp_migration::schema>(erp_migration::its_id, none, Lane::rest,
+    s.d.tell<millrace::erp_migration::schema>(erp_migration_id, none, Lane::rest,
                                               s.next.collects_for);
   }
   sr::RunCompletedT event;

@@ -7,10 +7,10 @@
 #include <set>
 
 #include "actors/common/draft.hpp"
-#include "actors/maintenance/work_center.hpp"
 #include "actors/masterdata/material_master.hpp"
 #include "actors/masterdata/supplier.hpp"
 #include "actors/policy/rules.hpp"
+#include "schemas/maintenance/work_center_kind.hpp"
 
 namespace millrace::actors {
 
@@ -133,7 +133,7 @@ void join_work_centers(step& s, const millrace::material::StateT& material,
   ms::JoinedT joined;
   joined.plant = plant;
   for (const auto& one : named)
-    if (!one.empty() && s.ctx.look_up<work_center>(one) != nullptr)
+    if (!one.empty() && s.ctx.look_up_state<millrace::work_center::schema>(one) != nullptr)
       s.d.tell<ms::schema>("work_center~" + one, joined);
 }
 
@@ -151,7 +151,7 @@ std::uint64_t ask_material(step& s, std::string_view id, const std::string& plan
 }
 
 std::uint64_t ask_work_center(step& s, std::string_view id, const std::string& plant) {
-  const auto* known = s.ctx.look_up<work_center>(id);
+  const auto* known = s.ctx.look_up_state<millrace::work_center::schema>(id);
   if (known == nullptr || known->name.empty()) return 0;
   millrace::work_center::TakeMasterT copy;
   copy.version = std::max<std::uint64_t>(1, s.next.version);

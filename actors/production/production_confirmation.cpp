@@ -8,7 +8,7 @@
 #include <string>
 #include <utility>
 
-#include "actors/platform/erp_migration.hpp"
+#include "actors/policy/dual_run.hpp"
 #include "schemas/production/order_kind.hpp"
 
 namespace millrace::actors {
@@ -94,7 +94,7 @@ void send(made& d, const pc::PostingT& posting, std::uint64_t number, const cont
 }
 
 const millrace::erp_migration::StateT* migration(context& ctx) {
-  return ctx.look_up<erp_migration>(erp_migration::its_id);
+  return ctx.look_up_state<millrace::erp_migration::schema>(erp_migration_id);
 }
 
 /// The plant that migrates to another ERP compares what both made of it.
@@ -110,7 +110,7 @@ void tell_migration(made& d, const pc::TransactionT& t, PostingStatus status,
   note.answer->status = status;
   note.answer->document = document;
   note.answer->reason = reason;
-  d.tell<millrace::erp_migration::schema>(erp_migration::its_id, note, Lane::confirmation,
+  d.tell<millrace::erp_migration::schema>(erp_migration_id, note, Lane::confirmation,
                                           t.mirrored_for);
 }
 
@@ -137,7 +137,7 @@ void send_first(made& d, const pc::PostingT& posting, std::uint64_t number, cont
     mirror.order = ctx.id();
     mirror.posting = std::make_unique<pc::PostingT>(posting);
     mirror.posting->after_final = false;
-    d.tell<millrace::erp_migration::schema>(erp_migration::its_id, mirror, Lane::confirmation);
+    d.tell<millrace::erp_migration::schema>(erp_migration_id, mirror, Lane::confirmation);
   }
   if (!may_wait(posting)) return;  // the order has it as sent from the start
   pc::TransactionT t;

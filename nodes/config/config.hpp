@@ -10,9 +10,9 @@
 #include <vector>
 
 #include "cluster/address.hpp"
-#include "nodes/gateway/core.hpp"
 #include "nodes/http/message.hpp"
 #include "nodes/ingress/auth.hpp"
+#include "nodes/ingress/settings.hpp"
 #include "schemas/common_generated.h"
 #include "schemas/result.hpp"
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "nodes/common/json_text.hpp"
+#include "nodes/common/wall_clock.hpp"
 #include "nodes/gateway/call.hpp"
 
 namespace millrace::gateway {
@@ -26,13 +27,6 @@ void answer_items(const call_ptr& c, const std::vector<T>& items, std::string_vi
     append_json_string(next, out);
   out += '}';
   c->json(200, std::move(out));
-}
-
-/// Wall clock of this node.
-[[nodiscard]] inline timestamp wall_clock() {
-  return timestamp::from_micros(std::chrono::duration_cast<std::chrono::microseconds>(
-                                    std::chrono::system_clock::now().time_since_epoch())
-                                    .count());
 }
 
 }  // namespace millrace::gateway

@@ -17,24 +17,11 @@
 #include "nodes/ingress/auth.hpp"
 #include "nodes/ingress/foreign_commands.hpp"
 #include "nodes/ingress/metrics.hpp"
+#include "nodes/ingress/replies.hpp"
+#include "nodes/ingress/settings.hpp"
 #include "schemas/model.hpp"
 
 namespace millrace::gateway {
-
-/// Settings of the gateway ([http] and [limits] of the configuration).
-struct settings {
-  std::size_t threads = 1;
-  std::size_t bulk_max = 1000;
-  std::uint32_t deadline_ms = 10'000;  // of a command, when the client asks for nothing else
-  std::uint32_t deadline_ms_max = 30'000;
-  std::uint32_t heartbeat_ms = 15'000;  // comment lines on live streams
-  std::size_t streams_max = 256;
-  std::size_t stream_bytes_max = 512 * 1024;  // read ahead for one slow reader
-  std::uint32_t genealogy_nodes_max = 10'000;
-  std::uint32_t stock_batches_max = 10'000;
-  bool open_metrics = true;            // /metrics without a token
-  bool references_must_exist = false;  // rule references.must_exist, for check-release
-};
 
 class event_hub;
 
@@ -73,10 +60,6 @@ template <class T>
 [[nodiscard]] std::string title_of(const schema_model& model, std::string_view code);
 /// "/v1/plants/{plant}/{collection}/{id}".
 [[nodiscard]] std::string path_of(const schema_model& model, const address& where);
-/// The HTTP status of an outcome: 200, 202 (parked, not known yet), or the refusal's.
-[[nodiscard]] int status_of(const reply& r);
-/// Exceptions are named across plants by "<plant>~<the plant's id>".
-[[nodiscard]] std::string public_exception_id(const std::string& plant, const std::string& id);
 /// Appends {"type","data":{…}} of one event of a decision.
 void append_event(const schema_model& model, const kind_model& kind, const packed& event,
                   std::string& out);

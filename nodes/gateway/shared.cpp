@@ -36,23 +36,6 @@ std::string path_of(const schema_model& model, const address& where) {
          (kind == nullptr ? where.kind : kind->collection) + '/' + encode_segment(where.id);
 }
 
-int status_of(const reply& r) {
-  switch (r.outcome) {
-    case engine::Outcome::accepted:
-      return http_status(r.code);
-    case engine::Outcome::pending:
-    case engine::Outcome::parked:
-      return 202;
-    case engine::Outcome::refused:
-      return http_status(r.code.empty() ? "kind.fault" : r.code);
-  }
-  return 500;
-}
-
-std::string public_exception_id(const std::string& plant, const std::string& id) {
-  return id.rfind(plant + '~', 0) == 0 ? id : plant + '~' + id;
-}
-
 void append_event(const schema_model& model, const kind_model& kind, const packed& event,
                   std::string& out) {
   json_object o(out);

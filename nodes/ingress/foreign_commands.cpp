@@ -5,7 +5,7 @@
 
 #include "actors/policy/ownership.hpp"
 #include "cluster/api/each_reply.hpp"
-#include "nodes/gateway/answers.hpp"
+#include "nodes/common/wall_clock.hpp"
 #include "schemas/errors.hpp"
 
 namespace millrace::gateway {

@@ -9,7 +9,7 @@
 
 #include "nodes/common/path.hpp"
 #include "nodes/common/utf8.hpp"
-#include "nodes/gateway/core.hpp"
+#include "nodes/ingress/replies.hpp"
 #include "schemas/fields.hpp"
 #include "schemas/json.hpp"
 

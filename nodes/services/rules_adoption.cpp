@@ -10,7 +10,7 @@
 #include "cluster/api/each_reply.hpp"
 #include "cluster/api/led_here.hpp"
 #include "nodes/common/correlation.hpp"
-#include "nodes/gateway/domain/rules.hpp"
+#include "nodes/services/rules_adoption.hpp"
 
 namespace millrace::gateway {
 namespace {

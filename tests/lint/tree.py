@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks of the tree that no compiler makes: layers point down only, files and functions stay small,
+"""Checks of the tree that no compiler makes: layers point down only, folders and functions stay small,
 names are snake_case, and no mark of unfinished work is left. Prints every finding; exit 1 when there is one."""
 
 import pathlib
@@ -7,15 +7,15 @@ import re
 import subprocess
 import sys
 
+from folders import crowding_findings, direction_findings
+
 LAYERS = {"schemas": 0, "cluster": 1, "actors": 2, "nodes": 3}
-FILE_LINES_MAX = 400
 FUNCTION_LINES_MAX = 70
 COLUMNS_MAX = 100
-# Files that may be longer, each with its reason.
+# Files whose functions may be longer, each with its reason.
 LONGER = {
     "tests/": "tests read top to bottom, one case after the other",
     "cluster/cell/cell_run.cpp": "one pass over an actor's stash: the steps of one class, read in their order",
-    "cluster/host/host.hpp": "one state machine: its inputs, outputs and all of its state in one place",
     "nodes/native/client_port.cpp": "one thread with its socket, its clients and their limits",
 }
 SOURCES = (".cpp", ".hpp", ".c", ".h")
@@ -60,10 +60,7 @@ def function_findings(path, lines):
 def size_findings(path, text):
     if any(str(path).startswith(p) or str(path) == p for p in LONGER):
         return
-    lines = text.splitlines()
-    if len(lines) > FILE_LINES_MAX:
-        yield f"{path}: {len(lines)} lines (at most {FILE_LINES_MAX}; a longer one is listed in tests/lint/tree.py with its reason)"
-    yield from function_findings(path, lines)
+    yield from function_findings(path, text.splitlines())
 
 
 def mark_findings(path, text):
@@ -75,7 +72,7 @@ def mark_findings(path, text):
 
 
 def main():
-    findings = []
+    findings = list(crowding_findings(path for path in tracked() if path.suffix in SOURCES))
     for path in tracked():
         if path.suffix not in SOURCES:
             continue
@@ -86,7 +83,7 @@ def main():
             findings.append(f"{path}:1: a file starts with what it is and why")
         if not re.fullmatch(r"[a-z0-9_.]+", path.name):
             findings.append(f"{path}: file names are snake_case")
-        for check in (layer_findings, size_findings, mark_findings):
+        for check in (layer_findings, direction_findings, size_findings, mark_findings):
             findings.extend(check(path, text))
     for finding in findings:
         print(finding)
