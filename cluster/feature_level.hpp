@@ -27,6 +27,8 @@ enum class feature : level_number {
   invitations = 2,
   late_lots = 2,
   holds_in_transit = 2,
+  connectors = 3,
+  plant_data = 3,
 };
 
 struct feature_note {
@@ -43,6 +45,8 @@ inline constexpr std::array features{
     feature_note{feature::late_lots,
                  "a lot that comes after its consumption is linked to what was made meanwhile"},
     feature_note{feature::holds_in_transit, "a hold waits for stock that is on its way"},
+    feature_note{feature::connectors, "replicated endpoints, inputs and unknown delivery outcomes"},
+    feature_note{feature::plant_data, "orders, lots, holds and inspections of any size"},
 };
 
 struct program_levels {

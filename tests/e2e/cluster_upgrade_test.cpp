@@ -60,7 +60,7 @@ void check_refused(cluster& c, std::size_t n) {
   c.install(MILLRACE_PREVIOUS);
   c.start(n);
   BOOST_TEST(c.wait_end(n) == exit_unavailable);
-  BOOST_TEST(c.log(n).find("works at feature level 2, this program (0.1.0-previous) reaches "
+  BOOST_TEST(c.log(n).find("works at feature level 3, this program (0.1.0-previous) reaches "
                            "level 1") != std::string::npos,
              c.log(n));
 }
@@ -86,11 +86,11 @@ BOOST_AUTO_TEST_CASE(a_new_program_comes_node_by_node_and_no_request_fails) {
   });
   replace(c, 2, MILLRACE_PREVIOUS);
   for (std::size_t n = 1; n <= nodes; ++n) replace(c, n, MILLRACE_PROGRAM);
-  BOOST_TEST(upgrade(c).find("still works at feature level 1 of 2") != std::string::npos);
+  BOOST_TEST(upgrade(c).find("still works at feature level 1 of 3") != std::string::npos);
   BOOST_TEST(starts(c) == 0u);
   BOOST_TEST(upgrade(c, " --finish --reason well") == "no upgrade is under way\n");
   for (std::size_t n = 1; n <= nodes; ++n)
-    c.eventually("node " + std::to_string(n) + " knows", [&] { return level(c, n) == "2"; });
+    c.eventually("node " + std::to_string(n) + " knows", [&] { return level(c, n) == "3"; });
   sending.end();
   machine.end();
   for (const auto& w : sending.wrong()) BOOST_TEST(false, w);
