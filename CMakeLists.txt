@@ -1,17 +1,20 @@
-# Millrace: one library per layer (schemas <- cluster <- actors <- nodes), one program, one test program per test file.
+# Millrace: one library per layer (schemas <- cluster <- actors <- nodes), one program, one test binary per test folder.
 cmake_minimum_required(VERSION 3.25)
 project(millrace LANGUAGES C CXX)
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 list(APPEND CMAKE_MODULE_PATH "${CMAKE_SOURCE_DIR}/cmake")
 
 find_program(CCACHE ccache)
 if(CCACHE)
   set(CMAKE_C_COMPILER_LAUNCHER "${CCACHE}")
-  set(CMAKE_CXX_COMPILER_LAUNCHER "${CCACHE}")
+  # Without these settings ccache skips everything that uses a precompiled header.
+  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_DEPEND=1 "${CCACHE}")
+  add_compile_options("$<$<COMPILE_LANG_AND_ID:CXX,Clang>:SHELL:-Xclang -fno-pch-timestamp>")
 endif()
 find_program(MOLD mold)
 if(MOLD)
@@ -20,6 +23,7 @@ if(MOLD)
 endif()
 
 find_package(Threads REQUIRED)
+find_package(Python3 REQUIRED COMPONENTS Interpreter)
 find_package(PkgConfig REQUIRED)
 find_package(CAF REQUIRED)
 find_package(FlatBuffers REQUIRED)
@@ -38,13 +42,20 @@ find_path(RAFT_INCLUDE raft.h REQUIRED)
 
 # Warnings are errors for our own code; what is generated or a dependency's is included as a system header.
 add_library(millrace_options INTERFACE)
-target_compile_options(millrace_options INTERFACE -Wall -Wextra -Wpedantic -Wshadow -Werror)
-if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
-  # Debian 13's takes a look-up in the compiled schema for a read of nothing.
+target_compile_options(millrace_options INTERFACE -Wall -Wextra -Wpedantic $<$<CXX_COMPILER_ID:GNU>:-Wshadow> -Werror)
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+  # False positives: GCC 14 on a look-up in the compiled schema, GCC 12 on a comparison of vectors.
   target_compile_options(millrace_options INTERFACE -Wno-stringop-overread)
 endif()
+# Clang warns inside libstdc++ 12's stable_sort, and about the macro that makes raft.h readable as C++.
+target_compile_options(millrace_options INTERFACE "$<$<CXX_COMPILER_ID:Clang>:-Wno-deprecated-declarations;-Wno-keyword-macro>")
 target_include_directories(millrace_options INTERFACE "${CMAKE_SOURCE_DIR}")
 target_link_libraries(millrace_options INTERFACE Threads::Threads)
+target_include_directories(millrace_options SYSTEM INTERFACE "${CMAKE_BINARY_DIR}/gen")
+# GCC mistakes a source that a unity unit includes for a header.
+target_compile_options(millrace_options INTERFACE $<$<COMPILE_LANG_AND_ID:CXX,GNU>:-Wno-subobject-linkage>)
+include(forwarding_headers)
+include(layers)
 
 add_subdirectory(schemas)
 add_subdirectory(cluster)

@@ -1,10 +1,9 @@
-file(GLOB SOURCES CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/*.cpp" "${CMAKE_CURRENT_SOURCE_DIR}/*.c" "${CMAKE_CURRENT_SOURCE_DIR}/*/*.cpp")
-if(NOT SOURCES)  # an empty layer still links
-  file(WRITE "${CMAKE_CURRENT_BINARY_DIR}/anchor.cpp" "")
-  set(SOURCES "${CMAKE_CURRENT_BINARY_DIR}/anchor.cpp")
-endif()
+file(GLOB_RECURSE SOURCES CONFIGURE_DEPENDS *.cpp)
+# Users' kinds directly in this folder are compiled one by one.
+file(GLOB apart *.cpp)
+file(GLOB c_sources CONFIGURE_DEPENDS *.c)
 
-# Each kind named in registry.cpp is made in a translation unit of its own: all in one take minutes and 3 GB.
+# Each kind named in registry.cpp is instantiated in a source of its own, which joins a unit of its domain.
 set(MADE "${CMAKE_CURRENT_BINARY_DIR}/made")
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS registry.cpp)
 file(STRINGS registry.cpp lines REGEX "make_kind<[a-z_]+>")
@@ -13,13 +12,18 @@ foreach(line IN LISTS lines)
   string(REGEX REPLACE ".*make_kind<([a-z_]+)>.*" "\\1" kind "${line}")
   set(made "std::unique_ptr<kind> make_kind<actors::${kind}>(const schema_model&)")
   string(APPEND declared "namespace millrace::actors { struct ${kind}; }\nnamespace millrace { extern template ${made}; }\n")
-  file(GLOB_RECURSE header RELATIVE "${CMAKE_SOURCE_DIR}" "${kind}.hpp")
-  file(CONFIGURE OUTPUT "${MADE}/${kind}.cpp"
-       CONTENT "#include \"${header}\"\n#include \"cluster/kind.hpp\"\nnamespace millrace { template ${made}; }\n" @ONLY)
-  list(APPEND SOURCES "${MADE}/${kind}.cpp")
+  file(GLOB_RECURSE header RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" "${kind}.hpp")
+  if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/${kind}.hpp")
+    set(header "${kind}.hpp")
+  endif()
+  string(REGEX REPLACE "hpp$" "cpp" source "${MADE}/${header}")
+  file(CONFIGURE OUTPUT "${source}"
+       CONTENT "#include \"actors/${header}\"\n#include \"cluster/kind.hpp\"\nnamespace millrace { template ${made}; }\n" @ONLY)
+  list(APPEND SOURCES "${source}")
 endforeach()
 file(CONFIGURE OUTPUT "${MADE}/kinds_declared.hpp" CONTENT "${declared}" @ONLY)
 
-add_library(millrace_actors STATIC ${SOURCES})
+millrace_layer(millrace_actors SOURCES ${SOURCES} APART ${apart} COLD "^actors/(made/)?(${MILLRACE_COLD_KINDS})")
+target_sources(millrace_actors PRIVATE ${c_sources})
 target_include_directories(millrace_actors PRIVATE "${MADE}")
 target_link_libraries(millrace_actors PUBLIC millrace_cluster)

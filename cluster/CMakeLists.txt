@@ -1,5 +1,8 @@
-file(GLOB_RECURSE SOURCES CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/*.cpp" "${CMAKE_CURRENT_SOURCE_DIR}/*.c" "${CMAKE_CURRENT_SOURCE_DIR}/*/*.cpp")
-add_library(millrace_cluster STATIC ${SOURCES})
+file(GLOB_RECURSE SOURCES CONFIGURE_DEPENDS *.cpp)
+# feature_level.cpp stays apart, so that millrace_previous can replace it.
+millrace_layer(millrace_cluster SOURCES ${SOURCES} APART "${CMAKE_CURRENT_SOURCE_DIR}/feature_level.cpp"
+               COLD "^cluster/(control|snapshot)/")
+target_sources(millrace_cluster PRIVATE raft/raft_sizes.c)
 target_include_directories(millrace_cluster SYSTEM PRIVATE "${RAFT_INCLUDE}")
 
 # LMDB has no seam for its writes: a copy of its archive calls ours (lmdb_store.cpp).

@@ -1,9 +1,5 @@
-file(GLOB_RECURSE SOURCES CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/*.cpp" "${CMAKE_CURRENT_SOURCE_DIR}/*.c" "${CMAKE_CURRENT_SOURCE_DIR}/*/*.cpp")
+file(GLOB_RECURSE SOURCES CONFIGURE_DEPENDS *.cpp)
 list(FILTER SOURCES EXCLUDE REGEX "nodes/cli/main\\.cpp$")
-if(NOT SOURCES)  # an empty layer still links
-  file(WRITE "${CMAKE_CURRENT_BINARY_DIR}/anchor.cpp" "")
-  set(SOURCES "${CMAKE_CURRENT_BINARY_DIR}/anchor.cpp")
-endif()
 # The simulators' mappings and the scenarios are built in, so that the program needs no files beside it.
 set(built_in "// Generated from config/mappings.\n#include \"nodes/simulators/built_in_mapping.hpp\"\nstd::string_view millrace::simulator::built_in_mapping(std::string_view name) {\n")
 file(GLOB mappings CONFIGURE_DEPENDS "${CMAKE_SOURCE_DIR}/config/mappings/*_simulator.json")
@@ -24,16 +20,21 @@ foreach(scenario IN LISTS scenarios)
   string(APPEND built_in "      {\"${name}\", R\"scenario(${text})scenario\"},\n")
 endforeach()
 file(GENERATE OUTPUT "${CMAKE_BINARY_DIR}/gen/nodes/built_in_scenarios.cpp" CONTENT "${built_in}  };\n  return all;\n}\n")
-list(APPEND SOURCES "${CMAKE_BINARY_DIR}/gen/nodes/built_in_mapping.cpp" "${CMAKE_BINARY_DIR}/gen/nodes/built_in_scenarios.cpp")
-add_library(millrace_nodes STATIC ${SOURCES})
-# With sanitizers the engine and the kinds are optimized, for the simulation; here it would only cost build time.
-target_compile_options(millrace_nodes PRIVATE $<$<CONFIG:Debug>:-O0>)
+string(JOIN "|" cold_paths audit/ backup/ cli/ config/ demo/ fallback/ gateway/admin/ joining/ onboarding/ simulators/)
+millrace_layer(millrace_nodes SOURCES ${SOURCES} COLD "^gen/|^nodes/(${cold_paths})"
+               APART "${CMAKE_BINARY_DIR}/gen/nodes/built_in_mapping.cpp" "${CMAKE_BINARY_DIR}/gen/nodes/built_in_scenarios.cpp")
 target_link_libraries(millrace_nodes PUBLIC millrace_actors Boost::headers OpenSSL::SSL CURL::libcurl PkgConfig::ZMQ
                       prometheus-cpp::core simdjson::simdjson CLI11::CLI11 tomlplusplus::tomlplusplus)
+# Libraries of the connectors and file readers.
+pkg_check_modules(CONNECTOR_LIBRARIES REQUIRED IMPORTED_TARGET pugixml libxml-2.0 lua5.4-c++)
+target_link_libraries(millrace_nodes PUBLIC PkgConfig::CONNECTOR_LIBRARIES)
 if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/cli/main.cpp")
   add_library(millrace_main OBJECT cli/main.cpp)
   target_link_libraries(millrace_main PRIVATE millrace_nodes)
-  add_executable(millrace $<TARGET_OBJECTS:millrace_main>)
+  target_compile_options(millrace_main PRIVATE ${MILLRACE_OPTIONS_cold})
+  # Hot objects come first: the linker keeps the first copy of an inline function, which must be the optimised one.
+  add_executable(millrace $<TARGET_OBJECTS:millrace_cluster_hot> $<TARGET_OBJECTS:millrace_schemas_hot>
+                 $<TARGET_OBJECTS:millrace_actors_hot> $<TARGET_OBJECTS:millrace_nodes_hot> $<TARGET_OBJECTS:millrace_main>)
   target_link_libraries(millrace PRIVATE millrace_nodes)
   # A request is allocated on one thread and freed on another, where glibc's caches do not help: jemalloc is a fifth
   # faster under load and gives memory back (bench/README.md). Sanitizers and debuggers keep the allocator they know.

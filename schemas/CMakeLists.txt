@@ -71,9 +71,10 @@ add_custom_target(millrace_generated DEPENDS ${generated} ${kind_headers} "${GEN
 
 file(GLOB SOURCES CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/*.cpp")
 list(FILTER SOURCES EXCLUDE REGEX "(kindgen|splitgen)\\.cpp$")
-add_library(millrace_schemas STATIC ${SOURCES} ${generated_sources} "${GEN}/embedded_schema.S")
-set_source_files_properties(${generated_sources} PROPERTIES COMPILE_OPTIONS "-w;-fno-sanitize=undefined")
+millrace_layer(millrace_schemas SOURCES ${SOURCES} APART ${generated_sources}
+               COLD "^schemas/(asyncapi|openapi|evolution|model_check)|^gen/schemas/(${MILLRACE_COLD_KINDS})")
+target_sources(millrace_schemas PRIVATE "${GEN}/embedded_schema.S")
+set_source_files_properties(${generated_sources} PROPERTIES COMPILE_OPTIONS "-w")
 set_source_files_properties("${GEN}/embedded_schema.S" PROPERTIES OBJECT_DEPENDS "${GEN}/all.bfbs")
 add_dependencies(millrace_schemas millrace_generated)
-target_include_directories(millrace_schemas SYSTEM PUBLIC "${GEN}")
-target_link_libraries(millrace_schemas PUBLIC millrace_options flatbuffers PRIVATE simdjson::simdjson PkgConfig::UTF8PROC PkgConfig::XXHASH)
+target_link_libraries(millrace_schemas PUBLIC millrace_options flatbuffers PRIVATE simdjson::simdjson PkgConfig::UTF8PROC PkgConfig::XXHASH cctz)

@@ -49,6 +49,9 @@ int main(int argc, char** argv) {
   constexpr std::string_view marked = "inline ";
   for (std::string line; std::getline(in, line);) {
     if (!line.starts_with(marked)) {
+      // With an initializer, Clang needs the element type, which flatc may define later.
+      if (line.starts_with("  std::vector<") && line.ends_with("{};"))
+        line.erase(line.size() - 3, 2);
       header << line << '\n';
       if (of_namespace(line)) source << line << '\n';
       continue;

@@ -33,7 +33,7 @@ def guards():
 
 def cases():
     """(program, case, text) of every test case that may switch a guard."""
-    for path in sorted(TESTS.glob("*_test.cpp")):
+    for path in sorted(TESTS.rglob("*_test.cpp")):
         text = path.read_text(encoding="utf-8")
         if "guards" not in text and "group.on." not in text:
             continue

@@ -11,6 +11,7 @@ import tempfile
 import time
 
 TEMPLATE = "tests/plant_test"  # any test of the actors layer: how it is compiled and linked is how ours is
+TEMPLATE_SOURCE = "tests/actors/policy/plant_test.cpp"
 
 
 def blocks(text):
@@ -40,7 +41,7 @@ def main():
         sys.exit("tutorial: the line for actors/registry.cpp is not like the lines there")
 
     commands = run(["ninja", "-C", build, "-t", "commands", TEMPLATE]).splitlines()
-    compile_line = next(c for c in commands if f"{source}/{TEMPLATE}.cpp" in c)
+    compile_line = next(c for c in commands if f"{source}/{TEMPLATE_SOURCE}" in c)
     link_line = next(c for c in commands if re.search(rf"-o {TEMPLATE}( |$)", c))
 
     with tempfile.TemporaryDirectory() as place:
@@ -69,7 +70,7 @@ def main():
         for path in sorted(p for p in files if p.endswith(".cpp")):
             out = str(work / (pathlib.Path(path).stem + ".o"))
             line = re.sub(r" -MD -MT \S+ -MF \S+", "", compile_line)
-            line = line.replace(f"{source}/{TEMPLATE}.cpp", str(work / path))
+            line = line.replace(f"{source}/{TEMPLATE_SOURCE}", str(work / path))
             line = re.sub(r" -o \S+", f" -o {out}", line).replace(f"-I{source}", f"-I{work} -I{source} -isystem {gen}")
             run(line, shell=True, cwd=build)
             objects.append(out)

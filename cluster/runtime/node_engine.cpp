@@ -9,6 +9,7 @@
 
 #include "cluster/api/placement.hpp"
 #include "cluster/base/check.hpp"
+#include "cluster/runtime/plant_shell.hpp"
 #include "cluster/runtime/shared_budget.hpp"
 #include "cluster/storage/logged_store.hpp"
 

@@ -15,9 +15,6 @@
 #include <thread>
 #include <vector>
 
-#include <caf/actor_system.hpp>
-#include <caf/actor_system_config.hpp>
-
 #include "cluster/api/engine.hpp"
 #include "cluster/api/entry_source.hpp"
 #include "cluster/api/level_gate.hpp"
@@ -31,7 +28,9 @@
 #include "cluster/runtime/inflight.hpp"
 #include "cluster/runtime/plant_cut.hpp"
 #include "cluster/runtime/plant_mail.hpp"
-#include "cluster/runtime/plant_shell.hpp"
+#include "cluster/runtime/plant_world.hpp"
+#include "cluster/runtime/right_of_way.hpp"
+#include "cluster/runtime/supervision_limits.hpp"
 #include "cluster/snapshot/backup_desk.hpp"
 #include "cluster/snapshot/snapshot_service.hpp"
 #include "cluster/state/identity.hpp"
@@ -40,7 +39,14 @@
 #include "cluster/transport/peer_bulk.hpp"
 #include "cluster/transport/peer_link.hpp"
 
+namespace caf {
+class actor_system;
+class actor_system_config;
+}  // namespace caf
+
 namespace millrace {
+
+class plant_shell;
 
 /// A system that has an endpoint at a plant, or at all of them ("*").
 struct endpoint_binding {

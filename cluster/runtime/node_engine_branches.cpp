@@ -6,6 +6,7 @@
 
 #include "cluster/api/placement.hpp"
 #include "cluster/runtime/node_engine.hpp"
+#include "cluster/runtime/plant_shell.hpp"
 
 namespace millrace {
 

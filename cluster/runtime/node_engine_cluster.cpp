@@ -7,6 +7,7 @@
 #include "cluster/api/refused_member.hpp"
 #include "cluster/runtime/node_engine.hpp"
 #include "cluster/runtime/node_engine_gather.hpp"
+#include "cluster/runtime/plant_shell.hpp"
 
 namespace millrace {
 

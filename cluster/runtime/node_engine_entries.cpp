@@ -2,6 +2,7 @@
 #include "cluster/api/answer_once.hpp"
 #include "cluster/journal/journal_entries.hpp"
 #include "cluster/runtime/node_engine.hpp"
+#include "cluster/runtime/plant_shell.hpp"
 
 namespace millrace {
 

@@ -5,6 +5,7 @@
 #include <iterator>
 
 #include "cluster/runtime/node_engine.hpp"
+#include "cluster/runtime/plant_shell.hpp"
 
 namespace millrace {
 

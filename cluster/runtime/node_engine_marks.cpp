@@ -6,6 +6,7 @@
 
 #include "cluster/journal/journal_rows.hpp"
 #include "cluster/runtime/node_engine.hpp"
+#include "cluster/runtime/plant_shell.hpp"
 
 namespace millrace {
 

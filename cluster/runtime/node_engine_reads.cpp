@@ -5,6 +5,7 @@
 
 #include "cluster/runtime/node_engine.hpp"
 #include "cluster/runtime/node_engine_gather.hpp"
+#include "cluster/runtime/plant_shell.hpp"
 
 namespace millrace {
 

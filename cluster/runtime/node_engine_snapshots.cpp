@@ -6,6 +6,7 @@
 #include <spdlog/spdlog.h>
 
 #include "cluster/runtime/node_engine.hpp"
+#include "cluster/runtime/plant_shell.hpp"
 
 namespace millrace {
 

@@ -16,6 +16,7 @@
 
 #include <caf/actor.hpp>
 #include <caf/actor_system.hpp>
+#include <caf/actor_system_config.hpp>
 #include <caf/event_based_actor.hpp>
 
 #include "cluster/base/clock.hpp"
@@ -28,6 +29,7 @@
 #include "cluster/runtime/plant_mail.hpp"
 #include "cluster/runtime/plant_world.hpp"
 #include "cluster/runtime/right_of_way.hpp"
+#include "cluster/runtime/supervision_limits.hpp"
 #include "cluster/snapshot/snapshot_file.hpp"
 #include "cluster/state/state_io.hpp"
 
@@ -69,13 +71,6 @@ class late_journal final : public journal_reader {
  private:
   store& store_;
   std::atomic<group_number> group_{0};
-};
-
-/// Limits of supervision: beyond them the plant steps back instead of failing over and over.
-struct supervision_limits {
-  std::size_t losses_max = 50;          // of entities of one plant within the window,
-  std::int64_t window_us = 10'000'000;  // then it refuses requests
-  std::int64_t rest_us = 10'000'000;    // for this long (503 with Retry-After)
 };
 
 class plant_shell final : public group_listener,

@@ -22,7 +22,14 @@ class json_value {
     std::string text;
     bool operator==(const number&) const = default;
   };
-  struct member;
+  /// A template, so that it is complete wherever a compiler instantiates `object`.
+  template <class Value>
+  struct member_of {
+    std::string key;
+    Value value;
+    bool operator==(const member_of&) const = default;
+  };
+  using member = member_of<json_value>;
   using array = std::vector<json_value>;
   using object = std::vector<member>;  // in the order of the document
 
@@ -86,12 +93,6 @@ class json_value {
 
  private:
   std::variant<std::nullptr_t, bool, number, std::string, array, object> held_ = nullptr;
-};
-
-struct json_value::member {
-  std::string key;
-  json_value value;
-  bool operator==(const member&) const = default;
 };
 
 }  // namespace millrace

@@ -7,7 +7,7 @@ import pathlib
 import re
 import sys
 
-CATALOGUES = [pathlib.Path("schemas/errors.hpp"), pathlib.Path("nodes/cli/program_errors.hpp")]
+CATALOGUES = [pathlib.Path("schemas/errors.hpp"), *sorted(pathlib.Path("nodes").rglob("*_errors.hpp"))]
 ENTRY = re.compile(r'(?:error_entry|program_error)\{(\d+),\s*"([^"]+)"')
 KIND = re.compile(r'\(kind:"(\w+)"')
 ENUM = re.compile(r"^enum Refusal\b[^{]*\{(.*?)^\}", re.S | re.M)
@@ -49,7 +49,7 @@ def refusals():
 
 
 def named_in_tests():
-    files = [p for p in pathlib.Path("tests").rglob("*") if p.suffix in (".cpp", ".hpp", ".txt")]
+    files = [p for p in pathlib.Path("tests").rglob("*") if p.suffix in (".cpp", ".hpp", ".txt") or p.name.endswith("_test.py")]
     text = "\n".join(p.read_text(encoding="utf-8", errors="replace") for p in files).replace("\\n", " ")
     return set(re.findall(r"(?<![\w.])[a-z_]+\.[a-z_0-9]+(?![\w.])", text))
 

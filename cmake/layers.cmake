@@ -1,0 +1,65 @@
+# How a layer's library is compiled: unity groups, a precompiled header, and two optimisation levels.
+# Hot code is on the path of commands, deliveries or bulk input. Cold code gets -Og in optimised builds,
+# which halves its compile time.
+option(MILLRACE_UNITY "Compile sources in unity groups with a precompiled header" ON)
+set(MILLRACE_OPTIONS_hot "")
+set(MILLRACE_OPTIONS_cold $<$<NOT:$<CONFIG:Debug>>:-Og>)
+# Kinds that see few commands, as paths below actors/ and schemas/.
+string(JOIN "|" MILLRACE_COLD_KINDS system/ platform/ maintenance/ masterdata/ logistics/ inventory/stock_reconciliation
+       "production/(recipe|batch_r)" "quality/(batch_release|capa|nonconformance|supplier)")
+
+# Replaces the sources in the variable `list` with unity units. `mode` is that of unity.py.
+function(millrace_unity mode name list)
+  execute_process(COMMAND "${Python3_EXECUTABLE}" "${CMAKE_SOURCE_DIR}/cmake/unity.py" ${mode}
+                          "${CMAKE_CURRENT_BINARY_DIR}/unity/${name}" ${${list}}
+                  OUTPUT_VARIABLE units COMMAND_ERROR_IS_FATAL ANY)
+  set(${list} ${units} PARENT_SCOPE)
+endfunction()
+
+# A target that only owns a precompiled header: cmake/precompiled.hpp and the further headers given.
+function(millrace_precompiled target)
+  file(CONFIGURE OUTPUT "${CMAKE_BINARY_DIR}/empty.cpp" CONTENT "")
+  add_library(${target} OBJECT "${CMAKE_BINARY_DIR}/empty.cpp")
+  target_link_libraries(${target} PRIVATE millrace_options)
+  target_precompile_headers(${target} PRIVATE "${CMAKE_SOURCE_DIR}/cmake/precompiled.hpp" ${ARGN})
+  add_dependencies(${target} millrace_generated)
+endfunction()
+
+foreach(heat hot cold)
+  millrace_precompiled(millrace_precompiled_${heat})
+  target_compile_options(millrace_precompiled_${heat} PRIVATE ${MILLRACE_OPTIONS_${heat}})
+endforeach()
+
+# millrace_layer(TARGET [COLD regex] SOURCES grouped... APART ungrouped...)
+# Makes the static library TARGET. COLD is matched against paths relative to the source or build root.
+function(millrace_layer target)
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" COLD "SOURCES;APART")
+  add_library(${target} STATIC)
+  list(REMOVE_ITEM arg_SOURCES "" ${arg_APART})
+  foreach(set SOURCES APART)
+    foreach(source IN LISTS arg_${set})
+      string(REPLACE "${CMAKE_BINARY_DIR}/" "" path "${source}")
+      string(REPLACE "${CMAKE_SOURCE_DIR}/" "" path "${path}")
+      if(path MATCHES "${arg_COLD}")
+        list(APPEND cold_${set} "${source}")
+      else()
+        list(APPEND hot_${set} "${source}")
+      endif()
+    endforeach()
+  endforeach()
+  foreach(heat hot cold)
+    set(part ${target}_${heat})
+    add_library(${part} OBJECT)
+    if(MILLRACE_UNITY)
+      millrace_unity(sources ${heat} ${heat}_SOURCES)
+      target_precompile_headers(${part} REUSE_FROM millrace_precompiled_${heat})
+    endif()
+    target_sources(${part} PRIVATE ${${heat}_SOURCES} ${${heat}_APART})
+    target_link_libraries(${part} PRIVATE millrace_options)
+    target_compile_options(${part} PRIVATE ${MILLRACE_OPTIONS_${heat}})
+    target_compile_definitions(${part} PRIVATE $<TARGET_PROPERTY:${target},COMPILE_DEFINITIONS>)
+    target_include_directories(${part} PRIVATE $<TARGET_PROPERTY:${target},INCLUDE_DIRECTORIES>)
+    add_dependencies(${part} millrace_generated)
+    target_sources(${target} PRIVATE $<TARGET_OBJECTS:${part}>)
+  endforeach()
+endfunction()
