@@ -23,7 +23,10 @@ foreach(line IN LISTS lines)
 endforeach()
 file(CONFIGURE OUTPUT "${MADE}/kinds_declared.hpp" CONTENT "${declared}" @ONLY)
 
-millrace_layer(millrace_actors SOURCES ${SOURCES} APART ${apart} COLD "^actors/(made/)?(${MILLRACE_COLD_KINDS})")
+millrace_layer(millrace_actors SOURCES ${SOURCES} APART ${apart} COLD "^actors/(made/)?(${MILLRACE_COLD_KINDS})"
+               PRECOMPILE ../cluster/kind.hpp <schemas/inventory/batch_kind.hpp> <schemas/masterdata/material_kind.hpp>
+                          <schemas/platform/plant_kind.hpp> <schemas/platform/rule_set_kind.hpp>)
+set_source_files_properties(${apart} PROPERTIES SKIP_PRECOMPILE_HEADERS ON)
 target_sources(millrace_actors PRIVATE ${c_sources})
 target_include_directories(millrace_actors PRIVATE "${MADE}")
 target_link_libraries(millrace_actors PUBLIC millrace_cluster)

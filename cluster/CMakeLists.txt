@@ -1,7 +1,7 @@
 file(GLOB_RECURSE SOURCES CONFIGURE_DEPENDS *.cpp)
 # feature_level.cpp stays apart, so that millrace_previous can replace it.
 millrace_layer(millrace_cluster SOURCES ${SOURCES} APART "${CMAKE_CURRENT_SOURCE_DIR}/feature_level.cpp"
-               COLD "^cluster/(control|snapshot)/")
+               COLD "^cluster/(control|snapshot)/" PRECOMPILE kind.hpp api/engine.hpp <spdlog/spdlog.h>)
 target_sources(millrace_cluster PRIVATE raft/raft_sizes.c)
 target_include_directories(millrace_cluster SYSTEM PRIVATE "${RAFT_INCLUDE}")
 

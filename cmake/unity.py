@@ -23,23 +23,26 @@ ANONYMOUS = re.compile(r"^namespace \{$(.*?)^\}  $", re.M | re.S)  # its closing
 ALIAS = re.compile(r"^(?:using (?:[\w:]+::)?|namespace )(\w+)(?: =[^;]*)?;", re.M)
 DIRECTIVE = re.compile(r"^using (?:namespace|enum) [\w:]+;", re.M)
 TYPE = re.compile(r"^(?:struct|class|enum class|enum|concept) (\w+)", re.M)
+INCLUDE = re.compile(r'^#include "(.*)"', re.M)
 DEFINED_TYPE = re.compile(r"^(?:struct|class) (\w+) [^;]*\{", re.M)
 DECLARED = re.compile(r"^(?!using |namespace |template |struct |class |enum )[\w\[][^=({;]*?[ &*\n](\w+)(\(| =|\{|;|\[)", re.M)
 UNQUALIFIED = re.compile(r"(?<![\w.])(?<!->)(?<!::)([A-Za-z_]\w*)([(<]?)")
 
 
 @functools.cache
-def header_types(header: str) -> frozenset[tuple[str, str]]:
-    """(type, header) for the types that one of the project's headers declares, includes followed."""
+def read_header(header: str) -> tuple[list[str], list[str]]:
+    """The types that one of the project's headers defines, and the headers it includes."""
     path = ROOT / header
-    if not path.exists():
-        return frozenset()
-    text = path.read_text(encoding="utf-8")
-    return included_types(text) | {(name, header) for name in DEFINED_TYPE.findall(text)}
+    text = path.read_text(encoding="utf-8") if path.exists() else ""
+    return DEFINED_TYPE.findall(text), INCLUDE.findall(text)
 
 
-def included_types(text: str) -> frozenset[tuple[str, str]]:
-    return frozenset().union(*map(header_types, re.findall(r'^#include "(.*)"', text, re.M)))
+def included_types(text: str) -> set[tuple[str, str]]:
+    """(type, header) for every type that a source sees through its includes."""
+    headers = INCLUDE.findall(text)
+    for header in headers:
+        headers += [other for other in read_header(header)[1] if other not in headers]
+    return {(name, header) for header in headers for name in read_header(header)[0]}
 
 
 class Source:

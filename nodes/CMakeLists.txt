@@ -22,6 +22,7 @@ endforeach()
 file(GENERATE OUTPUT "${CMAKE_BINARY_DIR}/gen/nodes/built_in_scenarios.cpp" CONTENT "${built_in}  };\n  return all;\n}\n")
 string(JOIN "|" cold_paths audit/ backup/ cli/ config/ demo/ fallback/ gateway/admin/ joining/ onboarding/ simulators/)
 millrace_layer(millrace_nodes SOURCES ${SOURCES} COLD "^gen/|^nodes/(${cold_paths})"
+               PRECOMPILE ../cluster/api/engine.hpp common/json_value.hpp <spdlog/spdlog.h>
                APART "${CMAKE_BINARY_DIR}/gen/nodes/built_in_mapping.cpp" "${CMAKE_BINARY_DIR}/gen/nodes/built_in_scenarios.cpp")
 target_link_libraries(millrace_nodes PUBLIC millrace_actors Boost::headers OpenSSL::SSL CURL::libcurl PkgConfig::ZMQ
                       prometheus-cpp::core simdjson::simdjson CLI11::CLI11 tomlplusplus::tomlplusplus)

@@ -19,7 +19,8 @@ bool has(std::string_view text, std::string_view part) {
 bool may_leave(std::string_view signature) {
   return has(signature, "::UnPack(") || has(signature, "::UnPackTo(") ||
          has(signature, "::Pack(") || has(signature, "Union::") || has(signature, "T *_o,") ||
-         signature.starts_with("bool Verify");
+         signature.starts_with("bool Verify") || has(signature, "T &o)") ||
+         has(signature, "T::operator=(");
 }
 
 /// Builds a table from C strings: nothing here calls it.

@@ -7,8 +7,11 @@ target_compile_definitions(millrace_test_options INTERFACE BOOST_TEST_DYN_LINK M
 target_link_libraries(millrace_test_options INTERFACE Boost::unit_test_framework rapidcheck)
 add_library(millrace_test_main STATIC support/main.cpp)
 target_link_libraries(millrace_test_main PUBLIC millrace_test_options)
-millrace_precompiled(millrace_precompiled_tests <boost/test/unit_test.hpp>)
-target_link_libraries(millrace_precompiled_tests PRIVATE millrace_test_options)
+file(CONFIGURE OUTPUT empty.cpp CONTENT "")
+add_library(millrace_precompiled_tests OBJECT "${CMAKE_CURRENT_BINARY_DIR}/empty.cpp")
+target_precompile_headers(millrace_precompiled_tests PRIVATE ../cmake/precompiled.hpp <boost/test/unit_test.hpp>)
+add_dependencies(millrace_precompiled_tests millrace_generated)
+target_link_libraries(millrace_precompiled_tests PRIVATE millrace_options millrace_test_options)
 
 # The first line of a test names the layer that it links, "// layer: schemas|cluster|actors|nodes" (default actors).
 # "; starts the program" in that line marks an end-to-end test.
