@@ -257,7 +257,15 @@ struct attempt {
   std::shared_ptr<const bytes> body;
   std::uint32_t attempt = 1;
   timestamp filed_at;
-  std::uint32_t timeout_ms = 5'000;
+  /// The endpoint's timeout. The outbox abandons the whole attempt after twice this time.
+  std::uint32_t timeout_ms = 30'000;
+  /// `id` without the suffix that an edit adds. Store and look up the booking under this.
+  std::string reference = {};
+  /// An earlier attempt, by this leader or another, may have been booked: look it up first.
+  bool may_repeat = false;
+  /// With `may_repeat`: time since that attempt ended or this leader took over. While it is short,
+  /// the other system may still be processing the earlier request.
+  std::uint32_t repeat_age_ms = 0;
 };
 struct attempt_result {
   enum class verdict : std::uint8_t {
@@ -275,12 +283,35 @@ struct attempt_result {
   /// False: it says nothing about the endpoint, whose breaker takes no notice. It never left, since
   /// all connections were busy, or it went in a batch and what became of that is told elsewhere.
   bool tried = true;
+  /// With `retry` or `dead`: the request may have been booked (timeout, lost or unreadable
+  /// response). Such a delivery is never reported as refused.
+  bool unknown = false;
+  /// With `acknowledged`: accepted but not booked yet. The delivery leaves the outbox, and its
+  /// sender keeps waiting for the system's own report.
+  bool pending = false;
+  /// With `retry`: the failure concerns every message (credentials, wrong URL). Opens the breaker
+  /// and does not count towards the limit of attempts.
+  bool endpoint_failure = false;
+  /// With `retry`: `retry_after_ms` applies to every delivery of the endpoint except holds.
+  bool throttled = false;
+  /// With `acknowledged`: no system was notified (none is bound, or the plant is not live).
+  bool not_sent = false;
+};
+/// Per-endpoint settings that the outbox enforces. Zero selects the default.
+struct delivery_limits {
+  std::uint32_t timeout_ms = 0;
+  double rate_per_s = 0;          // default: unlimited
+  std::uint32_t concurrency = 0;  // attempts at the same time; holds get some extra
 };
 /// Sink seam: makes attempts; `cb` is called exactly once, from any thread.
 class sink {
  public:
   virtual ~sink() = default;
   virtual void attempt_delivery(attempt a, std::function<void(attempt_result)> cb) = 0;
+  /// Thread-safe and non-blocking. Polled about once a second while deliveries wait.
+  [[nodiscard]] virtual delivery_limits limits(std::string_view /*plant*/, System) const {
+    return {};
+  }
 };
 
 }  // namespace millrace
