@@ -1,0 +1,198 @@
+// The interface between Millrace and one protocol: a descriptor, an output for deliveries and an
+// input for records. See docs/guides/write-a-connector.md.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "cluster/api/engine.hpp"
+#include "nodes/adapters/connector_settings.hpp"
+#include "nodes/adapters/mapping.hpp"
+#include "nodes/common/json_value.hpp"
+
+namespace millrace::connectors {
+
+/// Read access to the endpoint's plant. Thread-safe. Calls block, so they are not allowed in
+/// `attempt_delivery` or `preview`.
+class plant_reader {
+ public:
+  virtual ~plant_reader() = default;
+  /// The State table of an actor as JSON. Errors: actor.unknown if it does not exist; any other
+  /// error is temporary.
+  [[nodiscard]] virtual result<json_value> state(std::string_view kind, std::string_view id) = 0;
+  /// The ids of all actors of a kind whose indexed field has this value.
+  [[nodiscard]] virtual result<std::vector<std::string>> find(std::string_view kind,
+                                                              std::string_view field,
+                                                              std::string_view value) = 0;
+  /// The plant's IANA time zone; "UTC" if it has none.
+  [[nodiscard]] virtual result<std::string> time_zone() = 0;
+};
+
+/// What a connector knows about the endpoint that it serves. Copy what you need.
+struct endpoint_context {
+  std::string plant;
+  std::string name;
+  System system = System::none;
+  setting_values settings = {};  // validated, with defaults added and secrets resolved
+  std::shared_ptr<plant_reader> reader = {};
+  bool allow_loopback = false;  // the node runs with --dev
+};
+
+/// Sends deliveries. `attempt_delivery` and `preview` are thread-safe and must not block. The
+/// destructor completes every outstanding attempt.
+class output : public sink {
+ public:
+  /// What an attempt would send, without contacting the other system.
+  [[nodiscard]] virtual result<mapped_request> preview(const attempt& a) const = 0;
+};
+
+/// An output written as blocking calls. Wrap it with `run_on_workers`.
+class blocking_output {
+ public:
+  virtual ~blocking_output() = default;
+  /// Every network call in it needs a timeout.
+  [[nodiscard]] virtual attempt_result deliver(const attempt& a) = 0;
+  /// As `output::preview`; may run at the same time as `deliver`.
+  [[nodiscard]] virtual result<mapped_request> preview(const attempt& a) const = 0;
+};
+
+/// Runs at most `workers` calls of `deliver` at a time. Holds overtake other waiting deliveries.
+[[nodiscard]] std::unique_ptr<output> run_on_workers(std::unique_ptr<blocking_output> blocking,
+                                                     std::size_t workers = 1);
+
+/// One unit of input, such as a document or a row. It must be enough for `input::map` on any node.
+struct input_record {
+  /// Identifies this version of the record within the endpoint. A key that was committed before is
+  /// a duplicate. Empty = a hash of `content`.
+  std::string key;
+  std::string content;      // the original bytes
+  std::string source = {};  // for the operator: "orders.xml, document 2"
+  std::string format = {};  // a hint from `poll` or `split` to `map`
+};
+
+/// A command for an actor of the endpoint's plant, as the HTTP API takes it.
+struct input_command {
+  std::string kind;  // "order"
+  std::string id;
+  std::string command;  // "request-release"
+  json_value body = json_value::make_object();
+  /// The idempotency key covers the record's key, kind, id, command and this suffix. Commands of a
+  /// record that agree in all of these are numbered in order.
+  std::string key_suffix = {};
+  System system = System::none;                // the sender; none = the endpoint's system
+  std::vector<std::string> duplicate_on = {};  // refusal codes that mean "already done"
+  std::vector<std::string> wait_on = {};       // refusal codes that mean "try again later"
+  std::vector<std::string> fall_back_on = {};  // refusal codes that run `fallback` instead
+  std::vector<input_command> fallback = {};    // "create, else change"
+  std::string signature_meaning = {};          // for signed commands
+  std::string signature_reason = {};
+};
+
+/// What a record means.
+struct mapped_record {
+  enum class action : std::uint8_t {
+    submit,  // run `commands` in order; the first unexpected refusal rejects the record
+    filter,  // not for us, such as one of Millrace's own postings
+    reject,  // keep it for the operator
+    wait     // keep it and retry automatically, e.g. until its master data arrives
+  };
+  action what = action::submit;
+  std::vector<input_command> commands = {};
+  std::string reason = {};   // why it is not submitted; with submit, an optional note
+  std::string summary = {};  // for the operator: "LOIPRO order 4711"
+  /// For snapshots that may arrive out of order: the record is filtered if `version` sorts below
+  /// (bytewise) the last version committed for `subject`. Empty = no check.
+  std::string subject = {};
+  std::string version = {};
+};
+
+/// A waiting record counts as rejected until a retry succeeds.
+enum class record_status : std::uint8_t { committed, duplicate, filtered, rejected, waiting };
+
+struct record_outcome {
+  record_status status = record_status::committed;
+  std::string reason = {};
+};
+
+struct input_page {
+  std::vector<input_record> records;
+  std::string cursor;  // UTF-8, at most 64 KiB; each change is a journal entry
+  bool more = false;   // poll again at once
+};
+
+/// An HTTP request for an input.
+struct pushed_message {
+  std::string body;
+  std::map<std::string, std::string, std::less<>> headers = {};  // names in lower case
+  std::string source = {};  // the `source` query parameter, usually a file name
+};
+
+/// Reads records. Calls may block and never overlap. Only the plant's leader polls; any node may
+/// take a pushed message or retry a record.
+class input {
+ public:
+  virtual ~input() = default;
+  /// The records after `cursor`, which is empty at first. Called every `poll_interval_ms` if the
+  /// connector declares that setting, else every second. After a failure the same cursor is polled
+  /// again.
+  [[nodiscard]] virtual result<input_page> poll(const std::string& cursor) {
+    return input_page{{}, cursor};
+  }
+  /// Called once the page's outcomes (one per record) and its cursor are committed, e.g. to archive
+  /// a file. A crash can skip this call; the next `poll` then gets the new cursor.
+  [[nodiscard]] virtual result<void> acknowledge(const input_page& /*page*/,
+                                                 std::span<const record_outcome> /*outcomes*/) {
+    return {};
+  }
+  /// Checks the signature of a message that came without a Millrace token. An error becomes 401.
+  [[nodiscard]] virtual result<void> authenticate(const pushed_message& /*message*/) {
+    return error{"auth.missing", "This endpoint needs a bearer token."};
+  }
+  /// The records in a pushed message. On an error the whole body is kept as one rejected record.
+  [[nodiscard]] virtual result<std::vector<input_record>> split(const pushed_message& message) {
+    return std::vector<input_record>{{{}, message.body, message.source}};
+  }
+  /// Has no side effects: it also serves retries and dry runs. It sees the effects of all earlier
+  /// records. Return an error only for a temporary failure, such as one of `plant_reader`.
+  [[nodiscard]] virtual result<mapped_record> map(const input_record& record) = 0;
+};
+
+/// One line of `millrace endpoint test`.
+struct check_result {
+  enum class verdict : std::uint8_t { passed, failed, skipped };
+  std::string name;
+  verdict what = verdict::passed;
+  std::string detail = {};
+};
+
+struct directions {
+  bool in = false;
+  bool out = false;
+};
+
+struct connector {
+  std::string name;
+  std::string summary;  // one sentence
+  std::vector<setting> settings = {};
+  /// The sides that these settings turn on. Null = every side that the connector has.
+  std::function<directions(const setting_values&)> enabled = {};
+  /// Null = the connector lacks that side. Neither contacts the other system or writes anything:
+  /// they also run to validate a new endpoint. Error: config.invalid.
+  std::function<result<std::unique_ptr<output>>(const endpoint_context&)> open_output = {};
+  std::function<result<std::unique_ptr<input>>(const endpoint_context&)> open_input = {};
+  /// Checks connection, credentials and permissions. May block; writes nothing.
+  std::function<std::vector<check_result>(const endpoint_context&)> check = {};
+};
+
+/// The table in connector_table.cpp.
+[[nodiscard]] std::span<const connector> all_connectors();
+/// Null if there is no such connector.
+[[nodiscard]] const connector* find_connector(std::string_view name);
+
+}  // namespace millrace::connectors
