@@ -16,15 +16,6 @@ constexpr std::string_view secret_prefix = "whsec_";
 constexpr std::size_t key_bytes_min = 24;
 constexpr std::size_t key_bytes_max = 64;
 
-std::string to_base64(std::string_view raw) {
-  std::string out(4 * ((raw.size() + 2) / 3) + 1, '\0');
-  const int size = EVP_EncodeBlock(reinterpret_cast<unsigned char*>(out.data()),
-                                   reinterpret_cast<const unsigned char*>(raw.data()),
-                                   static_cast<int>(raw.size()));
-  out.resize(static_cast<std::size_t>(size));
-  return out;
-}
-
 std::optional<std::string> from_base64(std::string_view text) {
   if (text.empty() || text.size() % 4 != 0 || text.size() > 1024) return std::nullopt;
   std::string out(text.size() / 4 * 3, '\0');
@@ -46,10 +37,19 @@ std::string signature(std::string_view key, std::string_view id, std::string_vie
   unsigned int size = 0;
   HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()),
        reinterpret_cast<const unsigned char*>(content.data()), content.size(), mac.data(), &size);
-  return "v1," + to_base64({reinterpret_cast<const char*>(mac.data()), size});
+  return "v1," + encode_base64({reinterpret_cast<const char*>(mac.data()), size});
 }
 
 }  // namespace
+
+std::string encode_base64(std::string_view raw) {
+  std::string out(4 * ((raw.size() + 2) / 3) + 1, '\0');
+  const int size = EVP_EncodeBlock(reinterpret_cast<unsigned char*>(out.data()),
+                                   reinterpret_cast<const unsigned char*>(raw.data()),
+                                   static_cast<int>(raw.size()));
+  out.resize(static_cast<std::size_t>(size));
+  return out;
+}
 
 result<webhook_secrets> webhook_secrets::parse(const std::vector<std::string>& texts) {
   webhook_secrets out;

@@ -31,6 +31,8 @@ class webhook_secrets {
   std::vector<std::string> keys_;  // raw bytes
 };
 
+[[nodiscard]] std::string encode_base64(std::string_view raw);
+
 inline constexpr std::int64_t webhook_tolerance_s = 300;
 
 }  // namespace millrace

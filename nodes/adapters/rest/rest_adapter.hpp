@@ -12,6 +12,7 @@
 
 #include "cluster/api/engine.hpp"
 #include "nodes/adapters/mapping.hpp"
+#include "nodes/adapters/rest/http_access.hpp"
 
 namespace millrace {
 
@@ -27,7 +28,12 @@ struct rest_endpoint {
   std::shared_ptr<const mapping> map;  // null = mapping::canonical()
   std::vector<std::string> allowed;    // networks reachable besides public ones: "10.1.0.0/16"
   std::string ca_file;                 // PEM for https; empty = the system's
-  std::size_t batch = 1;  // most messages in one request: OData's JSON batch, POST url/$batch
+  std::size_t batch = 1;    // most messages in one request: OData's JSON batch, POST url/$batch
+  http_access access = {};  // `headers`, `allowed` and `ca_file` are added to it
+  delivery_limits limits = {};
+  std::uint32_t settle_ms = 0;  // how long an unanswered request may still book; 0 = the timeout
+  bool resend_unknown = true;   // false: without a lookup, an unknown outcome is a dead letter
+  bool quote_idempotency_key = false;
 };
 
 struct rest_options {
@@ -40,6 +46,8 @@ struct rest_options {
   long connect_ms_max = 3'000;
   bool allow_loopback = false;                      // --dev
   std::function<std::int64_t()> unix_seconds = {};  // clock of the signatures; null = the system's
+  /// A plant's time zone, for mappings that format local times. May block. Null = UTC.
+  std::function<result<std::string>(const std::string& plant)> time_zone = {};
 };
 
 class rest_adapter : public sink {

@@ -1,0 +1,21 @@
+// The connector contract as far as it can be checked against a user's own system.
+// `millrace endpoint test` runs these checks; tests/contract runs the whole contract.
+#pragma once
+
+#include "nodes/adapters/connector.hpp"
+
+namespace millrace::connectors {
+
+/// The lot that the writing checks put on hold and release again.
+struct test_lot {
+  std::string batch;  // empty = "MILLRACE-TEST"
+  std::string material;
+};
+
+/// Blocks. Without `allow_writes` nothing is delivered and the writing checks are skipped.
+[[nodiscard]] std::vector<check_result> run_contract_checks(const connector& protocol,
+                                                            const endpoint_context& context,
+                                                            bool allow_writes,
+                                                            const test_lot& lot = {});
+
+}  // namespace millrace::connectors

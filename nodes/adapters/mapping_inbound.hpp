@@ -1,0 +1,28 @@
+// The "inbound" part of a mapping file: how an external system's JSON record becomes commands.
+// docs/reference/mappings.md has the grammar.
+#pragma once
+
+#include "nodes/adapters/connector.hpp"
+
+namespace millrace {
+
+/// Immutable once loaded; safe to share between threads.
+class inbound_mapping {
+ public:
+  /// Reads a whole mapping file. Error: config.invalid, also when it has no "inbound".
+  [[nodiscard]] static result<std::shared_ptr<const inbound_mapping>> load(std::string_view json);
+
+  /// The records of a document: the list at "records", else the items of a top-level array, else
+  /// the document itself. Errors: mapping.missing, mapping.not_a_list.
+  [[nodiscard]] result<std::vector<json_value>> records(const json_value& document) const;
+  /// The record's deduplication key; empty if the mapping has no "key" or the record lacks it.
+  [[nodiscard]] std::string key(const json_value& record) const;
+  /// A record that cannot be mapped is rejected with the reason. A CSV row is an object of strings.
+  [[nodiscard]] connectors::mapped_record map(const json_value& record, std::string_view plant,
+                                              std::string_view time_zone) const;
+
+ private:
+  json_value file_;
+};
+
+}  // namespace millrace

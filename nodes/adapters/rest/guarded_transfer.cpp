@@ -1,0 +1,123 @@
+// The address checks hook into the connection itself, so a name cannot change in between.
+#include <algorithm>
+#include <cctype>
+
+#include "nodes/adapters/rest/guarded_client.hpp"
+
+namespace millrace {
+
+guarded_transfer::guarded_transfer(CURL* easy, const guarded_client& client, http_request request,
+                                   std::size_t response_bytes_max)
+    : easy_(easy),
+      client_(client),
+      request_(std::move(request)),
+      response_bytes_max_(response_bytes_max) {
+  headers_.reset(curl_slist_append(nullptr, "Expect:"));  // never wait for 100 Continue
+  for (const auto& [name, value] : request_.headers) {
+    auto line = name + ": " + value;
+    std::ranges::replace_if(
+        line, [](unsigned char c) { return c < 0x20 || c == 0x7f; }, '_');
+    headers_.reset(curl_slist_append(headers_.release(), line.c_str()));
+  }
+  curl_easy_setopt(easy, CURLOPT_URL, request_.url.c_str());
+  curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
+  curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, CURL_HTTP_VERSION_1_1);
+  curl_easy_setopt(easy, CURLOPT_USERAGENT, "millrace");
+  if (request_.method == "HEAD") {
+    curl_easy_setopt(easy, CURLOPT_NOBODY, 1L);
+  } else if (request_.method != "GET") {
+    curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, request_.method.c_str());
+    curl_easy_setopt(easy, CURLOPT_POSTFIELDS, request_.body.data());
+    curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE_LARGE,
+                     static_cast<curl_off_t>(request_.body.size()));
+  }
+  curl_easy_setopt(easy, CURLOPT_HTTPHEADER, headers_.get());
+  curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, std::max(request_.timeout_ms, 1L));
+  curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
+  curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, on_body);
+  curl_easy_setopt(easy, CURLOPT_WRITEDATA, this);
+  curl_easy_setopt(easy, CURLOPT_OPENSOCKETFUNCTION, on_socket);
+  curl_easy_setopt(easy, CURLOPT_OPENSOCKETDATA, this);
+  curl_easy_setopt(easy, CURLOPT_PREREQFUNCTION, before_request);
+  curl_easy_setopt(easy, CURLOPT_PREREQDATA, this);
+  curl_easy_setopt(easy, CURLOPT_XFERINFOFUNCTION, on_progress);
+  curl_easy_setopt(easy, CURLOPT_XFERINFODATA, this);
+  curl_easy_setopt(easy, CURLOPT_NOPROGRESS, 0L);
+  curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, error_text_);
+  const auto& access = client.access_;
+  // Empty strings make libcurl ignore the proxy variables of the environment.
+  curl_easy_setopt(easy, CURLOPT_PROXY, access.proxy.c_str());
+  curl_easy_setopt(easy, CURLOPT_NOPROXY, "");
+  const auto set_if_given = [easy](CURLoption option, const std::string& value) {
+    if (!value.empty()) curl_easy_setopt(easy, option, value.c_str());
+  };
+  set_if_given(CURLOPT_PROXYUSERNAME, access.proxy_username);
+  set_if_given(CURLOPT_PROXYPASSWORD, access.proxy_password);
+  set_if_given(CURLOPT_CAINFO, access.ca_file);
+  set_if_given(CURLOPT_SSLCERT, access.client_cert_file);
+  set_if_given(CURLOPT_SSLKEY, access.client_key_file);
+  // Without a password OpenSSL would prompt on the terminal for an encrypted key.
+  curl_easy_setopt(easy, CURLOPT_KEYPASSWD, access.client_key_password.c_str());
+}
+
+std::size_t guarded_transfer::on_body(char* data, std::size_t size, std::size_t count, void* self) {
+  auto& t = *static_cast<guarded_transfer*>(self);
+  t.outcome_.truncated = t.outcome_.body.size() + size * count > t.response_bytes_max_;
+  if (t.outcome_.truncated) return 0;
+  t.outcome_.body.append(data, size * count);
+  return size * count;
+}
+
+curl_socket_t guarded_transfer::on_socket(void* self, curlsocktype purpose,
+                                          curl_sockaddr* address) {
+  auto& t = *static_cast<guarded_transfer*>(self);
+  if (purpose != CURLSOCKTYPE_IPCXN || !t.client_.guard_.permits(&address->addr)) {
+    t.outcome_.failure =
+        "the address is in a range that this endpoint may not reach; add it to `allowed`";
+    return CURL_SOCKET_BAD;
+  }
+  return ::socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
+}
+
+int guarded_transfer::before_request(void* self, char* address, char*, int, int) {
+  auto& t = *static_cast<guarded_transfer*>(self);
+  // A reused connection may have been opened for an endpoint with other permissions.
+  if (!t.client_.guard_.permits(address)) {
+    t.outcome_.failure =
+        "the address " + std::string(address) + " is in a range that this endpoint may not reach";
+    return CURL_PREREQFUNC_ABORT;
+  }
+  // libcurl resends on its own when a reused connection closes without a response. That would
+  // book twice.
+  if (t.outcome_.sent && t.request_.method != "GET") {
+    t.outcome_.failure = "the connection was closed without a response";
+    return CURL_PREREQFUNC_ABORT;
+  }
+  t.outcome_.failure.clear();
+  t.outcome_.sent = true;
+  return CURL_PREREQFUNC_OK;
+}
+
+int guarded_transfer::on_progress(void* self, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
+  return static_cast<guarded_transfer*>(self)->client_.cancelled_ ? 1 : 0;
+}
+
+http_outcome guarded_transfer::finish(CURLcode how) {
+  curl_easy_getinfo(easy_, CURLINFO_TOTAL_TIME, &outcome_.seconds);
+  if (how != CURLE_OK && !outcome_.truncated) {
+    if (outcome_.failure.empty())
+      outcome_.failure = error_text_[0] != '\0' ? error_text_ : curl_easy_strerror(how);
+    return std::move(outcome_);
+  }
+  curl_easy_getinfo(easy_, CURLINFO_RESPONSE_CODE, &outcome_.status);
+  curl_off_t retry_after = 0;
+  curl_easy_getinfo(easy_, CURLINFO_RETRY_AFTER, &retry_after);
+  outcome_.retry_after_s = retry_after;
+  for (curl_header* h = nullptr; (h = curl_easy_nextheader(easy_, CURLH_HEADER, -1, h));) {
+    auto& name = outcome_.headers.emplace_back(h->name, h->value).first;
+    for (auto& c : name) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  }
+  return std::move(outcome_);
+}
+
+}  // namespace millrace
