@@ -34,6 +34,8 @@ class plant_reader {
   [[nodiscard]] virtual result<std::string> time_zone() = 0;
 };
 
+struct input_command;
+
 /// What a connector knows about the endpoint that it serves. Copy what you need.
 struct endpoint_context {
   std::string plant;
@@ -42,6 +44,9 @@ struct endpoint_context {
   setting_values settings = {};  // validated, with defaults added and secrets resolved
   std::shared_ptr<plant_reader> reader = {};
   bool allow_loopback = false;  // the node runs with --dev
+  /// Submits one command under an idempotency key, e.g. the response to a stock query. Blocks. A
+  /// refusal is returned as an error.
+  std::function<result<void>(const input_command&, std::string_view key)> submit = {};
 };
 
 /// Sends deliveries. `attempt_delivery` and `preview` are thread-safe and must not block. The
@@ -60,6 +65,8 @@ class blocking_output {
   [[nodiscard]] virtual attempt_result deliver(const attempt& a) = 0;
   /// As `output::preview`; may run at the same time as `deliver`.
   [[nodiscard]] virtual result<mapped_request> preview(const attempt& a) const = 0;
+  /// As `sink::limits`. The concurrency defaults to the number of workers.
+  [[nodiscard]] virtual delivery_limits limits() const { return {}; }
 };
 
 /// Runs at most `workers` calls of `deliver` at a time. Holds overtake other waiting deliveries.
@@ -133,8 +140,8 @@ struct pushed_message {
   std::string source = {};  // the `source` query parameter, usually a file name
 };
 
-/// Reads records. Calls may block and never overlap. Only the plant's leader polls; any node may
-/// take a pushed message or retry a record.
+/// Reads records. Calls on one instance may block and never overlap. Only the plant's leader polls.
+/// Any node may take a pushed message or retry a record, and opens a new instance to do so.
 class input {
  public:
   virtual ~input() = default;
