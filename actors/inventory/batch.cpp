@@ -169,6 +169,9 @@ made dispatch(step& s, const lot::CommandUnion& c) {
     case lot::Command::TakeIn:
     case lot::Command::GiveBack:
     case lot::Command::Recognise:
+    case lot::Command::AddInputs:
+    case lot::Command::Reindex:
+    case lot::Command::SetExpiry:
       return dispatch_movements(s, c);
   }
   return made::fault("a batch has no such command");

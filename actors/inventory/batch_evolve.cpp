@@ -369,6 +369,10 @@ bool evolve_state(lot::StateT& state, const lot::EventUnion& event, timestamp at
       break;
     case Event::OutputUnlinked:
     case Event::HeldStockUsed:
+    case Event::Reindexed:
+    case Event::InputsAwaited:
+    case Event::ExpiryChanged:
+    case Event::ExpiredStockUsed:
       break;  // nothing of the state
   }
   return true;

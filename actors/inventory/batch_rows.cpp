@@ -223,6 +223,10 @@ void put_rows(const lot::StateT& state, const lot::EventUnion& event, evolution&
     case lot::Event::UsageDecided:
     case lot::Event::Expired:
     case lot::Event::ConcessionEnded:
+    case lot::Event::Reindexed:
+    case lot::Event::InputsAwaited:
+    case lot::Event::ExpiryChanged:
+    case lot::Event::ExpiredStockUsed:
       return;
     case lot::Event::MovementPosted:
     case lot::Event::MovementReversed:
