@@ -63,16 +63,15 @@ bool has_control(std::string_view text) {
   return false;
 }
 
-bool is_nfc(std::string_view text) {
+std::string normalized(std::string_view text, int options) {
   utf8proc_uint8_t* raw = nullptr;
   const auto length =
       utf8proc_map(reinterpret_cast<const utf8proc_uint8_t*>(text.data()),
                    static_cast<utf8proc_ssize_t>(text.size()), &raw,
-                   static_cast<utf8proc_option_t>(UTF8PROC_STABLE | UTF8PROC_COMPOSE));
+                   static_cast<utf8proc_option_t>(UTF8PROC_STABLE | UTF8PROC_COMPOSE | options));
   const std::unique_ptr<utf8proc_uint8_t, freed> normal(raw);
-  if (length < 0) return false;
-  return text ==
-         std::string_view(reinterpret_cast<const char*>(raw), static_cast<std::size_t>(length));
+  if (length < 0) return std::string(text);
+  return {reinterpret_cast<const char*>(raw), static_cast<std::size_t>(length)};
 }
 
 bool is_seen(utf8proc_int32_t point) {
@@ -100,7 +99,7 @@ bool is_actor_id(std::string_view text) {
   if (text.empty() || text.size() > id_bytes_max) return false;
   const bool is_plain =
       std::all_of(text.begin(), text.end(), [](char c) { return c >= 0x20 && c < 0x7f; });
-  return is_plain || (is_utf8(text) && !has_control(text) && is_nfc(text));
+  return is_plain || (is_utf8(text) && !has_control(text) && text == to_nfc(text));
 }
 
 bool is_client_name(std::string_view text) {
@@ -129,6 +128,31 @@ std::string person_key(std::string_view name) {
   }
   return out;
 }
+
+std::string_view trim_blanks(std::string_view text) {
+  const auto is_graphic = [](char c) { return c > ' ' && c < 0x7f; };
+  if (text.empty() || (is_graphic(text.front()) && is_graphic(text.back()))) return text;
+  std::size_t begin = text.size(), end = text.size();
+  for (std::size_t at = 0; at < text.size();) {
+    utf8proc_int32_t point = 0;
+    const auto used = utf8proc_iterate(reinterpret_cast<const utf8proc_uint8_t*>(text.data() + at),
+                                       static_cast<utf8proc_ssize_t>(text.size() - at), &point);
+    const auto next = at + (used > 0 ? static_cast<std::size_t>(used) : 1);
+    if (used <= 0 || is_seen(point)) {
+      begin = std::min(begin, at);
+      end = next;
+    }
+    at = next;
+  }
+  return text.substr(begin, end - begin);
+}
+
+std::string to_nfc(std::string_view text) {
+  const bool is_ascii = std::ranges::all_of(text, [](char c) { return (c & 0x80) == 0; });
+  return is_ascii ? std::string(text) : normalized(text, 0);
+}
+
+std::string fold_case(std::string_view text) { return normalized(text, UTF8PROC_CASEFOLD); }
 
 bool is_unit_code(std::string_view code) {
   return std::binary_search(all_codes.begin(), all_codes.end(), code);

@@ -28,8 +28,18 @@ namespace millrace {
   return a == b || person_key(a) == person_key(b);
 }
 
-/// True when `code` is one of the unit codes of UN/ECE Recommendation 20 or 21 that the platform
-/// knows. Case-sensitive.
+/// `text` without the white space and invisible characters at its ends, Unicode's included
+/// (no-break space, zero-width space, byte order mark).
+[[nodiscard]] std::string_view trim_blanks(std::string_view text);
+
+/// `text` in Normalization Form C. Invalid UTF-8 is returned unchanged.
+[[nodiscard]] std::string to_nfc(std::string_view text);
+
+/// `text` with its letter case folded, for comparisons. Invalid UTF-8 is returned unchanged.
+[[nodiscard]] std::string fold_case(std::string_view text);
+
+/// True when `code` is a code in force of UN/ECE Recommendation 20, or one of the package codes
+/// that plants use as units. Case-sensitive.
 [[nodiscard]] bool is_unit_code(std::string_view code);
 
 /// All known unit codes, sorted.

@@ -1,0 +1,58 @@
+// The streaming reader for delimited text as ERPs and spreadsheets export it (RFC 4180 and its
+// dialects). Onboarding, catch-up and the file connector share it: docs/reference/table-files.md.
+#pragma once
+
+#include <cstddef>
+#include <iosfwd>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "schemas/result.hpp"
+
+namespace millrace::tables {
+
+/// What the caller knows about a file. Column names match regardless of case and outer blanks.
+struct layout {
+  char separator = 0;                      // 0 = detect ; , tab or |
+  std::string encoding = {};               // an iconv name; empty = UTF-8. A byte order mark wins
+  std::vector<std::string> required = {};  // the header is the first line that has all of these
+  std::vector<std::string> optional = {};
+  bool reject_unknown = false;  // a column in neither list makes the file invalid
+};
+
+struct row {
+  std::size_t line = 0;            // where the row starts, from 1
+  std::vector<std::string> cells;  // UTF-8 (NFC), trimmed; one per column unless there is a fault
+  std::string fault;               // why the row cannot be read; empty = it can
+  std::string fault_column;        // empty = the whole row
+};
+
+/// Reads one row at a time in bounded memory. A faulty row does not affect the following ones.
+class reader {
+ public:
+  /// Reads up to the header. `in` must be binary and outlive the reader. Error: csv.invalid; its
+  /// detail gives the cause, and the caller adds the file's name.
+  [[nodiscard]] static result<reader> open(std::istream& in, const layout& expected);
+  reader(reader&&) noexcept;
+  reader& operator=(reader&&) noexcept;
+  ~reader();
+
+  /// The header's names, trimmed. A column without a name has "".
+  [[nodiscard]] const std::vector<std::string>& columns() const;
+  /// The position of that column in `row::cells`.
+  [[nodiscard]] std::optional<std::size_t> find(std::string_view name) const;
+  [[nodiscard]] char separator() const;
+
+  /// The next row that is not blank; nullopt at the end. A read error is a last row with a fault.
+  [[nodiscard]] std::optional<row> next();
+
+ private:
+  struct state;
+  explicit reader(std::unique_ptr<state> opened);
+  std::unique_ptr<state> state_;
+};
+
+}  // namespace millrace::tables

@@ -1,0 +1,42 @@
+// Numbers, dates and truth values in the cells of table files. A value is read as its writer meant
+// it or rejected: an error's detail quotes the value and gives the cause, the caller adds the
+// place.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "schemas/native.hpp"
+
+namespace millrace::tables {
+
+enum class decimal_sign {
+  point,
+  comma,
+  unknown  // either is read where it cannot separate thousands: "0,25", "12.5", but not "1.200"
+};
+
+/// The sign of a file from its `decimal_comma` setting. Without the setting, a comma-separated file
+/// has decimal points, and the sign of any other is unknown.
+[[nodiscard]] decimal_sign decimal_sign_of(std::optional<bool> decimal_comma, char separator);
+
+/// "1.234,5", "1 234,5", "1'234.5", "0012", "12,5-". Errors: decimal.syntax, .scale, .range.
+[[nodiscard]] result<decimal> read_number(std::string_view cell, decimal_sign sign);
+
+/// "2030-12-24", "24.12.2030" or "20301224" as "2030-12-24"; "" for an empty cell and for SAP's
+/// empty date (all zeros). Error: time.syntax, also for the ambiguous "03/04/2030".
+[[nodiscard]] result<std::string> read_date(std::string_view cell);
+
+/// The instant that a date without a time stands for.
+enum class date_means { start_of_day, end_of_day };
+
+/// A date as above, optionally with a time and a UTC offset; without an offset it is in `zone`. An
+/// empty date gives a timestamp that is not `given()`. Errors: time.syntax, time.range.
+[[nodiscard]] result<timestamp> read_time(std::string_view cell, std::string_view zone,
+                                          date_means date_only = date_means::start_of_day);
+
+/// true, yes, 1, x or false, no, 0, in any case. Error: csv.invalid.
+[[nodiscard]] result<bool> read_truth(std::string_view cell);
+
+}  // namespace millrace::tables
