@@ -4,7 +4,6 @@
 
 #include <utf8proc.h>
 #include <algorithm>
-#include <array>
 #include <cstdint>
 #include <cstdlib>
 #include <memory>
@@ -16,33 +15,6 @@ namespace {
 
 constexpr std::size_t id_bytes_max = 80;
 constexpr std::size_t client_bytes_max = 100;
-
-/// UN/ECE Recommendation 20 (units of measure) and the packages of Recommendation 21 (X..) that
-/// plants use as units.
-constexpr auto codes = std::to_array<std::string_view>(
-    {"2N",  "4G",  "4H",  "4K",  "4P",  "4Q",  "AMP", "ANN", "APZ", "B22", "B32", "BAR", "BG",
-     "BLL", "BO",  "BOX", "BX",  "C16", "C18", "C24", "C26", "C34", "C36", "C45", "C56", "C62",
-     "C65", "C81", "CA",  "CEL", "CGM", "CLT", "CMK", "CMQ", "CMT", "CS",  "CT",  "D10", "D33",
-     "D41", "DAY", "DD",  "DLT", "DMK", "DMQ", "DMT", "DR",  "DZN", "E07", "EA",  "FAH", "FAR",
-     "FOT", "FTK", "FTQ", "GL",  "GLI", "GLL", "GM",  "GRM", "GRO", "H87", "HLT", "HTZ", "HUR",
-     "INH", "INK", "INQ", "J2",  "JOU", "KEL", "KGM", "KHZ", "KMQ", "KMT", "KPA", "KVT", "KWH",
-     "KWT", "LBR", "LR",  "LTR", "M1",  "MAW", "MBR", "MC",  "MGM", "MIN", "MLT", "MMK", "MMQ",
-     "MMT", "MON", "MPA", "MQH", "MSK", "MTK", "MTQ", "MTR", "MTS", "NEW", "NIU", "NMP", "NU",
-     "OHM", "ONZ", "P1",  "PA",  "PAL", "PCE", "PF",  "PK",  "PR",  "RO",  "RPM", "SEC", "SET",
-     "TNE", "VLT", "WEE", "WTT"});
-
-/// Codes of Recommendation 21 that appear as units only with their X, and late additions.
-constexpr auto packages =
-    std::to_array<std::string_view>({"XBG", "XBO", "XBX", "XCA", "XCR", "XCT", "XDR", "XPA", "XPC",
-                                     "XPK", "XPP", "XPX", "XRO", "XSA"});
-
-constexpr auto all_codes = [] {
-  std::array<std::string_view, codes.size() + packages.size()> all{};
-  std::copy(packages.begin(), packages.end(), std::copy(codes.begin(), codes.end(), all.begin()));
-  std::sort(all.begin(), all.end());
-  return all;
-}();
-static_assert(std::adjacent_find(all_codes.begin(), all_codes.end()) == all_codes.end());
 
 struct freed {
   void operator()(utf8proc_uint8_t* text) const { std::free(text); }
@@ -153,11 +125,5 @@ std::string to_nfc(std::string_view text) {
 }
 
 std::string fold_case(std::string_view text) { return normalized(text, UTF8PROC_CASEFOLD); }
-
-bool is_unit_code(std::string_view code) {
-  return std::binary_search(all_codes.begin(), all_codes.end(), code);
-}
-
-std::span<const std::string_view> unit_codes() { return all_codes; }
 
 }  // namespace millrace

@@ -11,6 +11,7 @@
 #include "actors/common/row_keys.hpp"
 #include "actors/common/waiters.hpp"
 #include "actors/policy/rules.hpp"
+#include "schemas/time_zone.hpp"
 
 namespace millrace::actors {
 
@@ -21,9 +22,17 @@ using made = decision<schema>;
 
 constexpr std::string_view resume_timer = "resume";
 
+made unknown_time_zone(const std::string& name) {
+  return made::refuse_with(
+      "request.invalid",
+      "time_zone: \"" + name +
+          "\" is not in the time zone database. Use an IANA name such as Europe/Berlin.");
+}
+
 made commission(const StateT&, const CommissionT& c, context& ctx) {
   if (ctx.sequence() != 0)
     return made::refuse(Refusal::already_commissioned, "The plant exists since its commissioning.");
+  if (!is_time_zone(c.time_zone)) return unknown_time_zone(c.time_zone);
   made d;
   CommissionedT event;
   event.region = c.region;
@@ -84,6 +93,7 @@ made retire(const StateT& state, const RetireT& c) {
 made describe(const StateT& state, const DescribeT& c) {
   if (state.life == Life::retired)
     return made::refuse(Refusal::retired, "A retired plant does not change.");
+  if (!c.time_zone.empty() && !is_time_zone(c.time_zone)) return unknown_time_zone(c.time_zone);
   made d;
   DescribedT event;
   event.region = c.region.empty() ? state.region : c.region;
