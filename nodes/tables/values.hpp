@@ -14,6 +14,7 @@ namespace millrace::tables {
 enum class decimal_sign {
   point,
   comma,
+  assumed_point,  // a point, but "1,200" is rejected as ambiguous
   unknown  // either is read where it cannot separate thousands: "0,25", "12.5", but not "1.200"
 };
 

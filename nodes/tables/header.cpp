@@ -1,0 +1,154 @@
+// Every separator is tried on the first rows. The row with the most required columns wins, so that
+// an error can name the columns that the intended header lacks.
+#include "nodes/tables/header.hpp"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "nodes/tables/split.hpp"
+#include "schemas/text.hpp"
+
+namespace millrace::tables {
+namespace {
+
+constexpr std::size_t rows_searched = 100;
+
+struct candidate {
+  char separator;
+  std::vector<raw_row> rows = {};
+  std::optional<std::size_t> best = {};  // in `rows`
+  std::vector<std::string> missing = {};
+
+  [[nodiscard]] const std::vector<std::string>& columns() const { return rows[*best].cells; }
+  [[nodiscard]] bool beats(const candidate& other) const {
+    if (!best || !other.best) return best.has_value();
+    if (missing.size() != other.missing.size()) return missing.size() < other.missing.size();
+    return columns().size() > other.columns().size();
+  }
+};
+
+error bad_header(std::string detail) { return {"csv.invalid", std::move(detail)}; }
+
+std::string separator_name(char c) { return c == '\t' ? "a tab" : std::string{'"', c, '"'}; }
+
+std::string comma_list(const std::vector<std::string>& names) {
+  std::string out;
+  for (const auto& name : names) out += (out.empty() ? "" : ", ") + name;
+  return out;
+}
+
+candidate try_separator(std::string_view text, char separator, const layout& expected) {
+  candidate out{separator};
+  while (!text.empty() && out.rows.size() < rows_searched) {
+    const auto& one = out.rows.emplace_back(split_row(text, separator));
+    text.remove_prefix(one.size);
+    if (one.is_blank() || (out.best && out.missing.empty())) continue;
+    auto missing = expected.required;
+    std::erase_if(missing, [&](const auto& n) { return find_column(one.cells, n).has_value(); });
+    if (out.best && missing.size() >= out.missing.size()) continue;
+    out.best = out.rows.size() - 1;
+    out.missing = std::move(missing);
+  }
+  return out;
+}
+
+/// Excel's first line "sep=;". Returns the separator, or 0.
+char declared_separator(std::string_view text) {
+  if (text.starts_with('"')) text.remove_prefix(1);
+  const bool declared = text.size() > 5 && fold_case(text.substr(0, 4)) == "sep=" &&
+                        std::string{'\r', '\n', '"', text[4]}.find(text[5]) != std::string::npos;
+  return declared && text[4] != '\r' && text[4] != '\n' && text[4] != '"' ? text[4] : '\0';
+}
+
+result<void> check_columns(const candidate& found, const layout& expected) {
+  if (!std::ranges::all_of(found.columns(), is_utf8))
+    return bad_header("the header is not UTF-8" + std::string(encoding_advice));
+  if (const auto fault = found.rows[*found.best].fault; !fault.empty())
+    return bad_header("the header: " + std::string(fault));
+  if (!found.missing.empty())
+    return bad_header((found.missing.size() == expected.required.size()
+                           ? "no header with the required columns "
+                           : "the header lacks the column ") +
+                      comma_list(found.missing));
+  auto known = expected.required;
+  known.insert(known.end(), expected.optional.begin(), expected.optional.end());
+  std::set<std::string> seen;
+  for (const auto& name : found.columns()) {
+    if (name.empty()) continue;
+    const bool is_read = known.empty() || find_column(known, name);
+    if (!is_read && expected.reject_unknown)
+      return bad_header("unknown column " + name + "; the columns are " + comma_list(known));
+    if (is_read && !seen.insert(fold_case(name)).second)
+      return bad_header("column " + name + " is there twice");
+  }
+  return {};
+}
+
+/// Sorting a sheet can move its header below some data, which must not be skipped as titles.
+bool looks_like_data(const raw_row& above, const candidate& found, const layout& expected) {
+  if (expected.required.size() < 2 || above.cells.size() != found.columns().size()) return false;
+  std::size_t filled = 0;
+  bool has_digit = false;
+  for (const auto& name : expected.required) {
+    const auto& cell = above.cells[*find_column(found.columns(), name)];
+    filled += cell.empty() ? 0 : 1;
+    has_digit = has_digit || cell.find_first_of("0123456789") != std::string::npos;
+  }
+  return has_digit && filled >= std::min<std::size_t>(expected.required.size(), 4) &&
+         static_cast<std::size_t>(std::ranges::count(above.cells, "")) + 3 <= above.cells.size();
+}
+
+/// An unquoted "12,5" also adds a cell. Between commas, padding counts only if every row has it.
+bool rows_are_padded(const candidate& found) {
+  if (found.separator != ',') return true;
+  for (auto i = *found.best + 1; i < found.rows.size(); ++i)
+    if (!found.rows[i].is_blank() && found.rows[i].cells.size() <= found.columns().size())
+      return false;
+  return true;
+}
+
+}  // namespace
+
+std::optional<std::size_t> find_column(const std::vector<std::string>& columns,
+                                       std::string_view name) {
+  const auto wanted = fold_case(trim_blanks(name));
+  for (std::size_t i = 0; i < columns.size(); ++i)
+    if (fold_case(trim_blanks(columns[i])) == wanted) return i;
+  return std::nullopt;
+}
+
+result<header> find_header(std::string_view text, const layout& expected) {
+  header out;
+  char named = expected.separator;
+  if (const char declared = declared_separator(text)) {
+    named = declared;
+    out.size = split_row(text, named).size;
+    out.lines = 1;
+    text.remove_prefix(out.size);
+  }
+  auto found = try_separator(text, named != 0 ? named : ',', expected);
+  if (named == 0 || !found.missing.empty())
+    for (const char separator : {',', ';', '\t', '|'})
+      if (auto other = try_separator(text, separator, expected); other.beats(found))
+        found = std::move(other);
+  if (!found.best) return bad_header("the file is empty");
+  if (named != 0 && found.separator != named && found.missing.size() < expected.required.size())
+    return bad_header("the separator seems to be " + separator_name(found.separator) + ", not " +
+                      separator_name(named) + "; correct or remove the `separator` setting");
+  for (std::size_t i = 0; i <= *found.best; ++i) {
+    if (i < *found.best && found.missing.empty() && looks_like_data(found.rows[i], found, expected))
+      return bad_header("line " + std::to_string(out.lines + 1) +
+                        " looks like data but is above the header; move or delete it");
+    out.size += found.rows[i].size;
+    out.lines += found.rows[i].lines;
+  }
+  if (const auto checked = check_columns(found, expected); !checked)
+    return bad_header("line " + std::to_string(out.lines) + ": " + checked.error().detail);
+  out.columns = found.columns();
+  out.separator = found.separator;
+  out.allows_padding = rows_are_padded(found);
+  return out;
+}
+
+}  // namespace millrace::tables
