@@ -323,6 +323,10 @@ decision<material::schema> material::decide(const schema::state& state,
   return made::fault("a command without a type");
 }
 
+decision<material::schema> material::on_answer(const schema::state&, const answer&, context&) {
+  return made::fault("an answer to no question");
+}
+
 result<void> material::evolve(schema::state& state, const schema::event& event, evolution& evo) {
   switch (event.type) {
     case Event::MasterTaken:
@@ -374,6 +378,9 @@ result<void> material::evolve(schema::state& state, const schema::event& event, 
     case Event::WaitersTold:
       state.waiters.clear();
       return {};
+    case Event::RevisionRequested:
+    case Event::RevisionArchived:
+    case Event::LotsIndexed:
     case Event::NONE:
       break;
   }

@@ -16,6 +16,7 @@ struct material {
   static decision<schema> decide(const schema::state& state, const schema::command& command,
                                  context& ctx);
   static result<void> evolve(schema::state& state, const schema::event& event, evolution& evo);
+  static decision<schema> on_answer(const schema::state& state, const answer& a, context& ctx);
 };
 
 /// The revision of that name, nullptr when it is not defined; an empty name is the current one.
@@ -34,5 +35,14 @@ struct material {
 [[nodiscard]] std::optional<decimal> convert(const millrace::material::StateT& state,
                                              decimal quantity, std::string_view from,
                                              std::string_view to);
+
+/// The same for a quantity that is added to `total`, which is in unit `to`. The new total is
+/// rounded instead of the increment, so six times 2 EA are exactly one dozen.
+[[nodiscard]] std::optional<decimal> convert_increment(const millrace::material::StateT& state,
+                                                       decimal total, decimal quantity,
+                                                       std::string_view from, std::string_view to);
+
+/// The row table of revisions whose routing and components are not in the state.
+inline constexpr std::string_view archived_revisions = "archived_revisions";
 
 }  // namespace millrace::actors

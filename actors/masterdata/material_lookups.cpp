@@ -31,7 +31,6 @@ std::optional<decimal> convert(const StateT& state, decimal quantity, std::strin
   if (from == to) return quantity;
   std::int64_t numerator = 1;
   std::int64_t denominator = 1;
-  std::optional<decimal> value = quantity;
   const auto factor = [&](std::string_view unit) -> bool {
     if (unit == state.base_unit) return numerator = denominator = 1, true;
     for (const auto& one : state.conversions)
@@ -39,9 +38,32 @@ std::optional<decimal> convert(const StateT& state, decimal quantity, std::strin
     return false;
   };
   if (!factor(from)) return std::nullopt;
-  value = decimal::scaled(*value, numerator, denominator);
-  if (!value || !factor(to)) return std::nullopt;
-  return decimal::scaled(*value, denominator, numerator);
+  const auto up = numerator;
+  const auto down = denominator;
+  if (!factor(to)) return std::nullopt;
+  std::int64_t times = 0;
+  std::int64_t over = 0;
+  if (!__builtin_mul_overflow(up, denominator, &times) &&
+      !__builtin_mul_overflow(down, numerator, &over))
+    return decimal::scaled(quantity, times, over);  // rounds once
+  const auto in_base = decimal::scaled(quantity, up, down);
+  return in_base ? decimal::scaled(*in_base, denominator, numerator) : std::nullopt;
+}
+
+std::optional<decimal> convert_increment(const StateT& state, decimal total, decimal quantity,
+                                         std::string_view from, std::string_view to) {
+  const auto alone = convert(state, quantity, from, to);
+  const auto back = convert(state, total, to, from);
+  if (from == to || !alone || !back) return alone;
+  // The total in `from` is the number with the fewest decimal places that converts to it.
+  for (std::int64_t step = decimal::from_units(1).micros(); step > 0; step /= 10) {
+    const auto before = decimal::scaled(decimal::scaled(*back, 1, step).value_or(*back), step, 1);
+    if (!before || convert(state, *before, from, to) != total) continue;
+    const auto sum = decimal::checked_add(*before, quantity);
+    const auto after = sum ? convert(state, *sum, from, to) : std::nullopt;
+    return after && *after != total ? *after - total : alone;
+  }
+  return alone;
 }
 
 }  // namespace millrace::actors

@@ -97,6 +97,12 @@ inline constexpr std::array rule_catalogue{
                "how many retests a batch may have before a failed one rejects it", "", 0, 10},
     rule_entry{"batch_release.signature", rule_type::choice, "yes",
                "yes: releasing or rejecting waits for a signature", "yes|no"},
+    rule_entry{"release.lot_selection", rule_type::choice, "earliest_expiry",
+               "which lots a release or a backflush takes first",
+               "earliest_expiry|oldest_receipt|newest_receipt|lot_id"},
+    rule_entry{"work.page_size", rule_type::whole, "200",
+               "how many items one decision handles before the work continues in the next", "", 2,
+               1000},
 };
 
 /// The catalogue's entry; null = no such rule.

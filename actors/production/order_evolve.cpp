@@ -236,6 +236,12 @@ result<void> order::evolve(schema::state& state, const schema::event& event, evo
     case Event::OrderHeld:
     case Event::OrderHoldReleased:
       return holds_changed(state, event);
+    case Event::ListsFilled:
+    case Event::ParkedInputLinked:
+    case Event::ParkedInputRemoved:
+    case Event::MovementAssigned:
+    case Event::BackflushProgressed:
+    case Event::SetAsideAdjusted:
     case Event::NONE:
       break;
   }

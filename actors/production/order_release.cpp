@@ -291,6 +291,8 @@ result<void> apply(pr::StateT& state, const pr::schema::event& event, timestamp 
     case Event::HoldsNoted:
       state.holds = event.AsHoldsNoted()->holds;
       return {};
+    case Event::ReservationsAdjusted:
+    case Event::ReservationsReduced:
     case Event::NONE:
       break;
   }
