@@ -34,6 +34,26 @@ template <class T>
   return bytes(builder.GetBufferPointer(), builder.GetBufferPointer() + builder.GetSize());
 }
 
+/// The reverse of pack_table. `table` must be trusted or verified.
+template <class T>
+[[nodiscard]] T unpack_table(bytes_view table) {
+  T out;
+  flatbuffers::GetRoot<typename T::TableType>(table.data())->UnPackTo(&out);
+  return out;
+}
+
+/// Child rows with their keys, in key order.
+template <class Row>
+using keyed_rows = std::vector<std::pair<std::string, Row>>;
+
+/// A command that waits as an open exception.
+template <class CommandT>
+struct parked_command {
+  std::string exception;
+  std::string code;
+  CommandT command;
+};
+
 /// The caller of the input under decision.
 struct caller {
   std::string_view principal;  // "dev-mes"; of a message: the sender's "plant/kind/id"
@@ -86,13 +106,65 @@ class context {
   [[nodiscard]] std::optional<Row> row(std::string_view table, std::string_view key) {
     const auto found = row_raw(table, key);
     if (!found) return std::nullopt;
-    Row out;
-    flatbuffers::GetRoot<typename Row::TableType>(found->data())->UnPackTo(&out);
-    return out;
+    return unpack_table<Row>(*found);
   }
   [[nodiscard]] virtual bool has_row(std::string_view table, std::string_view key) = 0;
+  [[nodiscard]] std::optional<bytes> row_bytes(std::string_view table, std::string_view key) {
+    return row_raw(table, key);
+  }
+  /// Up to `limit` child rows whose key starts with `prefix` and sorts after the full key `after`
+  /// (empty: from the first).
+  template <class Row>
+  [[nodiscard]] keyed_rows<Row> rows(std::string_view table, std::string_view prefix,
+                                     std::string_view after, std::size_t limit) {
+    keyed_rows<Row> out;
+    for (auto& [key, body] : scan_rows(table, prefix, after, limit))
+      out.emplace_back(std::move(key), unpack_table<Row>(body));
+    return out;
+  }
+  [[nodiscard]] virtual keyed_rows<bytes> scan_rows(std::string_view /*table*/,
+                                                    std::string_view /*prefix*/,
+                                                    std::string_view /*after*/,
+                                                    std::size_t /*limit*/) {
+    return {};
+  }
+  /// A committed child row of a referenced kind. It may be newer than the state that look_up gave.
+  template <class Schema, class Row>
+  [[nodiscard]] std::optional<Row> look_up_row(std::string_view id, std::string_view table,
+                                               std::string_view key) {
+    const auto found = look_up_row_raw(Schema::name, id, table, key);
+    if (!found) return std::nullopt;
+    return unpack_table<Row>(*found);
+  }
+
+  /// How many commands of this type are parked at this actor, not counting the one being retried.
+  template <class Schema, class CommandT>
+  [[nodiscard]] std::size_t parked_count() const {
+    return parked_count_raw(static_cast<std::uint8_t>(Schema::template command_member<CommandT>()));
+  }
+  /// The oldest `limit` of those commands.
+  template <class Schema, class CommandT>
+  [[nodiscard]] std::vector<parked_command<CommandT>> parked(std::size_t limit = SIZE_MAX) const {
+    const auto member = static_cast<std::uint8_t>(Schema::template command_member<CommandT>());
+    std::vector<parked_command<CommandT>> out;
+    for (const auto* fact : parked_raw(member, limit))
+      out.push_back({fact->exception, fact->code, unpack_table<CommandT>(fact->body)});
+    return out;
+  }
 
  protected:
+  virtual std::vector<const engine::ParkedT*> parked_raw(std::uint8_t /*command*/,
+                                                         std::size_t /*limit*/) const {
+    return {};
+  }
+  virtual std::size_t parked_count_raw(std::uint8_t command) const {
+    return parked_raw(command, SIZE_MAX).size();
+  }
+  virtual std::optional<bytes> look_up_row_raw(std::string_view /*kind*/, std::string_view /*id*/,
+                                               std::string_view /*table*/,
+                                               std::string_view /*key*/) {
+    return std::nullopt;
+  }
   virtual const void* look_up_raw(std::string_view kind, std::string_view id) = 0;
   virtual std::optional<bytes> row_raw(std::string_view table, std::string_view key) = 0;
 };
@@ -115,9 +187,7 @@ class evolution {
   [[nodiscard]] std::optional<Row> row(std::string_view table, std::string_view key) {
     const auto found = row_raw(table, key);
     if (!found) return std::nullopt;
-    Row out;
-    flatbuffers::GetRoot<typename Row::TableType>(found->data())->UnPackTo(&out);
-    return out;
+    return unpack_table<Row>(*found);
   }
   virtual void erase_row(std::string_view table, std::string_view key) = 0;
 
@@ -161,6 +231,15 @@ struct delivered {
       engine::DeliveryEnd::acknowledged;  // acknowledged, dead (may come back) or discarded
   std::string_view document;              // the outer system's number, may be empty
   std::string_view detail;
+  bool unknown = false;   // dead: the system may have booked it
+  bool not_sent = false;  // acknowledged: no system was notified
+};
+
+/// Work that an earlier decision left for this one (decision::continue_with).
+struct continuation {
+  std::string_view task;
+  std::string_view cursor;
+  hash128 origin;  // the command that started the work (may be unset)
 };
 
 /// What a kind decides. `Schema` is the kind's generated traits (order::schema): see
@@ -195,6 +274,14 @@ class decision {
   /// to `on_answer`. Advisory: the actors found decide for themselves.
   decision& find(std::string_view kind, std::vector<std::pair<std::string, std::string>> filters,
                  std::string_view tag, std::uint32_t limit = 100) {
+    return find_page(kind, std::move(filters), tag, {}, limit);
+  }
+  /// The same for the ids after `after`. If the answer is truncated, ask again after its last id.
+  /// The first filter drives the scan. A cursor needs feature::plant_data.
+  decision& find_page(std::string_view kind,
+                      std::vector<std::pair<std::string, std::string>> filters,
+                      std::string_view tag, std::string_view after, std::size_t limit,
+                      Lane lane = Lane::rest) {
     engine::MessageT m;
     m.to = "_find/" + std::string(kind);
     for (auto& [field, value] : filters) {
@@ -202,7 +289,21 @@ class decision {
       m.filters.push_back(std::move(value));
     }
     m.ask = tag;
-    m.limit = limit;
+    m.cursor = after;
+    m.limit = static_cast<std::uint32_t>(limit);
+    m.lane = lane;
+    return effect(std::move(m));
+  }
+  /// Continues in a later decision: `on_continue` gets `task` (not empty) and `cursor` exactly
+  /// once, also after a failover. Other inputs may come first. Needs feature::plant_data.
+  decision& continue_with(std::string_view task, std::string_view cursor = {},
+                          Lane lane = Lane::rest) {
+    engine::MessageT m;  // the cell addresses it
+    m.answer = true;
+    m.continuation = true;
+    m.ask = task;
+    m.cursor = cursor;
+    m.lane = lane;
     return effect(std::move(m));
   }
   /// Arms the actor's timer of that name (moves it when armed); on_timer comes not before `due`.

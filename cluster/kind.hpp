@@ -9,6 +9,8 @@
 //     context&);        // if it asks static decision<schema> on_timer(const schema::state&,
 //     std::string_view name, context&); // if it arms timers static decision<schema>
 //     on_delivered(const schema::state&, const delivered&, context&);  // if it delivers
+//     static decision<schema> on_continue(const schema::state&, const continuation&, context&);
+//     static decision<schema> on_discarded(const schema::state&, const schema::command&, context&);
 //   };
 #pragma once
 
@@ -31,7 +33,12 @@ struct command_input {
 struct timer_input {
   std::string_view name;
 };
-using input = std::variant<command_input, answer, timer_input, delivered>;
+/// A parked command that an operator discards. Only kinds with handles_discards() get it.
+struct discard_input {
+  command_input command;
+};
+using input =
+    std::variant<command_input, answer, timer_input, delivered, continuation, discard_input>;
 
 /// A kind's state object; only its kind knows what is inside.
 class state_object {
@@ -49,6 +56,10 @@ struct decided {
   std::vector<engine::SettleT> settles;
   bool spoilt = false;  // an event could not be evolved: the state is worth nothing any more
 };
+
+inline constexpr std::size_t state_bytes_max = 256 * 1024;
+/// Kinds with a schema may hold a plan of thousands of lines. What grows with use goes into rows.
+inline constexpr std::size_t schema_state_bytes_max = 8 * 1024 * 1024;
 
 class kind {
  public:
@@ -70,6 +81,9 @@ class kind {
                                             evolution& evo) const = 0;
   /// Values of the indexed fields, in the order of model().indexes; enums by name.
   virtual void index_values(const state_object& state, std::vector<std::string>& out) const = 0;
+  [[nodiscard]] virtual bool handles_discards() const { return false; }
+  /// A decision that grows the saved state beyond this many bytes fails with entry.too_large.
+  [[nodiscard]] virtual std::size_t state_limit() const { return state_bytes_max; }
 };
 
 /// All kinds of a program, by name. Immutable once built.

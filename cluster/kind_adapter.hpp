@@ -26,6 +26,11 @@ concept delivery_taker = requires(const typename K::schema::state& s, const deli
                                   context& c) {
   { K::on_delivered(s, d, c) } -> std::same_as<decision<typename K::schema>>;
 };
+template <class K>
+concept discard_taker = requires(const typename K::schema::state& s,
+                                 const typename K::schema::command& parked, context& c) {
+  { K::on_discarded(s, parked, c) } -> std::same_as<decision<typename K::schema>>;
+};
 
 /// A kind made of K's functions. `model` must outlive it.
 template <class K>
@@ -90,6 +95,8 @@ class adapted_kind final : public kind {
   void index_values(const state_object& state, std::vector<std::string>& out) const override {
     schema::index_values(value_of(state), out);
   }
+  [[nodiscard]] bool handles_discards() const override { return discard_taker<K>; }
+  [[nodiscard]] std::size_t state_limit() const override { return schema_state_bytes_max; }
 
  private:
   using made = decision<schema>;
@@ -109,12 +116,22 @@ class adapted_kind final : public kind {
     return out;
   }
 
-  static made handle(const typename schema::state& state, const command_input& in, context& ctx) {
+  static typename schema::command command_of(const command_input& in) {
     using union_type = typename schema::command;
     union_type command;
     command.type = static_cast<decltype(command.type)>(in.command);
     command.value =
         union_type::UnPack(flatbuffers::GetRoot<void>(in.body.data()), command.type, nullptr);
+    return command;
+  }
+  static made handle(const typename schema::state& state, const discard_input& in, context& ctx) {
+    if constexpr (discard_taker<K>)
+      return K::on_discarded(state, command_of(in.command), ctx);
+    else
+      return ignored(state, in, ctx);
+  }
+  static made handle(const typename schema::state& state, const command_input& in, context& ctx) {
+    const auto command = command_of(in);
     if (!command.value)
       return made::refuse_with("command.unknown", "No command " + std::to_string(in.command));
     return K::decide(state, command, ctx);
@@ -136,6 +153,12 @@ class adapted_kind final : public kind {
       return K::on_delivered(state, in, ctx);
     else
       return ignored(state, in, ctx);
+  }
+  static made handle(const typename schema::state& state, const continuation& in, context& ctx) {
+    if constexpr (requires { K::on_continue(state, in, ctx); })
+      return K::on_continue(state, in, ctx);
+    else
+      return made::fault("the kind has no on_continue for " + std::string(in.task));
   }
   /// An input that the kind has no handler for changes nothing; it still consumes its message,
   /// timer or delivery.

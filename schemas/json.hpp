@@ -36,7 +36,7 @@ void table_to_json(const schema_model& model, const table_model& type, bytes_vie
 /// Appends `text` as a JSON string with quotes.
 void append_json_string(std::string_view text, std::string& out);
 
-/// True when `table` is a well-formed FlatBuffer of that type within the limits (depth 16, 10,000
+/// True when `table` is a well-formed FlatBuffer of that type within the limits (depth 16, 200,000
 /// tables), with enums in range and strings in UTF-8.
 [[nodiscard]] bool verify_table(const schema_model& model, const table_model& type,
                                 bytes_view table);

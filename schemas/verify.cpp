@@ -12,7 +12,7 @@ namespace {
 using flatbuffers::Table;
 
 constexpr flatbuffers::uoffset_t depth_max = 16;
-constexpr flatbuffers::uoffset_t tables_max = 10'000;
+constexpr flatbuffers::uoffset_t tables_max = 200'000;
 constexpr std::size_t smallest = 8;  // root offset and one vtable offset
 
 class checker {

@@ -10,17 +10,16 @@
 
 #include <boost/test/unit_test.hpp>
 
+#include <deque>
 #include <map>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "cluster/kind.hpp"
+#include "tests/support/memory_actor.hpp"
 
 namespace millrace::testing {
-
-/// Rows of one actor in a map; the engine's overlay and checkpoint in one.
-using row_map = std::map<std::pair<std::string, std::string>, bytes>;
 
 class harness_evolution final : public evolution {
  public:
@@ -60,6 +59,8 @@ struct harness_world {
   std::map<std::string, std::string, std::less<>> rules;
   std::map<std::pair<std::string, std::string>, std::shared_ptr<const void>> references;
   row_map rows;
+  std::map<std::pair<std::string, std::string>, row_map> reference_rows;
+  std::vector<engine::ParkedT> parked;
 };
 
 class harness_context final : public context {
@@ -85,8 +86,24 @@ class harness_context final : public context {
   [[nodiscard]] bool has_row(std::string_view table, std::string_view key) override {
     return world_.rows.contains({std::string(table), std::string(key)});
   }
+  keyed_rows<bytes> scan_rows(std::string_view table, std::string_view prefix,
+                              std::string_view after, std::size_t limit) override {
+    return scan_in(world_.rows, table, prefix, after, limit);
+  }
 
  protected:
+  std::vector<const engine::ParkedT*> parked_raw(std::uint8_t command,
+                                                 std::size_t limit) const override {
+    std::vector<const engine::ParkedT*> out;
+    for (const auto& fact : world_.parked)
+      if (fact.command == command && out.size() < limit) out.push_back(&fact);
+    return out;
+  }
+  std::optional<bytes> look_up_row_raw(std::string_view kind, std::string_view id,
+                                       std::string_view table, std::string_view key) override {
+    const auto found = world_.reference_rows.find({std::string(kind), std::string(id)});
+    return found == world_.reference_rows.end() ? std::nullopt : find_in(found->second, table, key);
+  }
   const void* look_up_raw(std::string_view kind, std::string_view id) override {
     const auto found = world_.references.find({std::string(kind), std::string(id)});
     return found == world_.references.end() ? nullptr : found->second.get();
@@ -139,6 +156,17 @@ class given {
   given& reference(std::string other_id, typename Other::schema::state state) {
     world_.references[{std::string(Other::schema::name), std::move(other_id)}] =
         std::make_shared<const typename Other::schema::state>(std::move(state));
+    return *this;
+  }
+  /// What look_up_row finds.
+  template <class Other, class Row>
+  given& reference_row(std::string other_id, std::string table, std::string key, const Row& value) {
+    auto& rows = world_.reference_rows[{std::string(Other::schema::name), std::move(other_id)}];
+    return set(rows[{std::move(table), std::move(key)}], pack_table(value));
+  }
+  /// A parked command stays visible to decisions until it is sent again or discarded.
+  given& discard_parked() {
+    world_.parked.clear();
     return *this;
   }
   /// One more past event.
@@ -221,6 +249,25 @@ class given {
     a.events = &none;
     return reply(std::move(a), {});
   }
+  /// An operator discards the oldest parked command.
+  given& when_discarded() {
+    BOOST_REQUIRE_MESSAGE(!world_.parked.empty(), "nothing is parked");
+    const auto fact = world_.parked.front();
+    world_.parked.erase(world_.parked.begin());
+    return decide(discard_input{{fact.command, fact.body}}, {});
+  }
+  /// Runs the oldest continuation that is waiting.
+  given& when_continued() {
+    BOOST_REQUIRE_MESSAGE(!continuations_.empty(), "no continuation is waiting");
+    const auto m = std::move(continuations_.front());
+    continuations_.pop_front();
+    return decide(continuation{m.ask, m.cursor, m.origin}, {});
+  }
+  given& run_continuations() {
+    while (continues()) when_continued();
+    return *this;
+  }
+  [[nodiscard]] bool continues() const { return !continuations_.empty(); }
   given& when_timer(std::string name) { return decide(timer_input{name}, {}); }
   given& when_delivered(std::string tag, System system,
                         engine::DeliveryEnd end = engine::DeliveryEnd::acknowledged,
@@ -266,7 +313,7 @@ class given {
   }
   /// Exactly these effects, in this order, one line each:
   ///   "tell kind/id", "ask kind/id tag", "find kind tag", "timer name", "cancel name", "deliver
-  ///   system key tag"
+  ///   system key tag", "continue task cursor"
   /// (messages to another plant: "tell plant:kind/id").
   given& then_effects(std::vector<std::string> expected) {
     const auto is = effects();
@@ -387,6 +434,7 @@ class given {
     switch (e.type) {
       case engine::Effect::Message: {
         const auto& m = *e.AsMessage();
+        if (m.continuation) return "continue " + m.ask + (m.cursor.empty() ? "" : ' ' + m.cursor);
         if (m.to.starts_with("_find/")) return "find " + m.to.substr(6) + ' ' + m.ask;
         const auto to = m.plant.empty() ? m.to : m.plant + ':' + m.to;
         return m.ask.empty() ? "tell " + to : "ask " + to + ' ' + m.ask;
@@ -406,9 +454,15 @@ class given {
   template <class CommandT>
   given& send(const CommandT& command, const caller& from) {
     const auto body = pack_table(command);
-    return decide(
-        command_input{static_cast<std::uint8_t>(schema::template command_member<CommandT>()), body},
-        from);
+    const auto member = static_cast<std::uint8_t>(schema::template command_member<CommandT>());
+    std::erase_if(world_.parked,
+                  [&](const auto& f) { return f.command == member && f.body == body; });
+    decide(command_input{member, body}, from);
+    if (last_.outcome == engine::Outcome::parked)
+      world_.parked.push_back(parked_as_fact(
+          std::string(schema::name) + '~' + world_.id + '~' + std::to_string(++parked_total_),
+          last_.code, member, body));
+    return *this;
   }
   given& reply(answer a, const std::string& actor) {
     const auto principal = world_.plant + '/' + actor;
@@ -432,7 +486,15 @@ class given {
     last_ = kind_.decide(*state_, in, ctx, evo);
     BOOST_CHECK_MESSAGE(last_.code != "kind.fault", "the kind failed: " << last_.detail);
     check_replay(saved, rows_before, sequence_before);
+    for (const auto& e : last_.effects)
+      if (const auto* m = e.AsMessage(); m && m->continuation)
+        continuations_.emplace_back(*m).origin = origin_of(in);
     return *this;
+  }
+  [[nodiscard]] hash128 origin_of(const input& in) const {
+    if (const auto* c = std::get_if<continuation>(&in)) return c->origin;
+    if (const auto* a = std::get_if<answer>(&in)) return a->origin;
+    return std::holds_alternative<command_input>(in) ? world_.command_id : hash128();
   }
   /// The journal's way: the same events over the saved state give the same state and rows.
   void check_replay(const bytes& saved, row_map rows, std::uint64_t sequence) {
@@ -468,6 +530,8 @@ class given {
   harness_world world_;
   hash128 origin_;
   decided last_;
+  std::deque<engine::MessageT> continuations_;
+  std::size_t parked_total_ = 0;
 };
 
 }  // namespace millrace::testing

@@ -3,6 +3,7 @@
 #include "cluster/cell/cell.hpp"
 
 #include <algorithm>
+#include <charconv>
 #include <utility>
 
 #include "cluster/base/check.hpp"
@@ -33,8 +34,9 @@ reference_state::reference_state(const kind& of, std::unique_ptr<state_object> s
                                  std::uint64_t sequence)
     : kind_(&of), sequence_(sequence), state_(std::move(state)) {}
 
-reference_state::reference_state(const kind& of, bytes packed, std::uint64_t sequence)
-    : kind_(&of), sequence_(sequence), packed_(std::move(packed)) {}
+reference_state::reference_state(const kind& of, bytes packed, std::uint64_t sequence,
+                                 std::shared_ptr<const recent_rows> rows)
+    : kind_(&of), sequence_(sequence), rows_(std::move(rows)), packed_(std::move(packed)) {}
 
 const void* reference_state::native() const {
   std::call_once(unpacked_, [this] {
@@ -42,6 +44,19 @@ const void* reference_state::native() const {
     check(state_ != nullptr);
   });
   return kind_->native(*state_);
+}
+
+result<std::vector<row_view>> environment::read_rows(std::string_view actor, std::string_view,
+                                                     std::string_view, std::string_view,
+                                                     std::size_t) {
+  return error{"state.damaged", "this environment cannot scan the rows of " + std::string(actor)};
+}
+
+bool environment::has_feature(feature what) const {
+  const auto said = rule(level_rule, {});
+  auto level = this_program().highest;
+  std::from_chars(said.data(), said.data() + said.size(), level);
+  return static_cast<level_number>(what) <= level;
 }
 
 std::string overlay_key(std::string_view table, std::string_view key) {
@@ -93,7 +108,7 @@ void cell::shrink() {
 }
 
 result<void> cell::load(bytes_view actor_row) {
-  flatbuffers::Verifier verifier(actor_row.data(), actor_row.size(), 16, 10'000);
+  flatbuffers::Verifier verifier(actor_row.data(), actor_row.size());
   if (!verifier.VerifyBuffer<engine::ActorRow>(nullptr)) return error{"state.damaged", local_};
   const auto* row = flatbuffers::GetRoot<engine::ActorRow>(actor_row.data());
   if (const auto* table = row->state(); table && table->size() > 0) {
@@ -110,7 +125,11 @@ result<void> cell::load(bytes_view actor_row) {
   if (row->quarantined() && row->quarantined()->size() > 0)
     more().quarantined = row->quarantined()->str();
   if (row->parked())
-    for (const auto* fact : *row->parked()) fact->UnPackTo(&more().parked.emplace_back());
+    for (const auto* fact : *row->parked()) {
+      engine::ParkedT kept;
+      fact->UnPackTo(&kept);
+      more().parked.put(std::move(kept));
+    }
   stored_rows_.listed(std::nullopt);
   return {};
 }
@@ -129,20 +148,15 @@ void cell::note_index_base(const std::vector<std::string>& before) {
 }
 
 void cell::note_parked(engine::ParkedT fact, changes& out) {
-  auto& facts = more().parked;
-  for (auto& f : facts)
-    if (f.exception == fact.exception) {
-      f = std::move(fact);
-      return;
-    }
+  auto exception = fact.exception;
+  if (!more().parked.put(std::move(fact))) return;
   ++parked_total_;
-  out.parked.push_back(fact.exception);
-  facts.push_back(std::move(fact));
+  out.parked.push_back(std::move(exception));
 }
 
 void cell::note_unparked(std::string_view exception, changes& out) {
   if (!extras_) return;
-  std::erase_if(extras_->parked, [&](const auto& f) { return f.exception == exception; });
+  extras_->parked.erase(exception);
   out.unparked.emplace_back(exception);
 }
 
@@ -157,6 +171,7 @@ changes cell::evolve(const engine::Record& record, std::uint64_t index, std::uin
   auto& [before, after] = index_room::here();
   index_values(before);
   dirty_ = true;
+  if (extras_) extras_->sweep = {};
   growth evo(*this, at);
   if (record.events())
     for (const auto* event : *record.events()) {
@@ -207,7 +222,7 @@ void cell::lost() {
 
 bool cell::idle() const {
   return !in_flight() && stash_.empty() && !dirty_ && !spoilt_ &&
-         (!extras_ || (extras_->rows.empty() && !extras_->imaged));
+         (!extras_ || (extras_->rows.empty() && !extras_->imaged && !extras_->sweep.armed));
 }
 
 std::string_view cell::quarantined() const {
@@ -216,15 +231,15 @@ std::string_view cell::quarantined() const {
 
 std::size_t cell::parked_count() const { return extras_ ? extras_->parked.size() : 0; }
 
-const std::vector<engine::ParkedT>& cell::parked_facts() const {
-  static const std::vector<engine::ParkedT> none;
-  return extras_ ? extras_->parked : none;
+std::vector<engine::ParkedT> cell::parked_facts() const {
+  std::vector<engine::ParkedT> out;
+  if (extras_)
+    for (const auto& [number, fact] : extras_->parked) out.push_back(fact);
+  return out;
 }
 
 const engine::ParkedT* cell::parked(std::string_view exception) const {
-  for (const auto& f : parked_facts())
-    if (f.exception == exception) return &f;
-  return nullptr;
+  return extras_ ? extras_->parked.find(exception) : nullptr;
 }
 
 actor_view cell::view() const {
@@ -240,7 +255,8 @@ actor_view cell::view() const {
 }
 
 std::shared_ptr<const reference_state> cell::reference() const {
-  return std::make_shared<reference_state>(*kind_, save(), sequence_);
+  return std::make_shared<reference_state>(*kind_, save(), sequence_,
+                                           extras_ ? extras_->shared_rows : nullptr);
 }
 
 std::shared_ptr<const actor_image> cell::image() {
@@ -255,7 +271,7 @@ std::shared_ptr<const actor_image> cell::image() {
   b.ForceVectorAlignment(packed_state.size(), 1, 8);
   const auto table = b.CreateVector(packed_state.data(), packed_state.size());
   std::vector<flatbuffers::Offset<engine::Parked>> facts;
-  for (const auto& f : parked_facts()) facts.push_back(engine::Parked::Pack(b, &f));
+  for (const auto& [number, f] : more().parked) facts.push_back(engine::Parked::Pack(b, &f));
   const auto parked = facts.empty() ? 0 : b.CreateVector(facts);
   const auto reason = quarantined().empty() ? 0 : b.CreateString(extras_->quarantined);
   const auto stamp = flatbuffers::Pack(stamp_);
@@ -290,6 +306,7 @@ std::shared_ptr<const actor_image> cell::image() {
     }
   }
   more().imaged = true;
+  more().imaged_sequence = sequence_;
   dirty_ = false;
   return out;
 }
@@ -298,6 +315,7 @@ void cell::stored() {
   if (!extras_) return;
   extras_->imaged = false;
   extras_->rows.erase_imaged();
+  if (extras_->shared_rows) extras_->shared_rows->stored(extras_->imaged_sequence);
   shrink();
 }
 
@@ -344,11 +362,7 @@ std::size_t cell::memory() const {
                     (state_ ? 3 * std::size_t{state_bytes_} + 200 : std::size_t{state_bytes_});
   out += stash_.capacity() * sizeof(stimulus) + stored_rows_.memory();
   for (const auto& s : stash_) out += s.body.capacity();
-  if (extras_) {
-    out += sizeof(extras) + extras_->rows.memory();
-    for (const auto& f : extras_->parked)
-      out += sizeof f + f.body.capacity() + f.reason.capacity() + f.exception.capacity();
-  }
+  if (extras_) out += sizeof(extras) + extras_->rows.memory() + extras_->parked.memory();
   return out;
 }
 
@@ -357,7 +371,13 @@ std::size_t cell::memory() const {
 void cell::growth::write(std::string_view table, std::string_view key,
                          std::shared_ptr<const bytes> row) {
   auto& rows = scratch_ ? *scratch_ : of_.more().rows;
-  rows.put(overlay_key(table, key), std::move(row));
+  auto name = overlay_key(table, key);
+  if (!scratch_ && of_.kind_->model().referenced) {
+    auto& shared = of_.more().shared_rows;
+    if (!shared) shared = std::make_shared<recent_rows>();
+    shared->add(sequence_, name, row);
+  }
+  rows.put(std::move(name), std::move(row));
 }
 
 std::optional<bytes> cell::growth::row_raw(std::string_view table, std::string_view key) {
@@ -369,17 +389,81 @@ std::optional<bytes> cell::growth::row_raw(std::string_view table, std::string_v
   return of_.row(table, key);
 }
 
-const void* cell::seen::look_up_raw(std::string_view kind, std::string_view id) {
+const reference_state* cell::seen::refer_to(std::string_view kind, std::string_view id) {
   auto found = of_.env_->look_up(kind, id);
   auto local = std::string(kind) + '/' + std::string(id);
   if (!found) {
     blind = std::move(local);
     return nullptr;
   }
-  references.emplace_back(std::move(local), *found ? (*found)->sequence() : 0);
+  std::pair version(std::move(local), *found ? (*found)->sequence() : 0);
+  if (references.empty() || references.back() != version) references.push_back(std::move(version));
   if (!*found) return nullptr;
   held_.push_back(std::move(*found));
-  return held_.back()->native();
+  return held_.back().get();
+}
+
+const void* cell::seen::look_up_raw(std::string_view kind, std::string_view id) {
+  const auto* other = refer_to(kind, id);
+  return other ? other->native() : nullptr;
+}
+
+std::optional<bytes> cell::seen::look_up_row_raw(std::string_view kind, std::string_view id,
+                                                 std::string_view table, std::string_view key) {
+  const auto* other = refer_to(kind, id);
+  if (!other) return std::nullopt;
+  if (other->rows())
+    if (const auto recent = other->rows()->find(overlay_key(table, key), other->sequence()))
+      return *recent ? std::optional(**recent) : std::nullopt;
+  const auto actor = std::string(kind) + '/' + std::string(id);
+  auto found = of_.env_->read_row(actor, table, key);
+  if (!found) blind = actor;
+  return found ? std::move(*found) : std::nullopt;
+}
+
+keyed_rows<bytes> cell::seen::scan_rows(std::string_view table, std::string_view prefix,
+                                        std::string_view after, std::size_t limit) {
+  keyed_rows<bytes> out;
+  auto* changed = of_.extras_ ? &of_.extras_->rows : nullptr;
+  const auto range = overlay_key(table, prefix);
+  if (changed)
+    changed->scan(overlay_key(table, std::max(prefix, after)), [&](const overlay_row& r) {
+      if (out.size() == limit || !r.name.starts_with(range)) return false;
+      const auto key = std::string_view(r.name).substr(table.size() + 1);
+      if (r.row && (after.empty() || key != after)) out.emplace_back(key, *r.row);
+      return true;
+    });
+  // Then as many stored rows that the overlay has neither replaced nor erased.
+  const auto recent = out.size();
+  std::string cursor(after);
+  for (auto step = limit; of_.stored_rows_.may_hold_any() && out.size() - recent < limit;
+       step *= 2) {
+    auto page = of_.env_->read_rows(of_.local_, table, prefix, cursor, step);
+    if (!page) of_.unreadable_ = true;
+    if (!page || page->empty()) break;
+    cursor = page->back().key;
+    for (auto& r : *page) {
+      const auto name = overlay_key(table, r.key);
+      if (!changed || !changed->find(name, row_names::hash(name)))
+        out.emplace_back(std::move(r.key), std::move(r.row));
+    }
+    if (page->size() < step) break;
+  }
+  std::inplace_merge(out.begin(), out.begin() + static_cast<std::ptrdiff_t>(recent), out.end(),
+                     [](const auto& a, const auto& b) { return a.first < b.first; });
+  if (out.size() > limit) out.resize(limit);
+  return out;
+}
+
+std::vector<const engine::ParkedT*> cell::seen::parked_raw(std::uint8_t command,
+                                                           std::size_t limit) const {
+  if (!of_.extras_) return {};
+  return of_.extras_->parked.oldest(command, limit, fact_ ? fact_->exception : std::string());
+}
+
+std::size_t cell::seen::parked_count_raw(std::uint8_t command) const {
+  if (!of_.extras_) return 0;
+  return of_.extras_->parked.count(command) - (fact_ && fact_->command == command ? 1 : 0);
 }
 
 }  // namespace millrace

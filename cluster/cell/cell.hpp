@@ -24,6 +24,7 @@
 #include <vector>
 
 #include "cluster/api/engine.hpp"
+#include "cluster/feature_level.hpp"
 #include "cluster/kind.hpp"
 #include "cluster/state/row_names.hpp"
 
@@ -85,21 +86,27 @@ struct index_change {
   std::string after;
 };
 
+class recent_rows;
+
 /// A committed state that other actors may look up. Immutable; any thread.
 class reference_state {
  public:
   reference_state(const kind& of, std::unique_ptr<state_object> state, std::uint64_t sequence);
   /// `packed` is what `of` has saved. Most states are published and never looked at: this one is
   /// unpacked when somebody looks.
-  reference_state(const kind& of, bytes packed, std::uint64_t sequence);
+  reference_state(const kind& of, bytes packed, std::uint64_t sequence,
+                  std::shared_ptr<const recent_rows> rows = {});
 
   /// As schema::state.
   [[nodiscard]] const void* native() const;
   [[nodiscard]] std::uint64_t sequence() const { return sequence_; }
+  /// Child rows that the store may not have yet; may be null.
+  [[nodiscard]] const recent_rows* rows() const { return rows_.get(); }
 
  private:
   const kind* kind_;
   std::uint64_t sequence_;
+  std::shared_ptr<const recent_rows> rows_;
   mutable std::once_flag unpacked_;
   mutable bytes packed_;
   mutable std::unique_ptr<state_object> state_;
@@ -151,6 +158,8 @@ class environment {
   [[nodiscard]] virtual std::string_view plant() const = 0;
   [[nodiscard]] virtual std::uint32_t generation() const = 0;
   [[nodiscard]] virtual bool bound(System system) const = 0;
+  /// False while the replicated endpoints cannot be read.
+  [[nodiscard]] virtual bool bindings_readable() const { return true; }
   [[nodiscard]] virtual std::string rule(std::string_view name,
                                          std::string_view fallback) const = 0;
   /// Last committed state of a referenced kind in this plant, null when there is none. Error:
@@ -161,6 +170,14 @@ class environment {
   [[nodiscard]] virtual result<std::optional<bytes>> read_row(std::string_view actor,
                                                               std::string_view table,
                                                               std::string_view key) = 0;
+  /// Stored child rows, as context::rows selects them. Error: state.damaged.
+  [[nodiscard]] virtual result<std::vector<row_view>> read_rows(std::string_view actor,
+                                                                std::string_view table,
+                                                                std::string_view prefix,
+                                                                std::string_view after,
+                                                                std::size_t limit);
+  /// Whether the feature level that rule() reports has reached it.
+  [[nodiscard]] bool has_feature(feature what) const;
   /// `input` of "kind/id" is being decided on from now on, until the next one or decided(). False:
   /// it was at two process deaths and must be refused (command.poison).
   [[nodiscard]] virtual bool deciding(hash128, std::string_view) { return true; }
@@ -168,10 +185,11 @@ class environment {
 };
 
 /// Limits of one actor.
-inline constexpr std::size_t command_bytes_max = 256 * 1024;  // body of one command
-inline constexpr std::size_t state_bytes_max =
-    256 * 1024;  // what outgrows it belongs into child rows
-inline constexpr std::size_t cell_parked_max = 1'000;
+inline constexpr std::size_t command_bytes_max = 2 * 1024 * 1024;   // body of one command
+inline constexpr std::size_t decision_bytes_max = 5 * 1024 * 1024;  // its record
+// Beyond these, a client keeps its fact. Other actors cannot, so they get twice the room.
+inline constexpr std::size_t cell_parked_max = 50'000;
+inline constexpr std::size_t cell_parked_bytes_max = 24 * 1024 * 1024;
 inline constexpr std::size_t cell_stash_max = 8'192;
 inline constexpr std::size_t cell_batch_records_max = 256;
 inline constexpr std::size_t cell_batch_bytes_max = 256 * 1024;
@@ -179,6 +197,8 @@ inline constexpr std::size_t cell_retries_max = 64;  // parked facts tried again
 inline constexpr std::int64_t cell_parked_again_ms =
     30'000;  // then a parked fact that looks at an actor that cannot be read is tried again
 inline constexpr std::size_t cell_faults_max = 64;
+/// The engine's timer that goes on retrying parked facts. A kind's timer name has no '~'.
+inline constexpr std::string_view cell_retry_timer = "~retry";
 
 /// Single-threaded. Not movable: shells hold it by unique_ptr and hand it on as a whole.
 class cell {
@@ -232,7 +252,7 @@ class cell {
   [[nodiscard]] std::size_t parked_count() const;
   /// A parked fact by its exception id, null when there is none. Only while nothing is in flight.
   [[nodiscard]] const engine::ParkedT* parked(std::string_view exception) const;
-  [[nodiscard]] const std::vector<engine::ParkedT>& parked_facts() const;
+  [[nodiscard]] std::vector<engine::ParkedT> parked_facts() const;
 
   /// The committed state for a reader. Only while nothing is in flight.
   [[nodiscard]] actor_view view() const;
@@ -261,6 +281,8 @@ class cell {
     // Of a parked fact that could not see what it looks at: when it is tried again at the earliest,
     timestamp again = {};
     bool armed = false;  // and whether a timer stands for that
+    std::string code = {};
+    std::string detail = {};
   };
   /// What a new cell takes over from one that was spoilt.
   struct legacy {

@@ -16,8 +16,15 @@ namespace millrace {
 
 namespace {
 
-constexpr std::size_t record_bytes_max = entry_bytes_max - entry_head_bytes - record_head_bytes - 8;
+// What nodes below feature::plant_data can read.
+constexpr std::size_t early_parked_max = 1'000;
+constexpr std::size_t early_tables_max = 10'000;
 
+// A sweep that posts nothing tries 6,400 parked facts a second, however many there are.
+constexpr std::size_t sweep_page = 256;
+constexpr std::int64_t sweep_pause_ms = 40;
+
+constexpr std::string_view too_large_code = "entry.too_large";
 constexpr std::string_view unseen = "actor.quarantined";  // an actor that had to be looked at
 
 /// An actor's timer of the engine's own; a kind's name has no '~'.
@@ -32,13 +39,47 @@ bool is_stale(const stimulus& s, const touched_timers& touched) {
   return false;
 }
 
-/// "hamburg/order/1" -> from and plant of a caller that is an actor.
-void name_actor(caller& from, std::string_view principal) {
-  const auto slash = principal.find('/');
-  from.is_actor = slash != std::string_view::npos;
-  if (!from.is_actor) return;
-  from.from_plant = principal.substr(0, slash);
-  from.from = principal.substr(slash + 1);
+system_set only_system(System system) {
+  return static_cast<system_set>(system == System::none ? 0 : 1u << static_cast<unsigned>(system));
+}
+
+/// Who sent a parked fact. An actor's principal is "hamburg/order/1".
+caller sender_of(const engine::ParkedT& fact) {
+  caller from{fact.principal, only_system(fact.system), false, {}, {}, {}};
+  const auto slash = from.principal.find('/');
+  if (fact.system != System::none || slash == std::string_view::npos) return from;
+  from.is_actor = true;
+  from.from_plant = from.principal.substr(0, slash);
+  from.from = from.principal.substr(slash + 1);
+  return from;
+}
+
+/// The decision failed, as opposed to the kind saying no. Only an operator retries such an input.
+bool is_failure(std::string_view code) {
+  return code == "kind.fault" || code == too_large_code || code == "command.poison" ||
+         code == "decimal.range";
+}
+
+bytes pack_failed_input(const stimulus& s) {
+  engine::FailedInputT failed;
+  failed.source = s.source;
+  failed.consumed = std::make_unique<engine::ConsumedT>(*s.consumed);
+  if (s.message) failed.message = std::make_unique<engine::MessageT>(*s.message);
+  if (s.delivery) failed.delivery = std::make_unique<engine::DeliveryDoneT>(*s.delivery);
+  failed.tag = s.tag;
+  return pack_table(failed);
+}
+
+stimulus unpack_failed_input(const engine::ParkedT& fact) {
+  auto failed = unpack_table<engine::FailedInputT>(fact.body);
+  stimulus s;
+  s.source = failed.source;
+  s.system = fact.system;
+  s.consumed = std::move(failed.consumed);
+  s.message = std::move(failed.message);
+  s.delivery = std::move(failed.delivery);
+  s.tag = std::move(failed.tag);
+  return s;
 }
 
 }  // namespace
@@ -57,6 +98,7 @@ class cell::run {
     stimulus* s = nullptr;                  // null: a parked fact that is tried by itself
     const engine::ParkedT* fact = nullptr;  // a parked fact that is tried
     input in;
+    const engine::MessageT* message = nullptr;  // of an answer
     caller from;
     std::string principal;  // of a message: made here
     hash128 id;             // of the record
@@ -77,8 +119,14 @@ class cell::run {
   void frame_message(const stimulus& s, asked& a);
   void take_exception(stimulus& s);
   [[nodiscard]] bool approved(stimulus& s, asked& a);
-  void discard(stimulus& s, const engine::ParkedT& fact);
+  void discard(asked& a);
+  void retry_failed(asked& a);
   void retry_parked();
+  [[nodiscard]] bool retry(engine::ParkedT kept);
+  void arm_retry(timestamp due);
+  [[nodiscard]] bool parked_full(const asked& a) const;
+  [[nodiscard]] engine::ParkedT new_exception(const asked& a, const decided& d) const;
+  void keep_failed(asked& a, decided d);
   void rehearse(stimulus& s, asked& a);
   [[nodiscard]] bool allowed(const asked& a);
   [[nodiscard]] decided decide(asked& a);
@@ -95,7 +143,7 @@ class cell::run {
   void refuse(asked& a, std::string code, std::string detail);
   void refuse(asked& a, decided d);
   void refuse_poison(asked& a);
-  void fail(asked& a, const decided& d, bool too_large);
+  void fail(asked& a, const decided& d, std::string_view why);
   [[nodiscard]] fault& note_fault(hash128 id);
   [[nodiscard]] fault* known_fault(hash128 id) const;
   [[nodiscard]] bool state_fits(asked& a, decided& d);
@@ -113,7 +161,10 @@ class cell::run {
   touched_timers timers_;
   std::uint64_t tip_ = 0;  // sequence after the decision at hand
   std::size_t bytes_ = 0;
+  std::size_t tries_ = 0;  // left for parked facts
   bool changed_ = false;
+  bool unparked_ = false;
+  bool woken_ = false;  // by the retry timer
   bool spoilt_ = false;
   bool put_off_ = false;               // something that the host gave, and gives again
   std::optional<verdict> last_words_;  // of the input that spoilt the state
@@ -163,7 +214,7 @@ proposal cell::run::go() {
     ++done;
     if (spoilt_) break;
   }
-  if (!spoilt_ && changed_ && c_.parked_count() > 0) retry_parked();
+  if (!spoilt_ && c_.extras_ && (changed_ || unparked_ || woken_)) retry_parked();
   if (spoilt_) {
     auto out = take_back();
     if (out.verdicts.empty()) return out;
@@ -238,9 +289,8 @@ void cell::run::take(stimulus& s) {
                   "The actor stands at " + std::to_string(c_.env_->generation()) + '.' +
                       std::to_string(c_.sequence_));
   if (const auto* known = known_fault(a.id); known && known->times > 1)
-    return refuse(a, known->too_large ? "entry.too_large" : "kind.fault",
-                  "The actor's code failed on this twice");
-  if (s.source == engine::Source::timer && s.consumed->timer == parked_timer) return wake(a);
+    return refuse(a, known->code, "The decision failed twice: " + known->detail);
+  if (s.source == engine::Source::timer && s.consumed->timer.starts_with('~')) return wake(a);
   if (!allowed(a)) return refuse_poison(a);
   if (s.dry_run) return rehearse(s, a);
   finish(a, decide(a));
@@ -283,7 +333,13 @@ void cell::run::frame(stimulus& s, asked& a) {
       a.in = timer_input{s.consumed->timer};
       break;
     case engine::Source::delivery:
-      a.in = delivered{s.tag, s.system, s.delivery->end, s.delivery->document, s.delivery->detail};
+      a.in = delivered{s.tag,
+                       s.system,
+                       s.delivery->end,
+                       s.delivery->document,
+                       s.delivery->detail,
+                       s.delivery->unknown,
+                       s.delivery->not_sent};
       break;
   }
 }
@@ -309,6 +365,12 @@ void cell::run::frame_message(const stimulus& s, asked& a) {
     if (!m.ask.empty()) a.reply_to = a.principal;
     return;
   }
+  a.origin = m.origin;
+  if (m.continuation) {
+    a.in = continuation{m.ask, m.cursor, m.origin};
+    return;
+  }
+  a.message = &m;
   millrace::answer got;
   got.tag = m.ask;
   got.outcome = m.outcome;
@@ -320,18 +382,17 @@ void cell::run::frame_message(const stimulus& s, asked& a) {
   got.found.assign(m.found.begin(), m.found.end());
   got.truncated = m.truncated;
   got.origin = m.origin;
-  a.origin = m.origin;
   a.in = std::move(got);
 }
 
 decided cell::run::decide(asked& a) {
   decided out;
   if (absent(a, out)) return out;
-  context_.set(a.from, a.correlation, a.command_id, a.fact != nullptr,
-               a.fact != nullptr ? std::string_view(a.fact->code) : std::string_view());
+  context_.set(a.from, a.correlation, a.command_id,
+               a.fact != nullptr && std::holds_alternative<command_input>(a.in), a.fact);
   std::vector<packed> events;
   if (auto* got = std::get_if<millrace::answer>(&a.in)) {
-    for (const auto& e : a.s->message->events) events.push_back({e->type, e->body});
+    for (const auto& e : a.message->events) events.push_back({e->type, e->body});
     got->events = &events;
   }
   growth evo(c_, at_);
@@ -393,10 +454,14 @@ void cell::run::await_sight(asked& a, fault& known, std::string why) {
 
 /// The timer of parked facts: they are tried as after a change.
 void cell::run::wake(asked& a) {
-  if (c_.extras_)
-    for (auto& f : c_.extras_->faults) f.armed = false;
+  if (a.s->consumed->timer == cell_retry_timer) {
+    woken_ = true;
+  } else {
+    changed_ = true;
+    if (c_.extras_)
+      for (auto& f : c_.extras_->faults) f.armed = false;
+  }
   context_.set(a.from, a.correlation, a.command_id, false);
-  changed_ = true;
   decided d;
   stand(a, d);
 }
@@ -421,7 +486,7 @@ void cell::run::finish(asked& a, decided d) {
     d.code = "kind.fault";
     d.detail = "only a command can be parked";
   }
-  if (d.code == "kind.fault") return fail(a, d, false);
+  if (d.code == "kind.fault" || (d.spoilt && d.code != unseen)) return fail(a, d, d.code);
   if (!context_.blind.empty() && d.code == unseen) return put_off(a, d);
   switch (d.outcome) {
     case engine::Outcome::refused:
@@ -444,6 +509,7 @@ void cell::run::complete(asked& a, decided& d) {
     if (auto* m = e.AsMessage()) {
       if (cause.empty()) cause = to_hex(a.id);
       m->from = c_.local_;
+      if (m->continuation) m->to = c_.local_;
       m->correlation = a.correlation;
       m->causation = cause;
       if (!m->ask.empty()) m->origin = a.origin;
@@ -487,7 +553,7 @@ record_parts cell::run::parts_of(const asked& a, const decided& d) const {
     p.key = s->key;
     if (!s->key.empty()) p.body = a.body;
     if (s->op != request::exception_op::none) p.principal = s->principal;
-  } else {
+  } else if (a.fact) {
     p.system = a.fact->system;
   }
   return p;
@@ -497,16 +563,17 @@ record_parts cell::run::parts_of(const asked& a, const decided& d) const {
 /// last time could have brought it there; what shrinks a state that is over the limit may pass.
 bool cell::run::state_fits(asked& a, decided& d) {
   constexpr std::size_t growth_max = 4;  // bytes of state that a byte of an event makes, at most
+  const auto limit = c_.kind_->state_limit();
   std::size_t grown = c_.grown_;
   for (const auto& e : d.events) grown += e.body.size();
-  c_.grown_ = static_cast<std::uint32_t>(std::min<std::size_t>(grown, state_bytes_max));
-  if (c_.state_bytes_ + growth_max * grown <= state_bytes_max) return true;
+  c_.grown_ = static_cast<std::uint32_t>(std::min<std::size_t>(grown, limit));
+  if (c_.state_bytes_ + growth_max * grown <= limit) return true;
   const auto size = c_.save().size();
-  if (size > state_bytes_max && size > c_.state_bytes_) {
+  if (size > limit && size > c_.state_bytes_) {
     d.spoilt = true;
     d.detail = "The state would have " + std::to_string(size) + " bytes, at most " +
-               std::to_string(state_bytes_max) + " fit";
-    fail(a, d, true);
+               std::to_string(limit) + " fit";
+    fail(a, d, too_large_code);
     return false;
   }
   c_.state_bytes_ = static_cast<std::uint32_t>(size);
@@ -517,10 +584,17 @@ bool cell::run::state_fits(asked& a, decided& d) {
 /// False: too large for an entry, the state is spoilt.
 bool cell::run::write(asked& a, decided& d, const record_parts& parts) {
   auto record = write_record(parts);
-  if (record.size() > record_bytes_max) {
+  const auto tables =
+      8 + d.events.size() + 2 * d.effects.size() + d.settles.size() + parts.references.size();
+  // With room for the heads and padding of the batch's records.
+  const bool small =
+      bytes_ + record.size() + 16 * 1024 <= shared_entry_bytes_max && tables <= early_tables_max;
+  if (!small && (record.size() > decision_bytes_max || tables > record_tables_max ||
+                 !c_.env_->has_feature(feature::plant_data))) {
     d.spoilt = true;
-    d.detail = "The record has " + std::to_string(record.size()) + " bytes";
-    fail(a, d, true);
+    d.detail = "The decision has " + std::to_string(record.size()) + " bytes in " +
+               std::to_string(tables) + " parts";
+    fail(a, d, too_large_code);
     return false;
   }
   bytes_ += record.size();
@@ -547,11 +621,17 @@ void cell::run::stand(asked& a, decided& d) {
     gone.how = corrected ? engine::Unpark::corrected : engine::Unpark::posted;
     if (!a.approver.empty())
       gone.reason = "approved by " + a.approver + (a.s->reason.empty() ? "" : ": " + a.s->reason);
-    if (a.fact->waits) {
-      engine::SettleT told;
-      told.id = a.fact->id;
-      d.settles.push_back(std::move(told));
+    engine::SettleT told;
+    told.id = a.fact->id;
+    if (a.s && a.s->op == request::exception_op::discard) {
+      gone.how = engine::Unpark::discarded;
+      gone.reason = a.s->reason;
+      told.outcome = engine::Outcome::refused;
+      told.code = a.fact->code;
+      told.detail = "discarded: " + a.s->reason;
     }
+    if (a.fact->waits) d.settles.push_back(std::move(told));
+    unparked_ = true;
   }
   if (!d.events.empty()) {
     changed_ = true;
@@ -564,17 +644,54 @@ void cell::run::stand(asked& a, decided& d) {
   if (a.fact) c_.note_unparked(gone.exception, out_.what);
 }
 
+bool cell::run::parked_full(const asked& a) const {
+  if (!c_.extras_) return false;
+  const auto& facts = c_.extras_->parked;
+  if (!c_.env_->has_feature(feature::plant_data)) return facts.size() >= early_parked_max;
+  const std::size_t room = a.s->consumed ? 2 : 1;
+  return facts.size() >= room * cell_parked_max || facts.memory() >= room * cell_parked_bytes_max;
+}
+
+engine::ParkedT cell::run::new_exception(const asked& a, const decided& d) const {
+  engine::ParkedT kept;
+  kept.exception = c_.kind_->model().name + '~' + std::string(c_.id()) + '~' +
+                   std::to_string(c_.parked_total_ + 1);
+  kept.command = a.command;
+  kept.body.assign(a.body.begin(), a.body.end());
+  kept.principal = d.code == approval_needed ? requester_text(a.from.principal, a.from.on_behalf_of)
+                                             : std::string(a.from.principal);
+  kept.system = a.s->system;
+  kept.correlation = a.correlation;
+  kept.raised_at = at_;
+  kept.id = a.id;
+  kept.waits = !a.ask.empty();
+  return kept;
+}
+
+/// Nobody would hear this refusal, so the input becomes an exception that an operator can retry. It
+/// came out of one decision, so it fits into an entry.
+void cell::run::keep_failed(asked& a, decided d) {
+  auto kept = new_exception(a, d);
+  kept.code = d.code;
+  kept.reason = d.detail;
+  if (a.command == 0) kept.body = pack_failed_input(*a.s);
+  auto parts = parts_of(a, d);
+  parts.parked = &kept;
+  bytes_ += out_.records.emplace_back(write_record(parts)).size();
+  answer(a, std::move(d), static_cast<std::int32_t>(out_.records.size()) - 1, kept.exception);
+  c_.note_parked(std::move(kept), out_.what);
+}
+
 void cell::run::park(asked& a, decided& d) {
-  if (!a.fact && c_.parked_count() >= cell_parked_max) {
+  if (!a.fact && parked_full(a)) {
     // Nothing was decided that would have to stand: a fact that nobody can keep is the sender's to
     // keep.
     d.spoilt = !d.events.empty();
-    if (d.spoilt) return fail(a, d, false);
-    return refuse(a, "exceptions.full",
-                  "The actor has " + std::to_string(cell_parked_max) + " open exceptions");
+    d.detail = "The actor has " + std::to_string(c_.parked_count()) + " open exceptions";
+    return d.spoilt ? fail(a, d, "exceptions.full") : refuse(a, "exceptions.full", d.detail);
   }
   if (a.fact && !a.s && d.events.empty() && d.effects.empty() && d.settles.empty() &&
-      a.fact->code != unseen)
+      a.fact->code != unseen && !is_failure(d.code))
     return;  // tried in vain
   if (!d.events.empty() && !state_fits(a, d)) return;
   complete(a, d);
@@ -587,18 +704,7 @@ void cell::run::park(asked& a, decided& d) {
       kept.body.assign(a.body.begin(), a.body.end());
     }
   } else {
-    kept.exception = c_.kind_->model().name + '~' + std::string(c_.id()) + '~' +
-                     std::to_string(c_.parked_total_ + 1);
-    kept.command = a.command;
-    kept.body.assign(a.body.begin(), a.body.end());
-    kept.principal = d.code == approval_needed
-                         ? requester_text(a.from.principal, a.from.on_behalf_of)
-                         : std::string(a.from.principal);
-    kept.system = a.s->system;
-    kept.correlation = a.correlation;
-    kept.raised_at = at_;
-    kept.id = a.id;
-    kept.waits = !a.ask.empty();
+    kept = new_exception(a, d);
   }
   kept.code = d.code;
   kept.reason = d.detail;
@@ -610,6 +716,7 @@ void cell::run::park(asked& a, decided& d) {
   parts.parked = &kept;
   if (!write(a, d, parts)) return;
   answer(a, std::move(d), static_cast<std::int32_t>(out_.records.size()) - 1, kept.exception);
+  if (auto* known = known_fault(kept.id)) known->times = 0;  // its code says how it stands now
   c_.note_parked(std::move(kept), out_.what);
 }
 
@@ -628,6 +735,9 @@ void cell::run::refuse(asked& a, decided d) {
   if ((!a.journaled && !told) || a.s->dry_run) return answer(a, std::move(d), -1);
   if (!told) context_.references.clear();
   complete(a, d);
+  if (a.s->consumed && a.ask.empty() && is_failure(d.code) && !parked_full(a) &&
+      c_.env_->has_feature(feature::plant_data))
+    return keep_failed(a, std::move(d));
   if (!write(a, d, parts_of(a, d))) return;
   answer(a, std::move(d), static_cast<std::int32_t>(out_.records.size()) - 1);
 }
@@ -649,7 +759,7 @@ cell::fault* cell::run::known_fault(hash128 id) const {
 
 /// The kind broke down on this input. A client hears it at once; a message, timer or delivery is
 /// tried once more.
-void cell::run::fail(asked& a, const decided& d, bool too_large) {
+void cell::run::fail(asked& a, const decided& d, std::string_view why) {
   if (!a.s && d.detail.starts_with(
                   "state.damaged")) {  // not the parked fact's fault: the new cell tries it again
     spoilt_ = true;
@@ -657,9 +767,11 @@ void cell::run::fail(asked& a, const decided& d, bool too_large) {
   }
   auto& known = note_fault(a.id);
   ++known.times;
-  known.too_large = too_large;
+  known.too_large = why == too_large_code;
+  known.code = why;
+  known.detail = d.detail;
   const bool again = a.s && (a.s->consumed ? true : known.times > 1 && a.s->keyed);
-  const auto code = too_large ? "entry.too_large" : "kind.fault";
+  const std::string code(why);
   if (d.spoilt) {
     spoilt_ = true;
     if (a.s && !again)
@@ -711,25 +823,18 @@ void cell::run::take_exception(stimulus& s) {
     return refuse(a, "actor.quarantined", std::string(c_.quarantined()));
   const auto* fact = c_.parked(s.exception);
   if (!fact) return refuse(a, "exception.unknown", s.exception);
-  if (s.op == request::exception_op::discard) return discard(s, *fact);
+  if (fact->command == 0 && !a.from.speaks_for(System::ops))
+    return refuse(a, "command.not_owner", "Only ops may retry or discard a failed decision");
   const auto kept = *fact;  // the list may move while this one is decided on
   a.fact = &kept;
   a.command = kept.command;
+  if (s.op == request::exception_op::discard) return discard(a);
   if (s.op == request::exception_op::retry || s.body.empty()) a.body = kept.body;
   a.in = command_input{a.command, a.body};
-  if (s.op == request::exception_op::retry) {
-    a.from = {kept.principal,
-              kept.system == System::none
-                  ? system_set{0}
-                  : static_cast<system_set>(1u << static_cast<unsigned>(kept.system)),
-              false,
-              {},
-              {},
-              {}};
-    if (kept.system == System::none) name_actor(a.from, kept.principal);
-  }
+  if (s.op == request::exception_op::retry) a.from = sender_of(kept);
   if (a.correlation.empty()) a.correlation = kept.correlation;
   if (!allowed(a)) return refuse_poison(a);
+  if (kept.command == 0) return retry_failed(a);
   if (kept.code == approval_needed && !approved(s, a)) return;
   finish(a, decide(a));
 }
@@ -762,90 +867,110 @@ bool cell::run::approved(stimulus& s, asked& a) {
     return answer(a, std::move(d), -1), false;
   }
   a.approver = requester_text(s.principal, s.on_behalf_of);
-  const auto asked_as = kept.system == System::none
-                            ? system_set{0}
-                            : static_cast<system_set>(1u << static_cast<unsigned>(kept.system));
+  const auto asked_as = only_system(kept.system);
   a.from = {asker.client, static_cast<system_set>(asked_as | s.systems), false, {}, {},
             asker.person};
   return true;
 }
 
-void cell::run::discard(stimulus& s, const engine::ParkedT& fact) {
-  asked a;
-  frame(s, a);
-  a.source = engine::Source::exception;
-  a.command = fact.command;
-  engine::UnparkedT gone;
-  gone.exception = fact.exception;
-  gone.how = engine::Unpark::discarded;
-  gone.reason = s.reason;
-  decided d;
-  if (fact.waits) {
-    engine::SettleT told;
-    told.id = fact.id;
-    told.outcome = engine::Outcome::refused;
-    told.code = fact.code;
-    told.detail = "discarded: " + s.reason;
-    d.settles.push_back(std::move(told));
-  }
-  context_.references.clear();
-  auto parts = parts_of(a, d);
-  parts.unparked = &gone;
-  if (!write(a, d, parts)) return;
-  answer(a, std::move(d), static_cast<std::int32_t>(out_.records.size()) - 1);
-  c_.note_unparked(gone.exception, out_.what);
+/// Decides again on an answer, continuation, timer or delivery outcome whose decision had failed.
+void cell::run::retry_failed(asked& a) {
+  auto original = unpack_failed_input(*a.fact);
+  asked first;
+  frame(original, first);
+  a.in = first.in;
+  a.message = first.message;
+  a.from = first.from;
+  a.origin = first.origin;
+  finish(a, decide(a));
 }
 
-/// After a change: every parked fact again, in order, until a round posts none.
-void cell::run::retry_parked() {
-  auto tries = cell_retries_max;
-  for (bool posted = true; posted && tries > 0;) {
-    posted = false;
-    auto& facts = c_.extras_->parked;
-    const auto many = facts.size() > cell_retries_max;
-    std::size_t at = many ? c_.extras_->retry_from % facts.size() : 0;
-    for (auto left = facts.size(); left > 0 && tries > 0 && !facts.empty(); --left, --tries) {
-      at %= facts.size();
-      const auto kept = facts[at];
-      auto* known = known_fault(kept.id);
-      if ((known && known->times > 0) || kept.code == approval_needed) {
-        ++at;
-        continue;
-      }
-      asked a;
-      a.fact = &kept;
-      a.source = engine::Source::exception;
-      a.id = kept.id;
-      a.command_id = kept.id;
-      a.origin = kept.id;
-      a.correlation = kept.correlation;
-      a.command = kept.command;
-      a.body = kept.body;
-      a.in = command_input{a.command, a.body};
-      a.from = {kept.principal,
-                kept.system == System::none
-                    ? system_set{0}
-                    : static_cast<system_set>(1u << static_cast<unsigned>(kept.system)),
-                false,
-                {},
-                {},
-                {}};
-      if (kept.system == System::none) name_actor(a.from, kept.principal);
-      if (known && at_ < known->again) {
-        await_sight(a, *known, "What it looks at cannot be read now");
-        ++at;
-        continue;
-      }
-      const auto before = facts.size();
-      if (allowed(a)) finish(a, decide(a));  // else it stays: an operator corrects or discards it
-      if (spoilt_) return;
-      if (facts.size() < before)
-        posted = true;
-      else
-        ++at;
-    }
-    c_.extras_->retry_from = at;
+/// The kind may take back what it did when it parked the fact. It cannot prevent the discard.
+void cell::run::discard(asked& a) {
+  context_.references.clear();
+  decided d;
+  if (a.command != 0 && c_.kind_->handles_discards() && c_.env_->has_feature(feature::plant_data) &&
+      allowed(a)) {
+    a.in = discard_input{{a.command, a.fact->body}};
+    a.from = sender_of(*a.fact);
+    d = decide(a);
+    if (d.spoilt || d.code == unseen) return finish(a, std::move(d));
+    if (d.outcome == engine::Outcome::refused) d = {};
   }
+  stand(a, d);
+}
+
+/// After a change: every parked fact again, in order, until a round posts none. What does not fit
+/// into this batch is left to the retry timer.
+void cell::run::retry_parked() {
+  const auto& facts = c_.extras_->parked;
+  auto& sweep = c_.extras_->sweep;
+  if (sweep.untried == 0) sweep.cursor = 0;
+  if (changed_ || unparked_ || !sweep.armed) sweep.untried = facts.size();
+  bool posted = false;
+  if (sweep.armed && changed_ && !facts.empty() && bytes_ < cell_batch_bytes_max) {
+    // If the change removed what the oldest fact waits for, the others post in order behind it.
+    std::uint64_t oldest = 0;
+    posted = retry(facts.next(oldest));
+    if (posted) sweep.cursor = oldest;
+  }
+  if (sweep.armed && !woken_ && !posted) return;
+  tries_ = woken_ ? sweep_page : cell_retries_max;
+  while (!spoilt_ && tries_ > 0 && sweep.untried > 0 && !facts.empty() &&
+         bytes_ < cell_batch_bytes_max) {
+    --tries_;
+    --sweep.untried;
+    if (!retry(facts.next(sweep.cursor))) continue;
+    posted = true;
+    sweep.untried = facts.size();
+  }
+  if (facts.empty()) sweep.untried = 0;
+  sweep.armed = !spoilt_ && sweep.untried > 0 && c_.env_->has_feature(feature::plant_data);
+  if (sweep.armed) arm_retry(at_.plus_ms(posted ? 1 : sweep_pause_ms));
+}
+
+/// True if it was posted. Takes a copy, as posting erases the original.
+bool cell::run::retry(engine::ParkedT kept) {
+  if (kept.code == approval_needed || is_failure(kept.code)) return false;
+  asked a;
+  a.fact = &kept;
+  a.source = engine::Source::exception;
+  a.id = kept.id;
+  a.command_id = kept.id;
+  a.origin = kept.id;
+  a.correlation = kept.correlation;
+  a.command = kept.command;
+  a.body = kept.body;
+  a.in = command_input{a.command, a.body};
+  a.from = sender_of(kept);
+  auto* known = known_fault(kept.id);
+  if (known && known->times > 0) {
+    decided d;
+    d.outcome = engine::Outcome::parked;
+    d.code = known->code;
+    d.detail = known->detail;
+    context_.references.clear();
+    park(a, d);
+    tries_ = 0;  // commit the reason before another failure takes the batch back
+  } else if (known && at_ < known->again) {
+    await_sight(a, *known, "What it looks at cannot be read now");
+  } else if (allowed(a)) {  // else it stays: an operator corrects or discards it
+    finish(a, decide(a));
+  }
+  return c_.parked(kept.exception) == nullptr;
+}
+
+void cell::run::arm_retry(timestamp due) {
+  engine::TimerT timer;
+  timer.name = cell_retry_timer;
+  timer.due = due;
+  decided d;
+  d.effects.emplace_back().Set(std::move(timer));
+  asked a;
+  a.source = engine::Source::host;
+  context_.references.clear();
+  complete(a, d);
+  out_.records.push_back(write_record(parts_of(a, d)));
 }
 
 }  // namespace millrace

@@ -34,6 +34,7 @@
 #include "cluster/base/set_hash.hpp"
 #include "cluster/cell/cell.hpp"
 #include "cluster/cell/list_overlay.hpp"
+#include "cluster/feature_level.hpp"
 #include "cluster/host/lanes.hpp"
 #include "cluster/host/slot_table.hpp"
 #include "cluster/journal/entry.hpp"
@@ -123,6 +124,9 @@ class host_port {
   virtual void alarm(std::string_view code, const std::string& detail) = 0;
   /// What hash() is as of an entry at which all replicas look (state_marks.hpp).
   virtual void marked(journal_index, std::uint64_t) {}
+  [[nodiscard]] virtual delivery_limits endpoint_settings(System) const { return {}; }
+  /// Whether the cluster's feature level has reached it.
+  [[nodiscard]] virtual bool allows(feature) const { return true; }
 };
 
 struct host_options {
@@ -510,6 +514,7 @@ class plant_host {
                         const numbered_message& m);
   void give(slot_number slot, waiter::kind what, stimulus s);
   void fire_timers(timestamp now);
+  void retry_oversized(timestamp now);
   void start_attempts(timestamp now);
   void end_delivery(delivery_end d);
   void answer_find(std::string_view source_plant, std::uint32_t generation, Lane lane,
@@ -659,9 +664,10 @@ class plant_host {
 
   // the leader's
   bool leading_ = false;
-  bool is_leader_ = false;  // by Raft; leads once everything up to lead_from_ is applied
-  term_number term_ = 0;    // in which it leads
-  node_number leader_ = 0;  // as far as it is known
+  bool oversized_retried_ = false;  // since this host began to lead
+  bool is_leader_ = false;          // by Raft; leads once everything up to lead_from_ is applied
+  term_number term_ = 0;            // in which it leads
+  node_number leader_ = 0;          // as far as it is known
   std::uint32_t voters_ = 1;
   bool fenced_ = false;           // by its members: it needs a lease
   bool keeps_bodies_ = false;     // of commands, in its records

@@ -115,6 +115,7 @@ void plant_host::answer_find(std::string_view source_plant, std::uint32_t genera
   list_query q;
   q.plant = options_.plant;
   q.kind = split_local(m.message->to).second;
+  q.after = m.message->cursor;
   q.limit = std::clamp<std::uint32_t>(m.message->limit, 1, found_max);
   for (std::size_t i = 0; i + 1 < m.message->filters.size(); i += 2)
     q.filters.emplace_back(m.message->filters[i], m.message->filters[i + 1]);

@@ -65,6 +65,7 @@ void plant_host::on_role(const group_status& status, timestamp now) {
 void plant_host::begin_leading(timestamp now) {
   if (!is_leader_ || leading_ || applied_ < lead_from_ || evolving_ > 0) return;
   leading_ = true;
+  oversized_retried_ = false;
   streams_.restart();
   timers_.hand_back_all();
   outbox_.restart();

@@ -62,6 +62,7 @@ void plant_host::end_turn(timestamp now) {
     };
     while (lanes_.pop(hand_on)) continue;
     fire_timers(now);
+    if (!oversized_retried_) retry_oversized(now);
     dispatch(now);
     start_attempts(now);
     offer_touched(now);
@@ -77,6 +78,28 @@ void plant_host::end_turn(timestamp now) {
        now.micros() >= cut_at_.micros() + options_.checkpoint_us))
     checkpoint(now);
   flush_replies();
+}
+
+/// Facts that were parked at a size limit of an earlier feature level are retried without waiting
+/// for their actor to change.
+void plant_host::retry_oversized(timestamp now) {
+  if (!port_->allows(feature::plant_data)) return;
+  oversized_retried_ = true;
+  std::set<std::string> actors;
+  for (const auto& [id, e] : exceptions_)
+    if (e.code.ends_with(".too_large") || e.code.ends_with(".too_many") || e.code.ends_with("full"))
+      actors.insert(e.actor);
+  for (const auto& actor : actors) {
+    const auto* k = kinds_->find(split_local(actor).first);
+    if (k == nullptr) continue;
+    stimulus s;
+    s.source = engine::Source::timer;
+    s.correlation = new_correlation(now);
+    s.id = command_key(cell_retry_timer, actor, s.correlation);
+    s.consumed = std::make_unique<engine::ConsumedT>();
+    s.consumed->timer = cell_retry_timer;
+    give(intern(actor, *k), waiter::kind::timer, std::move(s));
+  }
 }
 
 void plant_host::offer_touched(timestamp now) {
@@ -117,7 +140,8 @@ void plant_host::build_entries(timestamp now) {
       auto& p = ready_.front();
       std::size_t size = 0;
       for (const auto& record : p.what.records) size += padded(record.size());
-      if (builder_.size_bytes() + size > entry_bytes_max ||
+      const auto room = builder_.empty() ? entry_bytes_max : shared_entry_bytes_max;
+      if (builder_.size_bytes() + size > room ||
           builder_.count() + p.count > records_of_entry_max) {
         if (!builder_.empty()) break;
         auto lost = std::move(p);
@@ -217,6 +241,7 @@ timestamp plant_host::next_wake(timestamp now) const {
   };
   if (leading_ && !silent(now)) {
     sooner(timers_.next_due());
+    if (!oversized_retried_ && !exceptions_.empty()) sooner(now.plus_ms(1'000));
     sooner(outbox_.next_wake(now));
     if (!held_.empty()) sooner(held_until_);
     // With a full pipeline they wait for a commit, which brings a turn of its own.

@@ -50,11 +50,11 @@ entry_builder::entry_builder() : buffer_(std::make_shared<bytes>(entry_head_byte
 
 bool entry_builder::fits(std::size_t record_bytes) const {
   return record_bytes <= entry_bytes_max &&
-         buffer_->size() + record_head_bytes + padded(record_bytes) <= entry_bytes_max;
+         buffer_->size() + record_head_bytes + padded(record_bytes) <= shared_entry_bytes_max;
 }
 
 void entry_builder::add(bytes_view record) {
-  check(fits(record.size()));
+  check(buffer_->size() + record_head_bytes + padded(record.size()) <= entry_bytes_max);
   const std::size_t at = buffer_->size();
   buffer_->resize(at + record_head_bytes + padded(record.size()));
   const auto length = static_cast<std::uint32_t>(record.size());

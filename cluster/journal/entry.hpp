@@ -23,15 +23,17 @@ inline constexpr std::size_t entry_head_bytes = 16;
 inline constexpr std::size_t record_head_bytes = 8;
 inline constexpr std::uint8_t entry_version = 1;
 inline constexpr std::uint32_t record_depth_max = 16;
-inline constexpr std::uint32_t record_tables_max = 10'000;
+inline constexpr std::uint32_t record_tables_max = 100'000;
+/// Only the records of one large decision make an entry larger, from feature::plant_data on.
+inline constexpr std::size_t shared_entry_bytes_max = 1024 * 1024;
 
 /// Collects the records of one entry. Single-threaded; reusable after finish().
 class entry_builder {
  public:
   entry_builder();
-  /// True when a record of that many bytes still fits.
+  /// True when a record of that many bytes still fits into shared_entry_bytes_max.
   [[nodiscard]] bool fits(std::size_t record_bytes) const;
-  /// Appends a finished FlatBuffer of engine::Record; it must fit.
+  /// Appends a finished FlatBuffer of engine::Record; it must fit into entry_bytes_max.
   void add(bytes_view record);
   [[nodiscard]] std::uint32_t count() const { return count_; }
   [[nodiscard]] bool empty() const { return count_ == 0; }

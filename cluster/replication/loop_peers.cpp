@@ -271,7 +271,8 @@ void loop_core::send_all() {
     for (auto next = frames.begin(); next != frames.end();) {
       auto end = next;
       std::size_t size = 0;
-      while (end != frames.end() && (end == next || size < options_.envelope_bytes_aim) &&
+      while (end != frames.end() &&
+             (end == next || size + wire_size(end->what) <= options_.envelope_bytes_aim) &&
              end - next < static_cast<std::ptrdiff_t>(envelope_frames_max))
         size += wire_size(end++->what);
       send(peer, {std::move_iterator(next), std::move_iterator(end)});

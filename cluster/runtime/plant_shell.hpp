@@ -245,6 +245,7 @@ class plant_shell final : public group_listener,
   void rest(slot_number slot) override;
   void passivate(slot_number slot) override;
   void publish(const std::string& local, std::shared_ptr<const reference_state> state) override;
+  [[nodiscard]] bool allows(feature what) const override { return world_.has_feature(what); }
   void propose(shared_bytes entry, term_number term) override;
   void checkpointed(journal_index index) override;
   void retain(journal_index checkpoint_index);

@@ -72,6 +72,12 @@ result<std::optional<bytes>> plant_world::read_row(std::string_view actor, std::
   return read_child_row(io_.here(), plant_, actor, table, key);
 }
 
+result<std::vector<row_view>> plant_world::read_rows(std::string_view actor, std::string_view table,
+                                                     std::string_view prefix,
+                                                     std::string_view after, std::size_t limit) {
+  return read_child_rows(io_.here(), plant_, actor, table, after, limit, prefix);
+}
+
 void plant_world::publish(const std::string& local, std::shared_ptr<const reference_state> state) {
   const std::unique_lock lock(mutex_);
   absent_.erase(local);

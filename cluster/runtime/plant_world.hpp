@@ -49,6 +49,11 @@ class plant_world final : public environment {
   [[nodiscard]] result<std::optional<bytes>> read_row(std::string_view actor,
                                                       std::string_view table,
                                                       std::string_view key) override;
+  [[nodiscard]] result<std::vector<row_view>> read_rows(std::string_view actor,
+                                                        std::string_view table,
+                                                        std::string_view prefix,
+                                                        std::string_view after,
+                                                        std::size_t limit) override;
   [[nodiscard]] bool deciding(hash128 id, std::string_view local) override {
     return marks_ == nullptr || marks_->begin(id, plant_, local);
   }

@@ -13,7 +13,7 @@ namespace millrace {
 namespace {
 
 constexpr std::size_t read_bytes = 1024 * 1024;
-constexpr std::size_t frame_bytes_max = 4 * 1024 * 1024;
+constexpr std::size_t frame_bytes_max = entry_bytes_max + 2 * read_bytes;
 
 error not_whole(const std::string& what) {
   return {"journal.damaged", "the backup's journal: " + what};

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -40,7 +41,15 @@ class overlay_rows {
     else
       place(static_cast<std::uint32_t>(rows_.size() - 1));
   }
+  /// Calls visit(row) in name order from `first` on, until it returns false.
+  template <class Visit>
+  void scan(std::string_view first, Visit visit) {
+    for (auto i = order_.size(); i < rows_.size(); ++i) order_.emplace(rows_[i].name, i);
+    for (auto it = order_.lower_bound(first); it != order_.end(); ++it)
+      if (!visit(rows_[it->second])) return;
+  }
   void erase_imaged() {
+    order_.clear();
     std::erase_if(rows_, [](const auto& r) { return r.imaged; });
     if (rows_.empty()) rows_ = std::vector<overlay_row>();
     spread();
@@ -92,6 +101,7 @@ class overlay_rows {
   }
 
   std::vector<overlay_row> rows_;
+  std::map<std::string, std::size_t, std::less<>> order_;  // of the rows that a scan has met
   std::vector<std::uint32_t> places_;  // power of two, probed onwards from the hash
 };
 

@@ -24,6 +24,7 @@ class row_names {
   /// These come into the store.
   void add(const std::vector<std::uint32_t>& hashes);
   [[nodiscard]] bool may_hold(std::uint32_t hash) const;
+  [[nodiscard]] bool may_hold_any() const { return !listed_ || !hashes_.empty(); }
   [[nodiscard]] std::size_t memory() const { return hashes_.capacity() * sizeof(std::uint32_t); }
 
  private:

@@ -217,16 +217,18 @@ result<std::optional<bytes>> read_child_row(store_snapshot& state, std::string_v
 
 result<std::vector<row_view>> read_child_rows(store_snapshot& state, std::string_view plant,
                                               std::string_view local, std::string_view table,
-                                              std::string_view after, std::size_t limit) {
+                                              std::string_view after, std::size_t limit,
+                                              std::string_view key_prefix) {
   auto cursor = state.scan(state_table::children);
   if (!cursor) return std::move(cursor).error();
   const auto prefix = child_key(plant, local, table, {});
   std::vector<row_view> out;
-  auto at = (*cursor)->seek(as_bytes_view(prefix + std::string(after)));
+  auto at = (*cursor)->seek(as_bytes_view(prefix + std::string(std::max(after, key_prefix))));
   for (; at && *at && out.size() < limit; at = (*cursor)->next()) {
     const auto key = as_text((*cursor)->key());
     if (!key.starts_with(prefix)) break;
     const auto name = key.substr(prefix.size());
+    if (!name.starts_with(key_prefix)) break;
     if (!after.empty() && name <= after) continue;
     auto body = checked_body((*cursor)->value(), local);
     if (!body) return std::move(body).error();

@@ -98,7 +98,7 @@ void put_checked(write_batch& to, table_id table, std::string_view key, shared_b
 /// Stored child rows of a table above `after`, by key.
 [[nodiscard]] result<std::vector<row_view>> read_child_rows(
     store_snapshot& state, std::string_view plant, std::string_view local, std::string_view table,
-    std::string_view after, std::size_t limit);
+    std::string_view after, std::size_t limit, std::string_view key_prefix = {});
 
 /// Hashes of the names of an actor's stored child rows (row_names); nothing when they are more than
 /// `limit` or cannot be read.

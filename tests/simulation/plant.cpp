@@ -486,6 +486,14 @@ result<std::optional<bytes>> sim_plant::read_row(std::string_view actor, std::st
   return read_child_row(**snapshot, name_, actor, table, key);
 }
 
+result<std::vector<row_view>> sim_plant::read_rows(std::string_view actor, std::string_view table,
+                                                   std::string_view prefix, std::string_view after,
+                                                   std::size_t limit) {
+  auto snapshot = services_.state->snapshot();
+  if (!snapshot) return snapshot.error();
+  return read_child_rows(**snapshot, name_, actor, table, after, limit, prefix);
+}
+
 // ---- log, disk, outside ----
 
 void sim_plant::propose(shared_bytes entry, term_number term) {

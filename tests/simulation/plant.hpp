@@ -110,6 +110,11 @@ class sim_plant final : public host_port,
   [[nodiscard]] result<std::optional<bytes>> read_row(std::string_view actor,
                                                       std::string_view table,
                                                       std::string_view key) override;
+  [[nodiscard]] result<std::vector<row_view>> read_rows(std::string_view actor,
+                                                        std::string_view table,
+                                                        std::string_view prefix,
+                                                        std::string_view after,
+                                                        std::size_t limit) override;
 
  private:
   struct box {

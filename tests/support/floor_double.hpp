@@ -7,6 +7,7 @@
 
 #include <deque>
 #include <functional>
+#include <list>
 #include <map>
 #include <memory>
 #include <set>
@@ -18,6 +19,7 @@
 #include "actors/registry.hpp"
 #include "cluster/kind.hpp"
 #include "schemas/json.hpp"
+#include "tests/support/memory_actor.hpp"
 
 namespace millrace::testing {
 
@@ -116,6 +118,9 @@ class floor_double {
       BOOST_REQUIRE_MESSAGE(steps < steps_max, "the floor does not come to rest");
       if (m->to.starts_with("_find/"))
         find(*m);
+      else if (m->raw.continuation)
+        decide({m->plant, m->to}, continuation{m->ask, m->raw.cursor, m->origin}, m->origin,
+               caller_of(*m));
       else if (m->is_answer)
         take_answer(*m);
       else
@@ -134,6 +139,24 @@ class floor_double {
     in.end = end;
     in.document = document;
     decide({d.plant, d.actor}, in, {}, {});
+    run();
+  }
+  /// An operator discards the actor's oldest parked fact.
+  void discard(const std::string& actor) {
+    auto& own = at({here, actor});
+    BOOST_REQUIRE(!own.parked.empty());
+    const auto m = std::move(own.parked.front());
+    own.parked.pop_front();
+    if (own.sequence > 0)
+      decide({here, actor}, discard_input{{m.command, m.body}}, m.root, caller_of(m), m.id, false,
+             m.fact.code);
+    engine::MessageT back;
+    back.outcome = engine::Outcome::refused;
+    back.code = m.fact.code;
+    back.detail = "discarded: by the test";
+    if (!m.ask.empty())
+      reply({m.from_plant, m.from, m.ask, m.root}, std::move(back), {here, actor}, m.lane);
+    retry({here, actor});
     run();
   }
   void timer(const std::string& actor, const std::string& name) {
@@ -186,7 +209,7 @@ class floor_double {
     bytes body;
     bool is_answer = false;
     System client = System::none;
-    std::string parked_as;  // while it is an exception
+    engine::ParkedT fact;  // while it is an exception
     hash128 id, root, origin;
     engine::MessageT raw;
   };
@@ -194,7 +217,7 @@ class floor_double {
     std::unique_ptr<state_object> state;
     std::uint64_t sequence = 0;
     std::map<std::pair<std::string, std::string>, bytes> rows;
-    std::vector<message> parked;
+    std::list<message> parked;
   };
   struct waiter {
     std::string plant, to, tag;
@@ -232,8 +255,25 @@ class floor_double {
     bool has_row(std::string_view table, std::string_view key) override {
       return own_.rows.contains({std::string(table), std::string(key)});
     }
+    keyed_rows<bytes> scan_rows(std::string_view table, std::string_view prefix,
+                                std::string_view after, std::size_t limit) override {
+      return scan_in(own_.rows, table, prefix, after, limit);
+    }
 
    protected:
+    std::vector<const engine::ParkedT*> parked_raw(std::uint8_t command,
+                                                   std::size_t limit) const override {
+      std::vector<const engine::ParkedT*> out;
+      for (const auto& m : own_.parked)
+        if (m.command == command && m.id != command_ && out.size() < limit) out.push_back(&m.fact);
+      return out;
+    }
+    std::optional<bytes> look_up_row_raw(std::string_view kind, std::string_view id,
+                                         std::string_view table, std::string_view key) override {
+      const auto found =
+          floor_.actors_.find({std::string(plant_), std::string(kind) + '/' + std::string(id)});
+      return found == floor_.actors_.end() ? std::nullopt : find_in(found->second.rows, table, key);
+    }
     const void* look_up_raw(std::string_view kind, std::string_view id) override {
       const auto found =
           floor_.actors_.find({std::string(plant_), std::string(kind) + '/' + std::string(id)});
@@ -317,6 +357,7 @@ class floor_double {
     for (auto& [where, one] : actors_) {
       const auto& local = where.second;
       if (where.first != m.plant || split_local(local).first != name || one.sequence == 0) continue;
+      if (split_local(local).second <= m.raw.cursor) continue;
       std::vector<std::string> values;
       kind_of(name).index_values(*one.state, values);
       bool matches = true;
@@ -324,7 +365,10 @@ class floor_double {
         for (std::size_t i = 0; i < model.indexes.size(); ++i)
           if (model.indexes[i].field == m.raw.filters[f])
             matches &= values[i] == m.raw.filters[f + 1];
-      if (matches) back.found.emplace_back(split_local(local).second);
+      if (!matches) continue;
+      back.truncated = back.found.size() == std::clamp<std::size_t>(m.raw.limit, 1, 1000);
+      if (back.truncated) break;
+      back.found.emplace_back(split_local(local).second);
     }
     reply({m.from_plant, m.from, m.ask, m.origin}, std::move(back), {m.plant, m.to}, m.lane);
   }
@@ -357,6 +401,7 @@ class floor_double {
     a.from_plant = m.from_plant;
     a.events = &events;
     a.found.assign(m.raw.found.begin(), m.raw.found.end());
+    a.truncated = m.raw.truncated;
     a.origin = m.origin;
     decide({m.plant, m.to}, a, m.origin, caller_of(m));
   }
@@ -385,9 +430,10 @@ class floor_double {
       d.code = command->fact ? std::string(split_local(m.to).first) + ".unknown" : "actor.unknown";
     } else {
       d = decide({m.plant, m.to}, command_input{m.command, m.body}, m.root, caller_of(m), m.id,
-                 again, m.parked_as);
+                 again, m.fact.code);
     }
-    if (d.outcome == engine::Outcome::parked && (!again || is_news(d))) m.parked_as = d.code;
+    if (d.outcome == engine::Outcome::parked && (!again || is_news(d)))
+      m.fact = parked_as_fact(m.to + "~1", d.code, m.command, m.body);
     if (d.outcome == engine::Outcome::parked && again) return false;
     if (d.outcome == engine::Outcome::parked) {
       own.parked.push_back(m);
@@ -420,9 +466,12 @@ class floor_double {
   }
 
   void retry(const spot& where) {
-    auto facts = std::exchange(at(where).parked, {});
-    for (auto& fact : facts)
-      if (!take_command(fact, true)) at(where).parked.push_back(fact);
+    auto& facts = at(where).parked;
+    for (auto before = SIZE_MAX; facts.size() < before;) {
+      before = facts.size();
+      for (auto it = facts.begin(); it != facts.end();)
+        it = take_command(*it, true) ? facts.erase(it) : std::next(it);
+    }
   }
 
   decided decide(const spot& where, const input& in, hash128 origin, caller from, hash128 id = {},
@@ -469,7 +518,7 @@ class floor_double {
     } else if (const auto* sent = e.AsMessage()) {
       message m;
       m.plant = sent->plant.empty() ? from.first : sent->plant;
-      m.to = sent->to;
+      m.to = sent->continuation ? from.second : sent->to;
       m.from_plant = from.first;
       m.from = from.second;
       m.lane = sent->lane;

@@ -310,6 +310,14 @@ class host_harness final : public host_port,
     auto snapshot = state->snapshot();
     return read_child_row(**snapshot, "hamburg", actor, table, key);
   }
+  [[nodiscard]] result<std::vector<row_view>> read_rows(std::string_view actor,
+                                                        std::string_view table,
+                                                        std::string_view prefix,
+                                                        std::string_view after,
+                                                        std::size_t limit) override {
+    auto snapshot = state->snapshot();
+    return read_child_rows(**snapshot, "hamburg", actor, table, after, limit, prefix);
+  }
   // ---- journal_reader ----
   [[nodiscard]] result<std::vector<log_entry>> read(journal_index from, journal_index to,
                                                     std::size_t) override {
