@@ -9,6 +9,8 @@
 #include <utility>
 
 #include "actors/policy/dual_run.hpp"
+#include "actors/policy/plant_time.hpp"
+#include "cluster/feature_level.hpp"
 #include "schemas/production/order_kind.hpp"
 
 namespace millrace::actors {
@@ -23,16 +25,50 @@ using po::ReportKind;
 
 constexpr std::string_view table = "transactions";
 
-const pc::TransactionT* find_open(const pc::StateT& state, ReportKind kind,
-                                  std::string_view report) {
-  for (const auto& one : state.open)
-    if (one.kind == kind && one.report == report) return &one;
-  return nullptr;
+using maybe_transaction = std::optional<pc::TransactionT>;
+
+/// Finds only transactions that were accepted at feature level 3 or later.
+maybe_transaction find_indexed(ReportKind kind, std::string_view report, context& ctx) {
+  const auto latest = ctx.row<pc::ReportRowT>("reports", posting_report_key(kind, report));
+  if (!latest) return std::nullopt;
+  return ctx.row<pc::TransactionT>(table, std::to_string(latest->number));
 }
 
-const pc::TransactionT* find_open(const pc::StateT& state, std::uint64_t number) {
+maybe_transaction if_open(maybe_transaction t) {
+  if (t && is_finished(*t)) t.reset();
+  return t;
+}
+
+maybe_transaction find_open(const pc::StateT& state, ReportKind kind, std::string_view report,
+                            context& ctx) {
+  for (const auto& one : state.open)
+    if (one.kind == kind && one.report == report) return one;
+  return if_open(find_indexed(kind, report, ctx));
+}
+
+maybe_transaction find_open(const pc::StateT& state, std::uint64_t number, context& ctx) {
   const auto at = std::ranges::find(state.open, number, &pc::TransactionT::number);
-  return at == state.open.end() ? nullptr : &*at;
+  if (at != state.open.end()) return *at;
+  return if_open(ctx.row<pc::TransactionT>(table, std::to_string(number)));
+}
+
+std::string outbox_key(const context& ctx) { return "order/" + std::string(ctx.id()); }
+
+/// Removes the transaction's delivery, which would be sent again or block the order's later ones.
+void withdraw(made& d, std::uint64_t number, const context& ctx) {
+  if (!in_force(ctx, feature::connectors)) return;
+  engine::DeliveryT nothing;
+  nothing.system = System::erp;
+  nothing.key = outbox_key(ctx);
+  nothing.tag = std::to_string(number);
+  nothing.replaces = true;
+  d.effects.emplace_back().Set(std::move(nothing));
+}
+
+made refuse_unresolved() {
+  return made::refuse(pc::Refusal::not_refused,
+                      "The ERP may have booked this posting. Check it there and send "
+                      "report-posting with the result, or retry its dead letter.");
 }
 
 bool is_reversal(ReportKind kind) { return kind >= ReportKind::cancel_confirmation; }
@@ -57,8 +93,8 @@ std::string movement_type(ReportKind kind, const po::MovementT* movement) {
   return {};
 }
 
-void send(made& d, const pc::PostingT& posting, std::uint64_t number, const context& ctx) {
-  const auto key = "order/" + std::string(ctx.id());
+void send(made& d, const pc::PostingT& posting, std::uint64_t number, context& ctx) {
+  const auto key = outbox_key(ctx);
   const auto tag = std::to_string(number);
   if (posting.kind == ReportKind::confirmation) {
     pc::PostConfirmationT out;
@@ -75,6 +111,8 @@ void send(made& d, const pc::PostingT& posting, std::uint64_t number, const cont
     out.erp_id = posting.erp_id;
     out.number = number;
     out.confirmation = posting.report;
+    if (const auto original = find_indexed(ReportKind::confirmation, posting.report, ctx))
+      out.document = original->document;
     out.reason = posting.reason;
     d.deliver(System::erp, key, out, tag, Lane::confirmation);
   } else {
@@ -157,11 +195,12 @@ made post(const pc::StateT& state, const pc::PostT& c, context& ctx) {
   pc::PostingAcceptedT event;
   event.posting = std::make_unique<pc::PostingT>(*c.posting);
   event.number = number;
+  event.indexed = in_force(ctx, feature::plant_data);
   // What takes a waiting receipt back follows it.
-  const auto* before = c.posting->kind == ReportKind::reverse_production
-                           ? find_open(state, ReportKind::production, c.posting->report)
-                           : nullptr;
-  event.posting->after_final |= before != nullptr && waits_for_final(*before);
+  const auto before = c.posting->kind == ReportKind::reverse_production
+                          ? find_open(state, ReportKind::production, c.posting->report, ctx)
+                          : std::nullopt;
+  event.posting->after_final |= before && waits_for_final(*before);
   const bool waits = event.posting->after_final;
   d.emit(std::move(event));
   if (!waits) send_first(d, *c.posting, number, ctx);
@@ -169,21 +208,36 @@ made post(const pc::StateT& state, const pc::PostT& c, context& ctx) {
 }
 
 /// The order's receipts go out with its final confirmation, so many in one decision.
-made send_waiting(const pc::StateT& state, context& ctx) {
-  constexpr std::size_t sent_max = 100;
+made send_waiting(const pc::StateT& state, std::uint64_t after, context& ctx) {
+  constexpr std::size_t page = 100;
+  std::vector<std::uint64_t> numbers;
+  for (const auto& t : state.open)
+    if (waits_for_final(t)) numbers.push_back(t.number);
+  for (auto number = std::max(state.unlisted_from, after + 1);
+       state.unlisted > 0 && number <= state.last_number && numbers.size() <= page; ++number)
+    numbers.push_back(number);
   made d;
-  std::size_t sent = 0;
-  for (const auto& t : state.open) {
-    if (!waits_for_final(t)) continue;
-    if (++sent > sent_max) {
-      d.tell<pc::schema>(ctx.id(), pc::SendWaitingT(), Lane::confirmation);
-      break;
-    }
-    const auto row = ctx.row<pc::TransactionT>(table, std::to_string(t.number));
+  for (std::size_t i = 0; i < std::min(page, numbers.size()); ++i) {
+    const auto row = ctx.row<pc::TransactionT>(table, std::to_string(numbers[i]));
     if (!row || !row->posting) return made::fault("a transaction without its row");
-    send_first(d, *row->posting, t.number, ctx);
+    if (waits_for_final(*row)) send_first(d, *row->posting, row->number, ctx);
+  }
+  if (numbers.size() > page) {
+    pc::SendWaitingT next;
+    next.after = std::max(after, numbers[page - 1]);
+    d.tell<pc::schema>(ctx.id(), next, Lane::confirmation);
   }
   return d;
+}
+
+void leave_unresolved(made& d, const pc::TransactionT& t, std::string_view reason, context& ctx) {
+  if (in_force(ctx, feature::connectors)) {
+    pc::PostingUnresolvedT event;
+    event.number = t.number;
+    event.reason = reason;
+    d.emit(std::move(event));
+  }
+  tell_order(d, t, PostingStatus::sent, {}, reason, {}, ctx);
 }
 
 void end(made& d, const pc::TransactionT& t, PostingStatus status, const std::string& document,
@@ -194,6 +248,7 @@ void end(made& d, const pc::TransactionT& t, PostingStatus status, const std::st
     event.number = t.number;
     event.document = document;
     event.posted_at = at;
+    if (document.empty() && in_force(ctx, feature::connectors)) event.reason = reason;
     d.emit(std::move(event));
   } else if (status == PostingStatus::partly_posted) {
     pc::PostingPartlyPostedT event;
@@ -215,10 +270,11 @@ void end(made& d, const pc::TransactionT& t, PostingStatus status, const std::st
   tell_order(d, t, status, document, reason, at, ctx);
 }
 
-/// Whether the ERP only repeats what has ended that transaction. It does so soon or never: of an
-/// order's transactions the last ones are looked at, once.
+/// Whether the ERP only repeats what has ended that transaction. Of those without a row in
+/// `reports`, the last ones are looked at, once.
 bool is_repeated(const pc::StateT& state, const pc::ReportPostingT& c, context& ctx) {
   constexpr std::uint64_t looked_at_max = 500;
+  if (const auto known = find_indexed(c.kind, c.report, ctx)) return known->status == c.status;
   if (ctx.reposting()) return false;
   const auto oldest = state.last_number - std::min(state.last_number, looked_at_max);
   for (auto number = state.last_number; number > oldest; --number) {
@@ -233,21 +289,25 @@ made report_posting(const pc::StateT& state, const pc::ReportPostingT& c, contex
       c.status != PostingStatus::refused)
     return made::refuse(pc::Refusal::status_invalid,
                         "The ERP reports posted, partly_posted or refused.");
-  const auto* t = find_open(state, c.kind, c.report);
-  if (t == nullptr && is_repeated(state, c, ctx)) return {};
-  if (t == nullptr)
+  const auto t = find_open(state, c.kind, c.report, ctx);
+  if (!t && is_repeated(state, c, ctx)) return {};
+  if (!t)
     return made::park(pc::Refusal::posting_unknown,
                       "No open transaction for report " + c.report + '.');
   made d;
   end(d, *t, c.status, c.document, c.reason, ctx);
+  withdraw(d, t->number, ctx);
   return d;
 }
 
 made correct(const pc::StateT& state, const pc::CorrectT& c, context& ctx) {
-  const auto* t = find_open(state, c.kind, c.report);
-  if (t == nullptr)
+  if (auto fault = posting_date_fault(c.posting_date))
+    return made::refuse_with("request.invalid", *std::move(fault));
+  const auto t = find_open(state, c.kind, c.report, ctx);
+  if (!t)
     return made::refuse(pc::Refusal::posting_unknown,
                         "No open transaction for report " + c.report + '.');
+  if (t->outcome_unknown) return refuse_unresolved();
   if (t->status != PostingStatus::refused && t->status != PostingStatus::partly_posted)
     return made::refuse(pc::Refusal::not_refused,
                         "Only what the ERP did not post in full is corrected.");
@@ -267,20 +327,23 @@ made correct(const pc::StateT& state, const pc::CorrectT& c, context& ctx) {
   event.reason = c.reason;
   d.emit(std::move(event));
   send(d, posting, t->number, ctx);
+  d.effects.back().AsDelivery()->replaces = in_force(ctx, feature::connectors);
   tell_order(d, *t, PostingStatus::sent, {}, c.reason, {}, ctx);
   return d;
 }
 
 made cancel(const pc::StateT& state, const pc::CancelT& c, context& ctx) {
-  const auto* t = find_open(state, c.kind, c.report);
-  if (t == nullptr)
+  const auto t = find_open(state, c.kind, c.report, ctx);
+  if (!t)
     return made::refuse(pc::Refusal::posting_unknown,
                         "No open transaction for report " + c.report + '.');
+  if (t->outcome_unknown) return refuse_unresolved();
   if (t->status != PostingStatus::refused && t->status != PostingStatus::partly_posted)
     return made::refuse(pc::Refusal::not_refused,
                         "Only what the ERP did not post in full is given up.");
   made d;
   end(d, *t, PostingStatus::cancelled, t->document, c.reason, ctx);
+  withdraw(d, t->number, ctx);
   return d;
 }
 
@@ -299,7 +362,7 @@ decision<production_confirmation::schema> production_confirmation::decide(
     case Command::Cancel:
       return cancel(state, *command.AsCancel(), ctx);
     case Command::SendWaiting:
-      return send_waiting(state, ctx);
+      return send_waiting(state, command.AsSendWaiting()->after, ctx);
     case Command::NONE:
       break;
   }
@@ -310,15 +373,19 @@ decision<production_confirmation::schema> production_confirmation::on_delivered(
     const schema::state& state, const delivered& in, context& ctx) {
   std::uint64_t number = 0;
   std::from_chars(in.tag.data(), in.tag.data() + in.tag.size(), number);
-  const auto* t = find_open(state, number);
-  if (t == nullptr) return {};  // finished meanwhile by the ERP's own word
+  const auto t = find_open(state, number, ctx);
+  if (!t) return {};  // finished meanwhile by the ERP's own word
   made d;
   switch (in.end) {
     case engine::DeliveryEnd::acknowledged:
-      end(d, *t, PostingStatus::posted, std::string(in.document), {}, ctx);
+      end(d, *t, PostingStatus::posted, std::string(in.document),
+          in.not_sent ? "No ERP was notified: none is bound, or the plant is not live." : "", ctx);
       break;
     case engine::DeliveryEnd::dead:
-      end(d, *t, PostingStatus::refused, {}, std::string(in.detail), ctx);
+      if (in.unknown)
+        leave_unresolved(d, *t, in.detail, ctx);
+      else
+        end(d, *t, PostingStatus::refused, {}, std::string(in.detail), ctx);
       break;
     case engine::DeliveryEnd::discarded:
       end(d, *t, PostingStatus::cancelled, {}, std::string(in.detail), ctx);

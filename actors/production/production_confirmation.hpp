@@ -14,6 +14,17 @@ namespace millrace::actors {
   return posting.after_final || posting.kind == millrace::order::ReportKind::reverse_production;
 }
 
+[[nodiscard]] inline bool is_finished(const millrace::production_confirmation::TransactionT& t) {
+  using millrace::order::PostingStatus;
+  return t.status == PostingStatus::posted || t.status == PostingStatus::cancelled;
+}
+
+/// The key of a row in `reports`.
+[[nodiscard]] inline std::string posting_report_key(millrace::order::ReportKind kind,
+                                                    std::string_view report) {
+  return std::string(EnumNameReportKind(kind)).append("/").append(report);
+}
+
 struct production_confirmation {
   using schema = millrace::production_confirmation::schema;
   static decision<schema> decide(const schema::state& state, const schema::command& command,

@@ -17,28 +17,56 @@ using millrace::order::ReportKind;
 
 constexpr std::string_view table = "transactions";
 
+// Evolution depends on these two: changing them needs a new event field.
+constexpr std::size_t listed_max = 100;
+constexpr int refill_steps_max = 200;
+
+/// Moves the oldest unlisted transactions to `open` while it has room.
+void refill(pc::StateT& state, evolution& evo) {
+  for (int steps = 0; state.unlisted > 0 && steps < refill_steps_max; ++steps) {
+    auto row = evo.row<pc::TransactionT>(table, std::to_string(state.unlisted_from));
+    if (row && !is_finished(*row)) {
+      if (state.open.size() >= listed_max) break;
+      --state.unlisted;
+      if (row->status == PostingStatus::refused) --state.unlisted_refused;
+      row->posting.reset();
+      state.open.push_back(*std::move(row));
+    }
+    ++state.unlisted_from;
+  }
+  if (state.unlisted == 0) state.unlisted_from = 0;
+}
+
 /// Changes the open transaction and its row; a finished one leaves the state.
 result<void> change(pc::StateT& state, evolution& evo, std::uint64_t number, const auto& edit) {
-  const auto at =
-      std::ranges::find_if(state.open, [&](const auto& t) { return t.number == number; });
   auto row = evo.row<pc::TransactionT>(table, std::to_string(number));
-  if (at == state.open.end() || !row)
+  if (!row || is_finished(*row))
     return error{"kind.fault", "no transaction " + std::to_string(number)};
-  edit(*at);
-  auto posting = std::move(row->posting);
-  *row = *at;
-  row->posting = std::move(posting);
+  const bool was_refused = row->status == PostingStatus::refused;
+  row->outcome_unknown = false;
+  edit(*row);
   evo.put_row(table, std::to_string(number), *row);
-  if (at->status == PostingStatus::posted) ++state.posted;
-  if (at->status == PostingStatus::cancelled) ++state.cancelled;
-  if (at->status == PostingStatus::posted || at->status == PostingStatus::cancelled)
+  if (row->status == PostingStatus::posted) ++state.posted;
+  if (row->status == PostingStatus::cancelled) ++state.cancelled;
+  const bool finished = is_finished(*row);
+  const auto at = std::ranges::find(state.open, number, &pc::TransactionT::number);
+  if (at == state.open.end()) {
+    if (was_refused) --state.unlisted_refused;
+    if (row->status == PostingStatus::refused) ++state.unlisted_refused;
+    if (finished) --state.unlisted;
+  } else if (finished) {
     state.open.erase(at);
+  } else {
+    row->posting.reset();
+    *at = *std::move(row);
+  }
+  if (finished) refill(state, evo);
   return {};
 }
 
 result<void> accept(pc::StateT& state, const pc::PostingAcceptedT& e, evolution& evo) {
   if (!e.posting) return error{"kind.fault", "PostingAccepted without a posting"};
-  auto& t = state.open.emplace_back();
+  pc::TransactionT t;
   t.number = e.number;
   t.kind = e.posting->kind;
   t.report = e.posting->report;
@@ -57,6 +85,15 @@ result<void> accept(pc::StateT& state, const pc::PostingAcceptedT& e, evolution&
   auto row = t;
   row.posting = std::make_unique<pc::PostingT>(*e.posting);
   evo.put_row(table, std::to_string(e.number), row);
+  if (e.indexed) {
+    pc::ReportRowT latest;
+    latest.number = e.number;
+    evo.put_row("reports", posting_report_key(t.kind, t.report), latest);
+  }
+  if (state.unlisted == 0 && (!e.indexed || state.open.size() < listed_max))
+    state.open.push_back(std::move(t));
+  else if (state.unlisted++ == 0)
+    state.unlisted_from = e.number;
   return {};
 }
 
@@ -75,8 +112,8 @@ result<void> take_correction(pc::StateT& state, const pc::PostingCorrectedT& e, 
 pc::Backlog backlog_of(const pc::StateT& state) {
   const bool refused = std::ranges::any_of(
       state.open, [](const auto& t) { return t.status == PostingStatus::refused; });
-  if (refused) return pc::Backlog::refused;
-  return state.open.empty() ? pc::Backlog::none : pc::Backlog::open;
+  if (refused || state.unlisted_refused > 0) return pc::Backlog::refused;
+  return state.open.empty() && state.unlisted == 0 ? pc::Backlog::none : pc::Backlog::open;
 }
 
 result<void> take(pc::StateT& state, const pc::EventUnion& event, evolution& evo) {
@@ -95,7 +132,7 @@ result<void> take(pc::StateT& state, const pc::EventUnion& event, evolution& evo
         t.status = PostingStatus::posted;
         t.document = e.document;
         t.posted_at = e.posted_at;
-        t.reason.clear();
+        t.reason = e.reason;
       });
     }
     case Event::PostingPartlyPosted: {
@@ -119,6 +156,14 @@ result<void> take(pc::StateT& state, const pc::EventUnion& event, evolution& evo
       const auto& e = *event.AsPostingCancelled();
       return change(state, evo, e.number, [&](auto& t) {
         t.status = PostingStatus::cancelled;
+        t.reason = e.reason;
+      });
+    }
+    case Event::PostingUnresolved: {
+      const auto& e = *event.AsPostingUnresolved();
+      return change(state, evo, e.number, [&](auto& t) {
+        t.status = PostingStatus::sent;
+        t.outcome_unknown = true;
         t.reason = e.reason;
       });
     }
