@@ -105,6 +105,10 @@ struct limits {
   std::uint32_t handling_ms_max = 60'000;
   std::uint32_t discard_ms_max = 10'000;
   std::uint32_t stop_ms_max = 5'000;
+  std::size_t document_bytes_max = 32 * 1024 * 1024;  // body of POST .../documents and .../records
+
+  /// The body limit of the request that starts with this header block.
+  [[nodiscard]] std::size_t body_limit(std::string_view header_block) const;
 };
 
 }  // namespace millrace::http

@@ -15,9 +15,8 @@ namespace millrace::http {
 namespace beast_http = boost::beast::http;
 namespace {
 
-error too_large(const limits& bounds) {
-  return {"request.too_large",
-          "the body exceeds " + std::to_string(bounds.body_bytes_max) + " bytes"};
+error too_large(std::size_t limit) {
+  return {"request.too_large", "the body exceeds " + std::to_string(limit) + " bytes"};
 }
 
 }  // namespace
@@ -25,6 +24,7 @@ error too_large(const limits& bounds) {
 struct parser::impl {
   explicit impl(const limits& b) : bounds(b) {}
   const limits& bounds;
+  std::size_t body_limit = 0;
   std::optional<beast_http::request_parser<beast_http::string_body>> beast;
   std::vector<header> headers;
 };
@@ -35,10 +35,11 @@ parser::~parser() = default;
 result<void> parser::begin(std::string_view header_block) {
   auto& p = impl_->beast.emplace();
   p.header_limit(static_cast<std::uint32_t>(impl_->bounds.header_bytes_max * 2));
-  p.body_limit(impl_->bounds.body_bytes_max);
+  impl_->body_limit = impl_->bounds.body_limit(header_block);
+  p.body_limit(impl_->body_limit);
   boost::system::error_code ec;
   p.put(boost::asio::const_buffer(header_block.data(), header_block.size()), ec);
-  if (ec == beast_http::error::body_limit) return too_large(impl_->bounds);
+  if (ec == beast_http::error::body_limit) return too_large(impl_->body_limit);
   if (ec && ec != beast_http::error::need_more) return error{"request.malformed", ec.message()};
   if (!p.is_header_done()) return error{"request.malformed", "the header is not complete"};
   impl_->headers.clear();
@@ -55,7 +56,7 @@ result<std::size_t> parser::put(std::string_view bytes) {
     boost::system::error_code ec;
     const auto n = p.put(boost::asio::const_buffer(bytes.data() + used, bytes.size() - used), ec);
     used += n;
-    if (ec == beast_http::error::body_limit) return too_large(impl_->bounds);
+    if (ec == beast_http::error::body_limit) return too_large(impl_->body_limit);
     if (ec == beast_http::error::need_more) break;
     if (ec) return error{"request.malformed", ec.message()};
     if (n == 0) break;

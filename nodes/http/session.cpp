@@ -204,9 +204,9 @@ bool session::begin_request() {
   const auto block = rest.substr(0, *end);
   auto framed = check_header_block(block, state_.bounds);
   if (!framed) return refuse(framed.error()), false;
-  if (framed->content_length.value_or(0) > state_.bounds.body_bytes_max)
-    return refuse({"request.too_large",
-                   "the body exceeds " + std::to_string(state_.bounds.body_bytes_max) + " bytes"}),
+  if (const auto limit = state_.bounds.body_limit(block);
+      framed->content_length.value_or(0) > limit)
+    return refuse({"request.too_large", "the body exceeds " + std::to_string(limit) + " bytes"}),
            false;
   if (const auto begun = parser_.begin(block); !begun) return refuse(begun.error()), false;
   in_at_ += *end;
