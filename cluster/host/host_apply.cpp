@@ -172,6 +172,7 @@ void plant_host::apply_effects(const engine::Record& r, const position& at) {
         filing_index_ = at.index;
         auto f = filing_of(r, *box->effect_as_Delivery(), at.stamp);
         f.origin = {at.index, filing_place_++, 0};
+        if (box->effect_as_Delivery()->replaces() && outbox_.replace(f, fetcher())) break;
         outbox_.file(std::move(f));
         break;
       }
@@ -202,10 +203,16 @@ std::shared_ptr<const filing> plant_host::filed_effect(std::uint64_t number,
   if (!out || from.edited == 0) return out;
   const auto edited = entry_at(from.edited);
   if (!edited) return nullptr;
-  for (const auto* r : entry_view::trusted(*edited))
+  for (const auto* r : entry_view::trusted(*edited)) {
     if (const auto* d = r->delivery();
         d != nullptr && d->number() == number && d->body() != nullptr)
       out->body = std::make_shared<const bytes>(octets(d->body()));
+    if (r->effects() == nullptr || text(r->actor()) != out->actor) continue;
+    for (const auto* box : *r->effects())
+      if (const auto* d = box->effect_as_Delivery();
+          d != nullptr && d->replaces() && text(d->tag()) == out->tag)
+        out->body = std::make_shared<const bytes>(octets(d->body()));
+  }
   return out;
 }
 

@@ -173,6 +173,7 @@ void plant_host::fire_timers(timestamp now) {
 void plant_host::start_attempts(timestamp now) {
   if (outbox_.size() == 0) return;
   std::vector<delivery_end> ended;
+  outbox_.configure(now, [this](System system) { return port_->endpoint_settings(system); });
   outbox_.expire(now, ended);
   for (auto& a : outbox_.poll(now, fetcher(), attempts_turn_max, ended))
     port_->attempt_delivery(std::move(a));
@@ -183,6 +184,11 @@ void plant_host::on_attempt(std::uint64_t number, std::uint32_t attempt, attempt
                             timestamp now) {
   if (!leading_) return;  // whoever leads makes it again
   std::vector<delivery_end> ended;
+  if (delivery_view v; r.endpoint_failure && !r.answered && outbox_.view(number, fetcher(), v) &&
+                       outbox_.view(v.system, now).breaker == "closed")
+    port_->alarm("endpoint.failing",
+                 std::string("Deliveries to ") + EnumNameSystem(v.system) +
+                     " are waiting. Check the endpoint's URL and credentials: " + r.detail);
   outbox_.verdict(number, attempt, r, now, ended);
   for (auto& d : ended) end_delivery(std::move(d));
 }
@@ -194,8 +200,10 @@ void plant_host::end_delivery(delivery_end d) {
   done_how->document = std::move(d.document);
   done_how->detail = std::move(d.detail);
   done_how->by = std::move(d.by);
+  done_how->unknown = d.unknown;
+  done_how->not_sent = d.not_sent;
   const auto* k = kinds_->find(split_local(d.actor).first);
-  if (k == nullptr) {  // filed by the host itself, nobody to tell
+  if (k == nullptr || d.pending) {  // filed by the host itself, or nothing to tell the actor yet
     engine::RecordT r;
     r.source = engine::Source::host;
     r.system = d.system;
@@ -331,6 +339,7 @@ std::size_t plant_host::refile(const log_entry& e, System system, const std::str
     for (const auto* box : *r->effects()) {
       const auto* d = box->effect_as_Delivery();
       if (d == nullptr || d->system() != system || d->key() == nullptr) continue;
+      if (d->replaces() && d->type() == 0) continue;
       if (outbox_.holds(system, text(d->key()), text(d->tag()), view.stamp()))
         continue;  // has not been acknowledged yet: it comes by itself
       engine::RecordT again;
@@ -340,6 +349,7 @@ std::size_t plant_host::refile(const log_entry& e, System system, const std::str
       auto out = std::make_unique<engine::EffectBoxT>();
       engine::DeliveryT copy;
       d->UnPackTo(&copy);
+      copy.replaces = false;
       out->effect.Set(std::move(copy));
       again.effects.push_back(std::move(out));
       host_record(std::move(again));

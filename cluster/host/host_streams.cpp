@@ -127,8 +127,8 @@ bool plant_host::backlog(const proposal& p, std::string& detail) const {
     if (r->effects() == nullptr) continue;
     for (const auto* box : *r->effects()) {
       if (const auto* d = box->effect_as_Delivery()) {
-        if (outbox_.has_room(d->system(), d->lane(), 1,
-                             d->body() != nullptr ? d->body()->size() : 0))
+        if (d->replaces() || outbox_.has_room(d->system(), d->lane(), 1,
+                                              d->body() != nullptr ? d->body()->size() : 0))
           continue;
         detail = "the outbox for " + std::string(EnumNameSystem(d->system())) + " is full";
         return true;

@@ -311,7 +311,7 @@ void append_hops(const kind_registry& kinds, const log_entry& e, std::string_vie
       const auto* d = box->effect_as_Delivery();
       if (d == nullptr) continue;
       hop h = base;
-      h.what = "delivery";
+      h.what = d->replaces() && d->type() == 0 ? "withdrawn" : "delivery";
       h.system = EnumNameSystem(d->system());
       if (const auto* model = k != nullptr ? k->model().delivery(d->type()) : nullptr)
         h.type = model->wire_name;

@@ -68,7 +68,7 @@ class endpoint_gate {
 
   /// True when an attempt may start; it is counted then.
   bool enter(timestamp now, load what = load::usual) {
-    if (paused(now) || under_way_ >= attempts_max(what)) return false;
+    if (paused(now) || throttled(now, what) || under_way_ >= attempts_max(what)) return false;
     if (state_ == breaker::open && now >= open_until_) state_ = breaker::half_open;
     if (state_ == breaker::open || (state_ == breaker::half_open && under_way_ > 0)) return false;
     if (rate_.next(now).given() || (what == load::waited && drain_.next(now).given())) return false;
@@ -95,6 +95,14 @@ class endpoint_gate {
       state_ = breaker::open;
     }
   }
+  /// An attempt failed in a way that concerns every message: the breaker opens at once.
+  void trip(timestamp now) {
+    failures_ = std::max(failures_, limits_.failures_max);
+    leave(false, now);
+  }
+  /// Only holds leave before `until`.
+  void throttle(timestamp until) { throttled_until_ = std::max(throttled_until_, until); }
+  void limit_concurrency(std::uint32_t attempts) { limits_.under_way_max = attempts; }
   /// An attempt ended that says nothing about the endpoint.
   void give_back() {
     if (under_way_ > 0) --under_way_;
@@ -102,6 +110,7 @@ class endpoint_gate {
   /// When `enter` may succeed again, as far as time alone decides; not given = now.
   [[nodiscard]] timestamp next(timestamp now, load what = load::usual) const {
     if (paused(now)) return paused_until_;
+    if (throttled(now, what)) return throttled_until_;
     if (state_ == breaker::open && now < open_until_) return open_until_;
     return std::max(rate_.next(now), what == load::waited ? drain_.next(now) : timestamp());
   }
@@ -139,6 +148,9 @@ class endpoint_gate {
   [[nodiscard]] std::uint32_t under_way() const { return under_way_; }
 
  private:
+  [[nodiscard]] bool throttled(timestamp now, load what) const {
+    return what != load::hold && now < throttled_until_;
+  }
   [[nodiscard]] std::uint32_t attempts_max(load what) const {
     return limits_.under_way_max + (what == load::hold ? limits_.holds_extra : 0);
   }
@@ -148,7 +160,7 @@ class endpoint_gate {
   std::uint32_t failures_ = 0;
   std::uint32_t under_way_ = 0;
   std::int64_t open_us_ = 0;
-  timestamp open_until_, paused_until_, window_end_;
+  timestamp open_until_, paused_until_, window_end_, throttled_until_;
   std::string pause_reason_;
   std::uint32_t drain_per_s_ = 0;
   token_bucket rate_, drain_{0, 1};

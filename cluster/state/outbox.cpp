@@ -23,7 +23,16 @@ auto ready_sets(Endpoint& e) {
 /// why", as the adapter says). After any other end it may have been taken, and keeps its id.
 bool was_refused(std::string_view error) {
   return error.starts_with("HTTP 422") ||
+         (error.starts_with("HTTP 2") && error.find(" rejected") == 8) ||
          (error.starts_with("HTTP 4") && error.size() > 8 && error.substr(8).starts_with(" again"));
+}
+
+/// Starts the reason of a dead letter that may have been booked.
+constexpr std::string_view unknown_prefix = "outcome unknown: ";
+
+/// Dead letters of earlier versions lack that prefix, so only the known rejections are trusted.
+bool may_be_booked(std::string_view error) {
+  return !was_refused(error) && !error.starts_with("HTTP 4") && !error.starts_with("mapping.");
 }
 }  // namespace
 
@@ -199,6 +208,7 @@ bool outbox::end(std::uint64_t number, engine::DeliveryEnd how, std::string_view
   dead_.erase(number);
   dirty_.insert(number);
   i.attempts = i.answered = 0;
+  i.in_doubt = may_be_booked(i.last_error);
   i.retried_at = at_time;
   make_ready(e, number, i, at_time);
   hash_.add(hash_of(number, i));
@@ -208,6 +218,7 @@ bool outbox::end(std::uint64_t number, engine::DeliveryEnd how, std::string_view
 std::vector<attempt> outbox::poll(timestamp now, const fetch& load, std::size_t limit,
                                   std::vector<delivery_end>& ended) {
   std::vector<attempt> out;
+  if (!took_over_.given()) took_over_ = now;
   for (auto& [system, e] : endpoints_)
     for (const auto& [ready, what] : ready_sets(e))
       while (out.size() < limit && !ready->empty() && ready->begin()->first <= now.micros()) {
@@ -234,11 +245,12 @@ std::vector<attempt> outbox::poll(timestamp now, const fetch& load, std::size_t 
 attempt outbox::begin(System system, endpoint& e, std::uint64_t number, item& i,
                       std::shared_ptr<const filing> f, timestamp now) {
   i.state = phase::sending;
-  i.others_pass = i.attempts == 0 || e.last_success > i.last_attempt;
+  i.others_pass = i.attempts == 0 || e.success_started > i.last_attempt;
   i.last_attempt = now;
   ++i.attempts;
   ++e.attempts;
-  const auto until = now.plus_ms(2ll * limits_.attempt_timeout_ms);
+  const auto timeout_ms = e.timeout_ms > 0 ? e.timeout_ms : limits_.attempt_timeout_ms;
+  const auto until = now.plus_ms(2ll * timeout_ms);
   e.overdue_from = e.under_way.empty() ? until : std::min(e.overdue_from, until);
   e.under_way[number] = until;
   attempt a;
@@ -257,7 +269,15 @@ attempt outbox::begin(System system, endpoint& e, std::uint64_t number, item& i,
   a.body = f->body;
   a.attempt = i.attempts;
   a.filed_at = f->filed_at;
-  a.timeout_ms = limits_.attempt_timeout_ms;
+  a.timeout_ms = timeout_ms;
+  a.reference = reference(number);
+  // A new generation may have lost the acknowledgements of any delivery filed before it.
+  i.in_doubt |=
+      !i.retried_at.given() && generations_.of_delivery(number) != generations_.last().generation;
+  a.may_repeat = i.in_doubt;
+  const auto age_ms = (now.micros() - std::max(i.unknown_at, took_over_).micros()) / 1000;
+  if (i.in_doubt)
+    a.repeat_age_ms = static_cast<std::uint32_t>(std::clamp<std::int64_t>(age_ms, 0, UINT32_MAX));
   return a;
 }
 
@@ -267,10 +287,15 @@ void outbox::verdict(std::uint64_t number, std::uint32_t attempt, const attempt_
   if (p.what == nullptr || p.what->state != phase::sending || p.what->attempts != attempt) return;
   auto& e = *p.where;
   e.under_way.erase(number);
+  if (r.unknown) {
+    p.what->in_doubt = true;
+    p.what->unknown_at = now;
+  }
   switch (r.what) {
     case attempt_result::verdict::acknowledged:
       e.gate.leave(true, now);
       e.last_success = now;
+      e.success_started = std::max(e.success_started, p.what->last_attempt);
       settle(number, *p.what, engine::DeliveryEnd::acknowledged, r, ended);
       return;
     case attempt_result::verdict::dead:
@@ -294,7 +319,12 @@ void outbox::verdict(std::uint64_t number, std::uint32_t attempt, const attempt_
 void outbox::fail(endpoint& e, std::uint64_t number, const attempt_result& r, timestamp now,
                   std::vector<delivery_end>& ended) {
   auto& i = e.items.find(number)->second;
-  r.tried ? e.gate.leave(false, now) : e.gate.give_back();
+  if (r.endpoint_failure && !r.answered)
+    e.gate.trip(now);
+  else
+    r.tried ? e.gate.leave(false, now) : e.gate.give_back();
+  if (r.throttled) e.gate.throttle(now.plus_ms(r.retry_after_ms));
+  e.configured_until = {};
   ++e.failures;
   e.last_failure = now;
   e.last_error = r.detail;
@@ -302,8 +332,13 @@ void outbox::fail(endpoint& e, std::uint64_t number, const attempt_result& r, ti
   // Where nothing passes it is the endpoint that is ill, and that makes no dead letters.
   if (r.answered && i.others_pass) ++i.answered;
   const auto since = std::max({i.filed_at, i.retried_at, e.gate.window_end()});
-  if (i.answered >= limits_.attempts_max || since.micros() + limits_.outage_us_max < now.micros()) {
-    settle(number, i, engine::DeliveryEnd::dead, r, ended);
+  // With both flags (404) it is the message's fault as soon as it recurs while others pass.
+  const bool singled_out = r.endpoint_failure && r.answered && i.others_pass && i.answered > 1;
+  if (singled_out || i.answered >= limits_.attempts_max ||
+      since.micros() + limits_.outage_us_max < now.micros()) {
+    auto last = r;
+    last.unknown = i.in_doubt;
+    settle(number, i, engine::DeliveryEnd::dead, last, ended);
     return;
   }
   const auto wait =
@@ -325,7 +360,11 @@ void outbox::settle(std::uint64_t number, item& i, engine::DeliveryEnd how, cons
   d.lane = i.lane;
   d.end = how;
   d.document = r.document;
-  d.detail = r.detail;
+  d.unknown = how == engine::DeliveryEnd::dead && r.unknown;
+  d.pending = how == engine::DeliveryEnd::acknowledged && r.pending;
+  d.not_sent = r.not_sent;
+  d.detail = d.unknown ? std::string(unknown_prefix) + r.detail : r.detail;
+  i.in_doubt |= how == engine::DeliveryEnd::acknowledged;  // in case this end is not journaled
   ended.push_back(std::move(d));
 }
 
@@ -346,11 +385,11 @@ void outbox::expire(timestamp now, std::vector<delivery_end>& ended) {
       if (until <= now) overdue.push_back(number);
       if (until > now) e.overdue_from = std::min(e.overdue_from, until);
     }
-    for (const auto number : overdue) {
-      e.under_way.erase(number);
-      fail(e, number, {attempt_result::verdict::retry, {}, "the adapter did not answer in time", 0},
-           now, ended);
-    }
+    attempt_result silence;
+    silence.detail = "the adapter did not answer in time";
+    silence.unknown = true;
+    for (const auto number : overdue)
+      verdict(number, e.items.find(number)->second.attempts, silence, now, ended);
   }
 }
 
@@ -361,6 +400,7 @@ void outbox::unsettle(std::uint64_t number) {
 }
 
 void outbox::restart() {
+  took_over_ = {};
   for (auto& [system, e] : endpoints_) {
     e.under_way.clear();
     e.gate.restart();
@@ -372,6 +412,7 @@ void outbox::restart() {
     auto& i = e.items.find(q.front)->second;
     if (i.state == phase::dead) continue;
     i.attempts = i.answered = 0;
+    i.in_doubt = true;  // the previous leader may have sent it
     make_ready(e, q.front, i, i.filed_at);
   }
 }

@@ -46,7 +46,7 @@ struct outbox_limits {
   std::int64_t backoff_first_us = 200'000;
   std::int64_t backoff_us_max = 60'000'000;
   std::uint32_t attempt_timeout_ms =
-      5'000;  // the adapter's; the outbox waits twice as long for its answer
+      30'000;  // the adapter's; the outbox waits twice as long for its answer
   endpoint_limits endpoint;
 };
 
@@ -76,6 +76,7 @@ struct delivery_end {
   Lane lane = Lane::rest;
   engine::DeliveryEnd end = engine::DeliveryEnd::acknowledged;
   std::string document, detail, correlation, by;
+  bool unknown = false, pending = false, not_sent = false;  // as in attempt_result
 };
 
 /// Pure, not thread-safe; all times are microseconds of business time, handed in.
@@ -99,8 +100,14 @@ class outbox {
   /// `index`: the record's entry.
   bool end(std::uint64_t number, engine::DeliveryEnd how, std::string_view document,
            std::string_view detail, const bytes* edited, timestamp at, journal_index index = 0);
+  /// Applies Delivery.replaces to the first delivery of `f.key`, if that has `f.tag`. Member 0
+  /// removes it. Otherwise a dead letter takes the new body and keeps its place and reference; one
+  /// that an operator has retried meanwhile stays as it is. False when `f` still has to be filed.
+  [[nodiscard]] bool replace(const filing& f, const fetch& load);
 
   // ---- the leader's ----
+  /// Reads each endpoint's limits again when they are a second old.
+  void configure(timestamp now, const std::function<delivery_limits(System)>& limits_of);
   /// Attempts to be made now. `load` brings a body that left memory. One whose content neither its
   /// row nor the journal has any more ends as a dead letter, in `ended`.
   [[nodiscard]] std::vector<attempt> poll(timestamp now, const fetch& load, std::size_t limit,
@@ -145,6 +152,8 @@ class outbox {
   /// that was edited, or sent again after a refusal, goes on as "<that>-<generation>-<index>" of
   /// the entry that says so: systems that honour ids would repeat their refusal of the old one.
   [[nodiscard]] std::string message_id(std::uint64_t number) const;
+  /// The id without that suffix.
+  [[nodiscard]] std::string reference(std::uint64_t number) const;
   void name_by(const generations& all) { generations_ = all; }
 
   // ---- rows ----
@@ -170,6 +179,7 @@ class outbox {
     phase state = phase::waiting;
     bool damaged = false;        // its content is lost: `what` says only where it belongs
     bool others_pass = true;     // something was acknowledged there since its last attempt
+    bool in_doubt = false;       // an earlier attempt may have been booked
     std::uint16_t attempts = 0;  // all of this leader
     std::uint16_t answered = 0;  // those that count towards attempts_max
     std::uint32_t size = 0;
@@ -177,6 +187,7 @@ class outbox {
     journal_index index = 0;
     timestamp filed_at, retried_at, last_attempt,
         next_attempt;                    // next_attempt: not given while others go first
+    timestamp unknown_at;                // when the last attempt with an unknown outcome ended
     std::shared_ptr<const filing> what;  // null: only on disk
     std::string last_error;
   };
@@ -197,6 +208,9 @@ class outbox {
         ready_waited;  // those that a maintenance window has kept back leave at its rate
     std::map<std::uint64_t, timestamp> under_way;  // number -> when its answer is overdue
     timestamp overdue_from;                        // none of them is before
+    timestamp success_started;                     // the latest start of an acknowledged attempt
+    timestamp configured_until;
+    std::uint32_t timeout_ms = 0;  // 0 = attempt_timeout_ms
     endpoint_gate gate;
     explicit endpoint(const endpoint_limits& limits) : gate(limits) {}
   };
@@ -235,6 +249,7 @@ class outbox {
   generations generations_;
   outbox_limits limits_;
   random random_;
+  timestamp took_over_;  // the first poll since restart()
   std::uint64_t next_ = 1;
   std::size_t size_ = 0;
   std::map<System, endpoint> endpoints_;

@@ -256,9 +256,13 @@ endpoint_view outbox::view(System system, timestamp now) const {
   return v;
 }
 
+std::string outbox::reference(std::uint64_t number) const {
+  return "msg_" + plant_ + '_' + std::to_string(generations_.of_delivery(number)) + '_' +
+         std::to_string(number);
+}
+
 std::string outbox::message_id(std::uint64_t number) const {
-  auto id = "msg_" + plant_ + '_' + std::to_string(generations_.of_delivery(number)) + '_' +
-            std::to_string(number);
+  auto id = reference(number);
   const auto renamed = std::max(entry_of(edits_, number), entry_of(retries_, number));
   if (renamed == 0) return id;
   return id + '-' + std::to_string(generations_.at(renamed)) + '-' + std::to_string(renamed);
@@ -364,6 +368,34 @@ void outbox::pause(System system, timestamp until, std::string reason, std::uint
 
 void outbox::limit_rate(System system, double per_second, double burst) {
   at(system).gate.limit_rate(per_second, burst);
+}
+
+void outbox::configure(timestamp now, const std::function<delivery_limits(System)>& limits_of) {
+  for (auto& [system, e] : endpoints_) {
+    if (now < e.configured_until) continue;
+    e.configured_until = now.plus_ms(1000);
+    const auto given = limits_of(system);
+    const auto& usual = limits_.endpoint;
+    e.timeout_ms = given.timeout_ms;
+    e.gate.limit_concurrency(given.concurrency > 0 ? given.concurrency : usual.under_way_max);
+    if (given.rate_per_s > 0)
+      e.gate.limit_rate(given.rate_per_s, 1 + given.rate_per_s / 10);
+    else
+      e.gate.limit_rate(usual.rate_per_s, usual.burst);
+  }
+}
+
+bool outbox::replace(const filing& f, const fetch& load) {
+  const bool removes = f.member == 0;
+  const auto queue = queue_of_.find(queue_name(f.system, f.key));
+  if (queue == queue_of_.end()) return removes;
+  const auto number = queues_[queue->second].front;
+  if (!bring_back(number, load)) return removes;
+  if (const auto& first = *find(number).what->what; first.tag != f.tag || first.actor != f.actor)
+    return removes;
+  end(number, removes ? engine::DeliveryEnd::discarded : engine::DeliveryEnd::edited, {}, {},
+      f.body.get(), f.filed_at, f.origin.index);
+  return true;
 }
 
 bool outbox::alarm(System system) const {
