@@ -56,6 +56,11 @@ endforeach()
 foreach(binary IN LISTS binaries)
   millrace_unity(suites ${binary} ${binary}_sources)
   target_sources(${binary} PRIVATE ${${binary}_sources})
+  string(REGEX REPLACE "_.*" "_targets" top "${binary}")  # such as cluster_targets, for `./mill sanitize`
+  if(NOT TARGET ${top})
+    add_custom_target(${top})
+  endif()
+  add_dependencies(${top} ${binary})
 endforeach()
 
 # Python tests drive the built program from outside. Exit code 77 is a visible skip.
@@ -68,7 +73,7 @@ foreach(script IN LISTS SCRIPTS)
     ENVIRONMENT "MILLRACE_PROGRAM=${CMAKE_BINARY_DIR}/millrace;PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/support")
 endforeach()
 
-# The tutorial of actors/README.md, followed to the letter with what this build has made.
+# The tutorial of docs/guides/add-a-kind.md, followed to the letter with what this build has made.
 if(CMAKE_GENERATOR STREQUAL "Ninja")
   add_test(NAME tutorial COMMAND "${Python3_EXECUTABLE}" "${CMAKE_CURRENT_SOURCE_DIR}/tutorial.py" "${CMAKE_SOURCE_DIR}" "${CMAKE_BINARY_DIR}")
 endif()

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Follows the tutorial of actors/README.md to the letter: writes the files that its code blocks name, compiles the
+"""Follows the tutorial of docs/guides/add-a-kind.md to the letter: writes the files that its code blocks name, compiles the
 schemas, generates the traits, builds the kind and its test as the tree's own tests are built, and runs the test.
 Usage: tutorial.py SOURCE_DIR BUILD_DIR"""
 
@@ -31,7 +31,7 @@ def run(command, **kw):
 
 def main():
     source, build = (pathlib.Path(p).resolve() for p in sys.argv[1:3])
-    files = blocks((source / "actors/README.md").read_text())
+    files = blocks((source / "docs/guides/add-a-kind.md").read_text())
     registry = files.pop("actors/registry.cpp")
     schema = next(path for path in files if path.endswith(".fbs"))
     test = next(path for path in files if path.startswith("tests/"))

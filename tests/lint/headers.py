@@ -7,7 +7,8 @@ import pathlib
 import subprocess
 import sys
 
-FLAGS = ["-std=c++20", "-fsyntax-only", "-Wall", "-Wextra", "-Wpedantic", "-Wshadow", "-Werror", "-x", "c++", "-I."]
+FLAGS = ["-std=c++20", "-fsyntax-only", "-Wall", "-Wextra", "-Wpedantic", "-Wshadow", "-Werror", "-x", "c++", "-I.",
+         "-isystem", "/usr/include/libxml2", "-isystem", "/usr/include/lua5.4"]
 
 
 def compile_alone(build, header):

@@ -1,0 +1,24 @@
+#!/usr/bin/env python3
+"""Print the files with the given suffixes that were added after the first release (e5f5f55).
+
+Released files are exempt from the linters, also after a move. They are listed in a file, so that
+a shallow clone gives the same result. Usage: new_files.py SUFFIX...
+"""
+
+import pathlib
+import sys
+
+from tree import tracked
+
+
+def main() -> None:
+    released = set(pathlib.Path("tests/lint/released_files.txt").read_text(encoding="utf-8").split())
+    moves = pathlib.Path("cmake/moved_files.txt").read_text(encoding="utf-8").splitlines()
+    released |= {line.split()[1] for line in moves if not line.startswith("#")}
+    for path in tracked():
+        if path.suffix in sys.argv[1:] and str(path) not in released:
+            print(path)
+
+
+if __name__ == "__main__":
+    main()
