@@ -1,0 +1,48 @@
+"""The manual is true: its first commands work, its generated pages are current, and its links lead somewhere."""
+
+import json
+import os
+import re
+import subprocess
+import sys
+import tempfile
+import unittest
+
+from millrace_cluster import PROGRAM, ROOT, free_port
+
+
+class Manual(unittest.TestCase):
+    def test_getting_started(self):
+        page = (ROOT / "docs/getting-started.md").read_text()
+        script = "".join(re.findall(r"^```bash\n(.*?)^```", page, re.M | re.S))
+        with tempfile.TemporaryDirectory() as data:
+            script = script.replace("8080", str(free_port())).replace("/tmp/millrace", data)
+            environment = os.environ | {"PATH": f"{os.path.dirname(PROGRAM)}:{os.environ['PATH']}"}
+            done = subprocess.run(["bash", "-ec", "trap 'kill $! || true; wait' EXIT\n" + script],
+                                  env=environment, capture_output=True, text=True, timeout=600)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        responses = [json.loads(line) for line in done.stdout.splitlines() if line.startswith("{") and "}{" not in line]
+        self.assertIn("batch.short_stock", done.stdout)
+        stock = next(response for response in responses if "materials" in response)
+        self.assertEqual(stock["items"][0]["quantity"], "90")
+        hold = responses[-3]["state"]
+        self.assertEqual(hold["status"], "enforced")
+        self.assertIn("erp", hold["not_notified"])
+
+    def test_generated_pages_are_current(self):
+        self.assertEqual(subprocess.run([sys.executable, ROOT / "docs/generate.py", "--check"]).returncode, 0)
+
+    def test_links(self):
+        broken = []
+        for page in (ROOT / "README.md", *ROOT.glob("*/README.md"), *ROOT.glob("docs/**/*.md")):
+            for path, anchor in re.findall(r"\]\((?!http)([^)#\s]*)#?([^)\s]*)\)", page.read_text()):
+                target = page.parent / path if path else page
+                headings = re.findall(r"^#+ (.*)", target.read_text(), re.M) if anchor and target.exists() else []
+                anchors = [re.sub(r"[^\w -]", "", heading).lower().replace(" ", "-") for heading in headings]
+                if not target.exists() or anchor not in ("", *anchors):
+                    broken.append(f"{page.relative_to(ROOT)}: {path}#{anchor}")
+        self.assertEqual(broken, [])
+
+
+if __name__ == "__main__":
+    unittest.main()
