@@ -20,8 +20,9 @@ import subprocess
 import tempfile
 import threading
 import time
+import urllib.parse
 import uuid
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import Any, TypeVar
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -216,6 +217,14 @@ class Cluster:
         got = self.request("GET", path)
         assert got.status in (200, 404), f"GET {path}: {got}"
         return got.json if got.status == 200 else None
+
+    def items(self, path: str, field: str = "items") -> Iterator[Any]:
+        """The items of every page of a list. `path` has a query."""
+        page = self.get(path)
+        yield from page[field]
+        while page.get("next"):
+            page = self.get(f"{path}&cursor={urllib.parse.quote(page['next'], safe='')}")
+            yield from page[field]
 
     def state(self, plant: str, actor: str) -> Any:
         """The state of an actor such as "batches/B", or {} if it does not exist."""
