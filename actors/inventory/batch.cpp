@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "actors/inventory/batch_step.hpp"
+#include "actors/policy/plant_time.hpp"
 
 namespace millrace::actors {
 
@@ -33,6 +34,21 @@ std::optional<decimal> in_lot_unit(step& s, decimal quantity, std::string_view u
   if (unit.empty() || unit == s.next.unit) return quantity;
   const auto* known = s.ctx.look_up<material>(s.next.material);
   return known ? convert(*known, quantity, unit, s.next.unit) : std::nullopt;
+}
+
+bool same_quantity(const step& s, decimal a, decimal b, std::string_view unit) {
+  const auto rounding = decimal::from_micros(unit.empty() || unit == s.next.unit ? 0 : 1);
+  return std::max(a, b) - std::min(a, b) <= rounding;
+}
+
+std::optional<decimal> issue_in_lot_unit(step& s, decimal total, decimal quantity,
+                                         std::string_view unit) {
+  if (unit.empty() || unit == s.next.unit) return quantity;
+  const auto* known = s.ctx.look_up<material>(s.next.material);
+  const auto out =
+      known ? convert_increment(*known, total, quantity, unit, s.next.unit) : std::nullopt;
+  const auto rest = free_unrestricted(s.next) - allocated_total(s.next);
+  return out && rest.is_positive() && same_quantity(s, *out, rest, unit) ? rest : out;
 }
 
 std::string text_of(decimal quantity, const lot::StateT& state) {
@@ -89,6 +105,11 @@ void watch_concession(step& s) {
 
 namespace {
 
+made reindex(step& s) {
+  s.reindex();
+  return s.done();
+}
+
 made dispatch_movements(step& s, const lot::CommandUnion& c) {
   if (const auto* m = c.AsPostMovement()) return post_movement(s, *m);
   if (const auto* m = c.AsReverseMovement()) return reverse_movement(s, *m);
@@ -100,7 +121,21 @@ made dispatch_movements(step& s, const lot::CommandUnion& c) {
   if (const auto* m = c.AsTakeIn()) return take_in(s, *m);
   if (const auto* m = c.AsGiveBack()) return give_back(s, *m);
   if (const auto* m = c.AsRecognise()) return recognise(s, *m);
+  if (const auto* m = c.AsAddInputs()) return add_inputs(s, *m);
+  if (const auto* m = c.AsSetExpiry()) return set_expiry(s, *m);
+  if (c.AsReindex()) return reindex(s);
+  if (const auto* m = c.AsStartInspection()) return start_inspection(s, *m);
+  if (const auto* m = c.AsCancelInspection()) return cancel_inspection(s, *m);
+  if (const auto* m = c.AsDecideUsage()) return decide_usage(s, *m);
   return made::fault("a batch has no such movement");
+}
+
+/// Of commands from outside; orders check their own.
+std::string_view posting_date_in(const lot::CommandUnion& c) {
+  if (const auto* m = c.AsReceive()) return m->posting_date;
+  if (const auto* m = c.AsAdjustStock()) return m->posting_date;
+  if (const auto* m = c.AsPostMovement()) return m->posting_date;
+  return {};
 }
 
 made dispatch(step& s, const lot::CommandUnion& c) {
@@ -154,11 +189,8 @@ made dispatch(step& s, const lot::CommandUnion& c) {
     case lot::Command::ContinueHold:
       return continue_hold(s, *c.AsContinueHold());
     case lot::Command::StartInspection:
-      return start_inspection(s, *c.AsStartInspection());
     case lot::Command::CancelInspection:
-      return cancel_inspection(s, *c.AsCancelInspection());
     case lot::Command::DecideUsage:
-      return decide_usage(s, *c.AsDecideUsage());
     case lot::Command::PostMovement:
     case lot::Command::ReverseMovement:
     case lot::Command::SetRestriction:
@@ -183,9 +215,26 @@ made dispatch(step& s, const lot::CommandUnion& c) {
 namespace batches {
 namespace {
 
+/// Bounds the state, so that there is always room for a hold.
+std::optional<made> too_many_locations(const step& s) {
+  constexpr std::size_t stock_lines_max = 10'000;
+  const auto lines = s.next.stock.size();
+  if (lines <= stock_lines_max || lines <= s.before.stock.size() || s.ctx.from().systems == 0)
+    return std::nullopt;
+  return made::refuse(
+      lot::Refusal::too_many,
+      "A lot has at most 10,000 stock lines (location and stock type). Use another lot.");
+}
+
 /// Stock may have become available: whoever waits for this material looks
 /// again.
 made finished(step& s, const lot::StateT& before, made out) {
+  if (!out.events.empty()) {
+    s.d = std::move(out);
+    advance_expiry(s);
+    out = s.done();
+  }
+  if (auto no = too_many_locations(s)) return std::move(*no);
   if (!s.failed.empty()) return made::fault(s.failed);
   if (out.outcome != engine::Outcome::refused && s.next.allocatable > before.allocatable) {
     millrace::material::StockChangedT changed;
@@ -200,30 +249,53 @@ made finished(step& s, const lot::StateT& before, made out) {
 
 decision<batch::schema> batch::decide(const schema::state& state, const schema::command& command,
                                       context& ctx) {
-  batches::step s{ctx, state, {}, {}};
+  if (auto fault = posting_date_fault(batches::posting_date_in(command)))
+    return decision<schema>::refuse_with("request.invalid", std::move(*fault));
+  batches::step s(ctx, state);
   auto out = batches::dispatch(s, command);
   return batches::finished(s, state, std::move(out));
 }
 
 decision<batch::schema> batch::on_answer(const schema::state& state, const answer& a,
                                          context& ctx) {
-  batches::step s{ctx, state, {}, {}};
+  batches::step s(ctx, state);
   auto out = batches::sending_answered(s, a);
   return batches::finished(s, state, std::move(out));
 }
 
 result<void> batch::evolve(schema::state& state, const schema::event& event, evolution& evo) {
+  auto entries = batches::page_in(state, event, evo);
   if (auto done = batches::apply(state, event, evo.stamp()); !done) return done;
   batches::put_rows(state, event, evo);
+  batches::page_out(state, std::move(entries), evo);
   return {};
 }
 
 decision<batch::schema> batch::on_timer(const schema::state& state, std::string_view name,
                                         context& ctx) {
-  batches::step s{ctx, state, {}, {}};
+  batches::step s(ctx, state);
   if (name == "expiry") batches::watch_expiry(s);
   if (name == "concession") batches::watch_concession(s);
   return s.done();
+}
+
+decision<batch::schema> batch::on_continue(const schema::state& state, const continuation& c,
+                                           context& ctx) {
+  namespace task = batches::task;
+  batches::step s(ctx, state);
+  s.token_seed = c.cursor;
+  const auto [position, order, report, reason] = batches::parts_of(c.cursor);
+  const auto number = batches::number_in(position);
+  if (c.task == task::revoke) batches::revoke_grants(s, std::string(c.cursor));
+  if (c.task == task::link) batches::continue_link(s, c.cursor);
+  if (c.task == task::end_waiting) batches::end_waiting(s, c.cursor);
+  if (c.task == task::future_holds) batches::reach_operation(s, std::string(c.cursor));
+  if (c.task == task::unlink_outputs)
+    batches::unlink_outputs(s, order, report, reason, false, number);
+  if (c.task == task::unlink_inputs && batches::output_reversed(s, order))
+    batches::unlink_inputs(s, order, reason, number);
+  if (c.task == task::relink_inputs) batches::relink_inputs(s, order, number);
+  return batches::finished(s, state, s.done());
 }
 
 }  // namespace millrace::actors

@@ -12,11 +12,18 @@ namespace {
 
 bool received(lot::StateT& state, const lot::ReceivedT& e, timestamp at) {
   arrive(state, e.material, e.unit, e.quality, e.expires, e.serial_managed, at);
+  state.indexed |= e.indexed;
   const auto fill = [](std::string& field, const std::string& value) {
     if (field.empty()) field = value;
   };
   fill(state.supplier, e.supplier);
   fill(state.supplier_lot, e.supplier_lot);
+  if (e.indexed && from_other_source(state, e)) {
+    state.sources = "several";
+    if (!e.supplier.empty() && e.supplier != state.supplier &&
+        std::ranges::count(state.other_suppliers, e.supplier) == 0)
+      state.other_suppliers.push_back(e.supplier);
+  }
   fill(state.erp_id, e.erp_id);
   fill(state.mes_id, e.mes_id);
   fill(state.qms_id, e.qms_id);
@@ -26,6 +33,7 @@ bool received(lot::StateT& state, const lot::ReceivedT& e, timestamp at) {
 
 bool produced(lot::StateT& state, const lot::ProducedT& e, timestamp at) {
   arrive(state, e.material, e.unit, e.quality, e.expires, e.serial_managed, at);
+  state.indexed |= e.indexed;
   if (state.order.empty()) state.order = e.order;
   state.awaiting.insert(state.awaiting.end(), e.awaiting.begin(), e.awaiting.end());
   state.arrived += e.quantity;
@@ -176,6 +184,7 @@ void inspection_started(lot::StateT& state, const lot::InspectionStartedT& e) {
   one.inspection = e.inspection;
   one.retest_of = e.retest_of;
   one.open = true;
+  if (e.scope) one.scope = std::make_unique<lot::InspectionScopeT>(*e.scope);
   one.quality_before = state.quality;
   state.lots.push_back(std::move(one));
   state.quality = e.retest_of.empty() ? lot::Quality::under_test : lot::Quality::retest;
@@ -300,6 +309,27 @@ void evolve_links(lot::StateT& state, const lot::EventUnion& event) {
   if (event.type == lot::Event::OutputLinked) ++state.outputs;
   if (const auto* e = event.AsInputLinked()) input_linked(state, *e);
   if (const auto* e = event.AsInputUnlinked()) unlinked(state, *e);
+  if (const auto* e = event.AsInputsAwaited()) {
+    std::erase(state.awaiting, e->done);
+    state.awaiting.insert(state.awaiting.end(), e->awaiting.begin(), e->awaiting.end());
+  }
+  if (event.type == lot::Event::Reindexed) {
+    state.indexed = true;
+    state.unindexed_outputs = state.outputs;
+  }
+}
+
+/// Events about the lot's quality and shelf life.
+void evolve_quality(lot::StateT& state, const lot::EventUnion& event, timestamp at) {
+  if (const auto* e = event.AsInspectionStarted()) inspection_started(state, *e);
+  if (const auto* e = event.AsInspectionCancelled()) inspection_cancelled(state, *e);
+  if (event.type == lot::Event::ConcessionEnded) state.quality = lot::Quality::quarantine;
+  if (event.type == lot::Event::Expired) state.expired = true;
+  if (const auto* e = event.AsExpiryChanged()) {
+    state.expires = e->expires;
+    state.fresher = e->fresher;
+    state.expired &= e->expires.given() && e->expires <= at;
+  }
 }
 
 /// False when the event contradicts the state.
@@ -329,9 +359,6 @@ bool evolve_state(lot::StateT& state, const lot::EventUnion& event, timestamp at
     case Event::GivenBack:
     case Event::RestrictionSet:
       return evolve_movements(state, event, at);
-    case Event::ConcessionEnded:
-      state.quality = lot::Quality::quarantine;
-      break;
     case Event::Recognised:
       recognised(state, *event.AsRecognised());
       break;
@@ -350,6 +377,8 @@ bool evolve_state(lot::StateT& state, const lot::EventUnion& event, timestamp at
     case Event::OutputLinked:
     case Event::InputLinked:
     case Event::InputUnlinked:
+    case Event::InputsAwaited:
+    case Event::Reindexed:
       evolve_links(state, event);
       break;
     case Event::HoldPlaced:
@@ -359,19 +388,14 @@ bool evolve_state(lot::StateT& state, const lot::EventUnion& event, timestamp at
       evolve_holds(state, event, at);
       break;
     case Event::InspectionStarted:
-      inspection_started(state, *event.AsInspectionStarted());
-      break;
     case Event::InspectionCancelled:
-      inspection_cancelled(state, *event.AsInspectionCancelled());
-      break;
+    case Event::ConcessionEnded:
     case Event::Expired:
-      state.expired = true;
+    case Event::ExpiryChanged:
+      evolve_quality(state, event, at);
       break;
     case Event::OutputUnlinked:
     case Event::HeldStockUsed:
-    case Event::Reindexed:
-    case Event::InputsAwaited:
-    case Event::ExpiryChanged:
     case Event::ExpiredStockUsed:
       break;  // nothing of the state
   }
@@ -385,6 +409,10 @@ result<void> apply(lot::StateT& state, const lot::EventUnion& event, timestamp a
     return error{"kind.fault", std::string("event ") + EnumNameEvent(event.type) +
                                    " contradicts the lot's stock"};
   forget_unrecognised(state);
+  if (state.indexed) {
+    evolve_scopes(state, event);
+    state.stocked = state.stock.empty() ? std::string() : state.material;
+  }
   state.allocatable = allocatable_of(state);
   return {};
 }

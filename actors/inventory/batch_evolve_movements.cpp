@@ -110,7 +110,9 @@ bool sending_refused(lot::StateT& state, const lot::SendingRefusedT& e) {
 bool taken_in(lot::StateT& state, const lot::TakenInT& e, timestamp at) {
   const bool fresh = state.material.empty();
   arrive(state, e.material, e.unit, e.quality, e.expires, e.serial_managed, at);
+  state.indexed |= e.indexed;
   if (fresh) {
+    state.root = e.root;
     state.supplier = e.supplier;
     state.supplier_lot = e.supplier_lot;
     state.order = e.order;

@@ -41,10 +41,6 @@ lot::LinkT link_of(const Command& c, const std::string& other, const std::string
   return link;
 }
 
-bool awaits(const lot::StateT& state, std::string_view input) {
-  return std::find(state.awaiting.begin(), state.awaiting.end(), input) != state.awaiting.end();
-}
-
 void tell_unlink_input(step& s, const lot::LinkT& link, const std::string& reason) {
   lot::UnlinkInputT unlink;
   unlink.input = s.ctx.id();
@@ -70,23 +66,33 @@ bool still_used(step& s, const lot::LinkT& link) {
 
 }  // namespace
 
-std::vector<lot::InputT> inputs_to_link(step& s, const lot::ProduceT& c) {
+std::vector<lot::InputT> inputs_to_link(step& s, const std::string& order,
+                                        const std::vector<lot::InputT>& inputs) {
   std::vector<lot::InputT> out;
   std::set<std::string> seen;
-  for (const auto& input : c.inputs) {
-    seen.insert(key_of(input.batch, input.report));
-    const auto stored = find_link<lot::GenealogyUpRowT>(s, "up", "genealogy_up", input.batch,
-                                                        c.order, input.report);
+  for (const auto& input : inputs) {
+    if (!seen.insert(key_of(input.batch, input.report)).second) continue;
+    const auto stored =
+        find_link<lot::GenealogyUpRowT>(s, "up", "genealogy_up", input.batch, order, input.report);
     const bool linked = stored && !stored->removed_at.given();
     if (input.batch != s.ctx.id() && !linked) out.push_back(input);
   }
-  const auto before = s.ctx.row<lot::MovementRowT>("movements", key_of("output", c.order));
-  if (!before || !before->quantity.is_zero()) return out;
-  for (std::uint32_t n = 1; n <= s.next.inputs; ++n) {
+  return out;
+}
+
+bool output_reversed(step& s, std::string_view order) {
+  const auto output = s.ctx.row<lot::MovementRowT>("movements", key_of("output", order));
+  return output && output->quantity.is_zero();
+}
+
+std::vector<lot::InputT> removed_inputs(step& s, const std::string& order, std::uint32_t after,
+                                        std::uint32_t last) {
+  std::vector<lot::InputT> out;
+  for (auto n = after + 1; n <= last; ++n) {
     const auto row = s.ctx.row<lot::GenealogyUpRowT>("genealogy_up", number_key(n));
     if (!row || !row->removed_at.given()) continue;
     const auto& link = *row->link;
-    if (link.order != c.order || !seen.insert(key_of(link.batch, link.report)).second) continue;
+    if (link.order != order) continue;
     auto& input = out.emplace_back();
     input.batch = link.batch;
     input.quantity = link.quantity;
@@ -103,33 +109,23 @@ std::vector<lot::InputT> inputs_to_link(step& s, const lot::ProduceT& c) {
 }
 
 void link_to_output(step& s, const lot::LinkT& link) {
-  const auto stored = find_link<lot::GenealogyDownRowT>(
-      s, "down", "genealogy_down", end_name(link.plant, link.batch), link.order, link.report);
+  const auto number = s.ctx.row<lot::LinkRowT>(
+      "link_numbers", key_of("down", end_name(link.plant, link.batch), link.order, link.report));
+  const auto stored =
+      number ? s.ctx.row<lot::GenealogyDownRowT>("genealogy_down", number_key(number->number))
+             : std::nullopt;
   const bool ended = stored && stored->removed_at.given();
-  if (ended && !asks_itself(s, link)) return;  // a late word
+  const bool revived = ended && stored->revivable;
+  if (ended && !revived && !asks_itself(s, link)) return;  // a late word
   if (ended && !still_used(s, link)) return tell_unlink_input(s, link, stored->removed_because);
   const bool linked = stored && !ended;
-  if (linked && s.ctx.reposting()) return;  // told when it was parked
+  if (linked && s.ctx.reposting() && !s.expired_use) return;  // told when it was parked
   if (!linked) {
     lot::OutputLinkedT event;
     event.link = std::make_unique<lot::LinkT>(link);
     s.emit(std::move(event));
   }
-  tell_holds(s, link);
-  lot::LinkInputT told;
-  told.input = s.ctx.id();
-  told.material = s.next.material;
-  told.order = link.order;
-  told.operation = link.operation;
-  told.report = link.report;
-  told.quantity = link.quantity;
-  told.unit = link.unit;
-  told.basis = link.basis;
-  told.at = link.at;
-  told.serials = link.serials;
-  told.output_serials = link.output_serials;
-  told.person = link.person;
-  s.d.tell<lot::schema>(link.batch, told, Lane::hold, link.plant);
+  announce_link(s, link, linked ? number->number : s.next.outputs, revived);
 }
 
 made link_output(step& s, const lot::LinkOutputT& c) {
@@ -150,7 +146,8 @@ made link_input(step& s, const lot::LinkInputT& c) {
   const auto stored = find_link<lot::GenealogyUpRowT>(s, "up", "genealogy_up",
                                                       end_name(plant, c.input), c.order, c.report);
   auto link = std::make_unique<lot::LinkT>(link_of(c, c.input, plant, s.ctx.now()));
-  if (stored && !awaits(s.next, awaited_name(*link))) return s.done();
+  if (c.expired) hold_for_expired_input(s, c, !stored);
+  if (stored && !c.revived && !awaits(s.next, awaited_name(*link))) return s.done();
   lot::InputLinkedT event;
   event.link = std::move(link);
   event.again = stored && !stored->removed_at.given();
@@ -191,24 +188,42 @@ made unlink_input(step& s, const lot::UnlinkInputT& c) {
 }
 
 void unlink_outputs(step& s, std::string_view order, std::string_view report,
-                    const std::string& reason) {
-  for (std::uint32_t n = 1; n <= s.next.outputs; ++n) {
+                    const std::string& reason, bool revivable, std::uint32_t from) {
+  // Newest first: along the chain of the report's links, then through those without an index.
+  const auto unindexed = s.next.indexed ? s.next.unindexed_outputs : s.next.outputs;
+  const auto newest = s.ctx.row<lot::LinkRowT>("link_numbers", key_of("report", order, report));
+  auto n = from != 0 ? from : newest ? newest->number : unindexed;
+  for (std::size_t read = 0; n != 0; ++read) {
+    // A continuation could end links that a revived report needs.
+    if (read == s.page() && !revivable) {
+      s.d.continue_with(task::unlink_outputs, key_of(number_key(n), order, report, reason),
+                        Lane::hold);
+      return;
+    }
     const auto row = s.ctx.row<lot::GenealogyDownRowT>("genealogy_down", number_key(n));
-    if (!row || row->removed_at.given() || row->link->order != order) continue;
-    if (!report.empty() && row->link->report != report) continue;
+    n = n <= unindexed ? n - 1 : std::max(row ? row->previous : 0, unindexed);
+    if (!row || row->removed_at.given() || row->link->order != order || row->link->report != report)
+      continue;
     lot::OutputUnlinkedT event;
     event.batch = row->link->batch;
     event.plant = row->link->plant;
     event.order = row->link->order;
     event.report = row->link->report;
     event.reason = reason;
+    event.revivable = revivable;
     s.emit(std::move(event));
     tell_unlink_input(s, *row->link, reason);
   }
 }
 
-void unlink_inputs(step& s, std::string_view order, const std::string& reason) {
-  for (std::uint32_t n = 1; n <= s.next.inputs; ++n) {
+void unlink_inputs(step& s, std::string_view order, const std::string& reason,
+                   std::uint32_t after) {
+  for (auto n = after + 1; n <= s.next.inputs; ++n) {
+    if (n - after > s.page()) {
+      s.d.continue_with(task::unlink_inputs, key_of(number_key(n - 1), order, {}, reason),
+                        Lane::hold);
+      return;
+    }
     const auto row = s.ctx.row<lot::GenealogyUpRowT>("genealogy_up", number_key(n));
     if (!row || row->removed_at.given() || row->link->order != order) continue;
     lot::InputUnlinkedT event;

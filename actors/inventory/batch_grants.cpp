@@ -10,8 +10,11 @@ namespace millrace::actors::batches {
 
 namespace {
 
-constexpr std::size_t grants_max = 1000;
-constexpr std::size_t named_units_max = 4000;  // over all allocations: keeps the lot's state small
+constexpr std::size_t grants_max = 1000;  // below feature level 3
+// Open allocations are in the state; these limits leave room there for holds.
+constexpr std::size_t allocations_max = 5'000;
+constexpr std::size_t named_units_max = 4000;  // over all allocations, below feature level 3
+constexpr std::size_t allocated_serial_bytes_max = 1'000'000;
 
 const lot::AllocationT* find_allocation(const lot::StateT& state, std::string_view shipment,
                                         std::string_view item) {
@@ -43,6 +46,7 @@ std::optional<obstacle> obstacle_of(const lot::StateT& state) {
     std::string names;
     for (const auto& hold : state.holds)
       if (hold.status != lot::HoldStatus::future) names += (names.empty() ? "" : ", ") + hold.hold;
+    if (state.more_holds) names += " and " + std::to_string(state.more_holds->in_force) + " more";
     return obstacle{lot::Refusal::held, "Open holds: " + names + '.'};
   }
   if (state.quality != lot::Quality::released &&
@@ -110,9 +114,7 @@ made reserve(step& s, const lot::ReserveT& c) {
     const auto why = shortage(s.next, *quantity);
     return made::refuse(why.why, why.detail);
   }
-  const auto has_one = std::any_of(s.next.reservations.begin(), s.next.reservations.end(),
-                                   [&](const auto& r) { return r.order == c.order; });
-  if (!has_one && s.next.reservations.size() >= grants_max)
+  if (!s.any_size && s.next.reservations.size() >= grants_max && reserved_for(s, c.order).is_zero())
     return made::refuse(lot::Refusal::too_many, "Too many reservations.");
   lot::ReservedT event;
   event.order = c.order;
@@ -124,14 +126,18 @@ made reserve(step& s, const lot::ReserveT& c) {
 }
 
 made unreserve(step& s, const lot::UnreserveT& c) {
-  for (const auto& one : s.next.reservations) {
-    if (one.order != c.order) continue;
-    lot::UnreservedT event;
-    event.order = c.order;
-    event.quantity = c.quantity ? std::min(*c.quantity, one.quantity) : one.quantity;
-    if (event.quantity.is_positive()) s.emit(std::move(event));
-    break;
+  lot::UnreservedT event;
+  event.order = c.order;
+  event.quantity = reserved_for(s, c.order);
+  if (c.quantity) {
+    const auto part = in_lot_unit(s, *c.quantity, c.unit);
+    if (!part)
+      return made::refuse(lot::Refusal::unit_mismatch,
+                          "Unit " + c.unit + " has no conversion to " + s.next.unit + ".");
+    if (!same_quantity(s, *part, event.quantity, c.unit))
+      event.quantity = std::min(*part, event.quantity);
   }
+  if (event.quantity.is_positive()) s.emit(std::move(event));
   return s.done();  // used up, revoked or given back before: there is nothing to do
 }
 
@@ -142,26 +148,34 @@ static std::optional<obstacle> units_not_free(step& s, const std::vector<std::st
   if (decimal::from_units(static_cast<std::int64_t>(serials.size())) != quantity)
     return obstacle{lot::Refusal::serials_mismatch, "The serial numbers are not as many."};
   auto named = serials.size();
-  for (const auto& one : s.next.allocations) named += one.serials.size();
-  if (named > named_units_max)
-    return obstacle{lot::Refusal::too_many, "Too many units are allocated by name."};
+  std::size_t size = 0;
+  serial_set promised;
+  for (const auto& one : s.next.allocations) {
+    named += one.serials.size();
+    promised.insert(one.serials.begin(), one.serials.end());
+    for (const auto& serial : one.serials) size += bytes_of(serial);
+  }
+  if (s.any_size ? size > allocated_serial_bytes_max : named > named_units_max)
+    return obstacle{
+        lot::Refusal::too_many,
+        "Too many units of the lot are allocated by serial number. Ship or deallocate some first."};
   for (const auto& serial : serials) {
     const auto row = s.ctx.row<lot::SerialRowT>("serials", serial);
     if (!row || !row->order.empty() || !row->gone.empty())
       return obstacle{lot::Refusal::serials_mismatch, serial + " is not in the lot."};
-    if (const auto shipment = promised_to(s.next, serial); !shipment.empty())
+    if (promised.contains(serial))
       return obstacle{lot::Refusal::serials_mismatch,
-                      serial + " is allocated to shipment " + shipment + '.'};
-    if (held_serial(s.next, serial)) return obstacle{lot::Refusal::held, serial + " is held."};
+                      serial + " is allocated to shipment " + promised_to(s.next, serial) + '.'};
   }
-  return std::nullopt;
+  return held_unit(s, serials);
 }
 
 made allocate(step& s, const lot::AllocateT& c) {
   if (!c.material.empty() && c.material != s.next.material)
     return made::refuse(lot::Refusal::material_mismatch,
                         "The lot is of material " + s.next.material + ".");
-  const auto quantity = in_lot_unit(s, c.quantity, c.unit);
+  const auto quantity =
+      issue_in_lot_unit(s, s.next.shipped + allocated_total(s.next), c.quantity, c.unit);
   if (!quantity)
     return made::refuse(lot::Refusal::unit_mismatch,
                         "Unit " + c.unit + " has no conversion to " + s.next.unit + ".");
@@ -178,13 +192,17 @@ made allocate(step& s, const lot::AllocateT& c) {
     const auto why = shortage(s.next, *quantity);
     return made::refuse(why.why, why.detail);
   }
-  if (s.next.allocations.size() >= grants_max)
-    return made::refuse(lot::Refusal::too_many, "Too many allocations.");
+  if (s.next.allocations.size() >= (s.any_size ? allocations_max : grants_max))
+    return made::refuse(
+        lot::Refusal::too_many,
+        "The lot has " + std::to_string(s.next.allocations.size()) +
+            " open allocations, which is the limit. Ship or deallocate some first.");
   lot::AllocatedT event;
   event.shipment = c.shipment;
   event.item = c.item;
   event.quantity = std::min(*quantity, s.next.allocatable);
   event.unit = s.next.unit;
+  if (event.quantity != *quantity) event.requested = std::make_unique<decimal>(*quantity);
   event.material = s.next.material;
   event.serials = c.serials;
   s.emit(std::move(event));
@@ -203,6 +221,7 @@ made pick(step& s, const lot::PickT& c) {
   const auto* found = find_allocation(s.next, c.shipment, c.item);
   if (!found) return no_allocation(c.shipment, c.item);
   if (const auto why = obstacle_of(s.next)) return made::refuse(why->why, why->detail);
+  if (const auto why = held_unit(s, found->serials)) return made::refuse(why->why, why->detail);
   if (found->status == lot::AllocationStatus::picked) return s.done();
   auto event = about<lot::PickedT>(*found);
   s.emit(std::move(event));
@@ -213,6 +232,7 @@ made ship(step& s, const lot::ShipT& c) {
   const auto* found = find_allocation(s.next, c.shipment, c.item);
   if (!found) return no_allocation(c.shipment, c.item);
   if (const auto why = obstacle_of(s.next)) return made::refuse(why->why, why->detail);
+  if (const auto why = held_unit(s, found->serials)) return made::refuse(why->why, why->detail);
   if (found->status != lot::AllocationStatus::picked)
     return made::refuse(lot::Refusal::not_picked, "Nothing has been picked.");
   if (const auto why = outside_concession(s, {{}, c.customer, found->quantity}))
@@ -223,6 +243,7 @@ made ship(step& s, const lot::ShipT& c) {
   if (!taken) return made::refuse(lot::Refusal::short_stock, "The stock is no longer there.");
   auto event = about<lot::ShippedT>(*found);
   event.customer = c.customer;
+  event.erp_id = s.next.erp_id;
   event.serials = found->serials;
   event.taken = std::move(*taken);
   s.emit(std::move(event));

@@ -49,7 +49,7 @@ void weigh(step& s, lot::HoldEntryT& hold, const serials& arriving) {
 }
 
 void weigh_again(step& s, std::string_view hold, const serials& arriving) {
-  const auto* open = find_hold(s.next, hold);
+  const auto* open = find_hold(s, hold);
   if (!open || open->status == lot::HoldStatus::future) return;
   auto entry = *open;
   weigh(s, entry, arriving);
@@ -61,17 +61,22 @@ void weigh_again(step& s, std::string_view hold, const serials& arriving) {
 }
 
 void units_come_back(step& s, const serials& units) {
-  std::vector<std::string> holds;
-  for (const auto& one : units)
-    for (const auto& hold : s.next.holds)
-      if (names(hold.serials, one)) holds.push_back(hold.hold);
-  for (const auto& one : holds) weigh_again(s, one, units);
+  for (const auto& one : holds_naming(s, units)) weigh_again(s, one, units);
 }
 
-serials as_named(const lot::StateT& state, std::string_view hold, const serials& units) {
+serials as_named(step& s, std::string_view hold, const serials& units) {
   if (units.empty()) return units;
+  if (s.any_size) {
+    constexpr std::size_t named_bytes_max = 750'000;  // one decision sends them to four systems
+    const auto* open = find_hold(s, hold);
+    auto named = open ? open->serials : serials();
+    add_serials(named, units);
+    std::size_t size = 0;
+    for (const auto& one : named) size += bytes_of(one);
+    return size <= named_bytes_max ? units : serials();
+  }
   serials all;
-  for (const auto& one : state.holds)
+  for (const auto& one : s.next.holds)
     for (const auto& serial : one.serials)
       if (one.hold != hold || !names(units, serial)) all.push_back(serial);
   all.insert(all.end(), units.begin(), units.end());
@@ -82,8 +87,9 @@ std::optional<serials> not_held_yet(const lot::HoldEntryT& open, const serials& 
   if (!is_part(open)) return std::nullopt;
   if (units.empty()) return units;
   serials out;
+  const serial_set held(open.serials.begin(), open.serials.end());
   for (const auto& one : units)
-    if (!names(open.serials, one)) out.push_back(one);
+    if (!held.contains(one)) out.push_back(one);
   return out.empty() ? std::nullopt : std::optional(std::move(out));
 }
 

@@ -15,7 +15,24 @@ namespace millrace::actors::batches {
 
 namespace {
 
-constexpr std::size_t holds_max = 100;
+bool has_stock_at(const lot::StateT& state, const std::string& location) {
+  return std::ranges::count(state.stock, location, &lot::StockLineT::location) != 0;
+}
+
+std::size_t holds_in_force(const lot::StateT& state) {
+  std::size_t count = state.more_holds ? state.more_holds->in_force : 0;
+  for (const auto& one : state.holds) count += one.status != lot::HoldStatus::future;
+  return count;
+}
+
+/// The hold brought no news: the process only gets its token back.
+made return_token(step& s, const std::string& hold) {
+  process::ExtendT extend;
+  extend.batch = s.ctx.id();
+  extend.work = take_tokens(s);
+  if (!extend.work.empty()) s.d.tell<process::schema>(hold, extend, Lane::hold);
+  return s.done();
+}
 
 void revoke_allocation(step& s, const lot::AllocationT one, const std::string& hold) {
   lot::AllocationRevokedT event;
@@ -39,11 +56,17 @@ void revoke_grants(step& s, const std::string& hold) {
   const auto excess = [&] {
     return reserved_total(s.next) + allocated_total(s.next) - free_unrestricted(s.next);
   };
+  const auto continues = [&] {
+    if (!s.full()) return false;
+    s.d.continue_with(task::revoke, hold, Lane::hold);
+    return true;
+  };
   while (!s.next.reservations.empty() && excess().is_positive()) {
-    const auto& newest = s.next.reservations.back();
+    if (continues()) return;
+    const auto& more = s.next.more_reservations;
     lot::ReservationRevokedT event;
-    event.order = newest.order;
-    event.quantity = std::min(newest.quantity, excess());
+    event.order = more ? more->last : s.next.reservations.back().order;
+    event.quantity = std::min(reserved_for(s, event.order), excess());
     event.hold = hold;
     millrace::order_release::ReservationRevokedT tell;
     tell.batch = s.ctx.id();
@@ -59,12 +82,13 @@ void revoke_grants(step& s, const std::string& hold) {
     const auto found = std::find_if(all.rbegin(), all.rend(), which);
     return found == all.rend() ? nullptr : &*found;
   };
-  const auto names_held = [&](const lot::AllocationT& one) {
-    return std::any_of(one.serials.begin(), one.serials.end(),
-                       [&](const auto& serial) { return held_serial(s.next, serial); });
-  };
-  while (const auto* one = newest(names_held)) revoke_allocation(s, *one, hold);
+  for (auto i = s.next.allocations.size(); i-- > 0;) {
+    if (!held_unit(s, s.next.allocations[i].serials)) continue;
+    if (continues()) return;
+    revoke_allocation(s, s.next.allocations[i], hold);
+  }
   while (!s.next.allocations.empty() && excess().is_positive()) {
+    if (continues()) return;
     const auto* any = newest([](const auto& one) { return one.serials.empty(); });
     revoke_allocation(s, any ? *any : s.next.allocations.back(), hold);
   }
@@ -86,10 +110,10 @@ bool comes_from(const lot::HoldEntryT& hold, std::string_view origin, std::strin
 void raise_hold(step& s, lot::HoldEntryT entry) {
   const std::string self(s.ctx.id());
   const bool first = !any_hold(s.next);
-  entry.serials = as_named(s.next, entry.hold, entry.serials);
+  entry.serials = as_named(s, entry.hold, entry.serials);
   weigh(s, entry, {});
   const auto asked = entry;
-  const auto* before = find_hold(s.next, entry.hold);
+  const auto* before = find_hold(s, entry.hold);
   const bool inherited = before && before->status != lot::HoldStatus::future;
   // One that is inherited stays: this lot is one more origin.
   if (before) entry = *before;
@@ -123,16 +147,31 @@ void raise_hold(step& s, lot::HoldEntryT entry) {
   start.unit = s.next.unit;
   start.stock = s.next.stock;
   start.first = first;
-  if (!inherited) start.escaped = escapes(s, entry.hold, 0, entry.serials);
+  if (!inherited) start.escaped = escapes(s, entry.hold, {self, {}}, 0, entry.serials);
+  start.erp_id = s.next.erp_id;
+  start.work = take_tokens(s);
   s.d.tell<process::schema>(entry.hold, start, Lane::hold);
 }
 
 void reach_operation(step& s, const std::string& operation) {
   if (operation.empty()) return;
-  std::vector<lot::HoldEntryT> due;
+  std::vector<std::string> due;
+  if (s.next.more_holds)
+    if (auto row = s.rows.row<lot::FutureHoldRowT>("future_holds", operation))
+      due = std::move(row->holds);
   for (const auto& one : s.next.holds)
-    if (one.status == lot::HoldStatus::future && one.operation == operation) due.push_back(one);
-  for (auto& one : due) raise_hold(s, std::move(one));
+    if (one.status == lot::HoldStatus::future && one.operation == operation)
+      due.push_back(one.hold);
+  const auto marker = std::string(awaited_operation) + operation;
+  for (const auto& id : due) {
+    if (s.full()) {
+      if (!awaits(s.next, marker)) await(s, {marker});
+      s.d.continue_with(task::future_holds, operation, Lane::hold);
+      return;
+    }
+    raise_hold(s, *find_hold(s, id));
+  }
+  await(s, {}, marker);
 }
 
 /// Notes a hold that waits for an operation; nothing is held and nobody told until then.
@@ -145,7 +184,7 @@ static void plan_hold(step& s, lot::HoldEntryT entry) {
 }
 
 made place_hold(step& s, const lot::PlaceHoldT& c) {
-  const auto* open = find_hold(s.next, c.hold);
+  const auto* open = find_hold(s, c.hold);
   const bool placed_here = open && comes_from(*open, s.ctx.id(), {});
   if (placed_here || (!open && s.ctx.has_row("holds", c.hold)))
     return made::refuse(
@@ -156,8 +195,11 @@ made place_hold(step& s, const lot::PlaceHoldT& c) {
   if ((c.quantity != nullptr) + !c.serials.empty() + !c.location.empty() > 1)
     return made::refuse(lot::Refusal::hold_scope,
                         "A hold names a quantity, serials or a location.");
-  if (s.next.holds.size() >= holds_max)
-    return made::refuse(lot::Refusal::too_many, "Too many holds are open.");
+  if (!c.location.empty() && c.operation.empty() && !has_stock_at(s.next, c.location))
+    return made::refuse(
+        lot::Refusal::short_stock,
+        "The lot has no stock at location " + c.location +
+            ", so nothing would be held. Check the location, or hold the whole lot.");
   lot::HoldEntryT entry;
   entry.hold = c.hold;
   entry.type = c.type;
@@ -187,7 +229,7 @@ made place_hold(step& s, const lot::PlaceHoldT& c) {
 
 void drop_hold(step& s, const std::string& hold, const std::string& reason, const std::string& by,
                const std::string& person) {
-  const lot::HoldEntryT entry = *find_hold(s.next, hold);
+  const lot::HoldEntryT entry = *find_hold(s, hold);
   lot::HoldReleasedT event;
   event.hold = hold;
   event.reason = reason;
@@ -202,12 +244,13 @@ void drop_hold(step& s, const std::string& hold, const std::string& reason, cons
   release.reason = reason;
   release.released_by = by;
   release.last = !any_hold(s.next);
-  release.inherited = find_hold(s.next, hold) != nullptr;
+  release.inherited = find_hold(s, hold) != nullptr;
+  release.more = release.inherited && s.any_size && has_more_to_follow(s, entry);
   s.d.tell<process::schema>(hold, release, Lane::hold);
 }
 
 made release_hold(step& s, const lot::ReleaseHoldT& c) {
-  const auto* open = find_hold(s.next, c.hold);
+  const auto* open = find_hold(s, c.hold);
   if (!open)
     return made::refuse(lot::Refusal::hold_unknown, "No hold " + c.hold + " is open on this lot.");
   const auto authority = hold_authority(open->type);
@@ -235,21 +278,23 @@ made release_hold(step& s, const lot::ReleaseHoldT& c) {
 
 made inherit_hold(step& s, const lot::InheritHoldT& c) {
   const source from{c.origin, plant_seen(s.ctx, c.origin_plant)};
+  s.token_seed = std::to_string(c.token);
+  count_token(s, c.token, from, plant_seen(s.ctx).empty());
   if (from.batch == s.ctx.id() && from.plant.empty())
-    return s.done();  // round a circle: it was placed here
-  const auto* open = find_hold(s.next, c.hold);
+    return return_token(s, c.hold);  // round a circle: it was placed here
+  const auto* open = find_hold(s, c.hold);
   const bool again = open != nullptr && open->status != lot::HoldStatus::future;
-  const auto units = as_named(s.next, c.hold, c.serials);
+  const auto units = as_named(s, c.hold, c.serials);
   const auto news = again ? not_held_yet(*open, units) : std::optional(units);
   const bool known_origin = again && comes_from(*open, from.batch, from.plant);
-  if (!news && known_origin) return s.done();
-  const bool first = std::none_of(s.next.holds.begin(), s.next.holds.end(), [&](const auto& one) {
-    return one.hold != c.hold && one.status != lot::HoldStatus::future;
-  });
+  if (!news && known_origin) return return_token(s, c.hold);
+  const bool first = holds_in_force(s.next) == (again ? 1u : 0u);
   // Round a circle of lots a hold and its release could run one behind the other for ever. So where
-  // it has ended before the hold waits a turn, and the release, which never waits, catches up. One
-  // more origin does not wait: what is downstream has to know it before the others are lifted.
-  const bool waits = !again && s.ctx.has_row("holds", c.hold);
+  // it has ended before the hold waits a turn, and the release, which never waits, catches up. An
+  // origin that is new here does not wait: what is downstream has to know it before the others are
+  // lifted.
+  const bool waits = again ? s.ctx.has_row("lifted_origins", key_of(c.hold, from.plant, from.batch))
+                           : s.ctx.has_row("holds", c.hold);
   lot::HoldInheritedT event;
   event.hold = c.hold;
   event.type = c.type;
@@ -264,7 +309,7 @@ made inherit_hold(step& s, const lot::InheritHoldT& c) {
   s.emit(std::move(event));
   weigh_again(s, c.hold, {});
   revoke_grants(s, c.hold);
-  auto spread = *find_hold(s.next, c.hold);
+  auto spread = *find_hold(s, c.hold);
   // What came of the others has been told, and may have been freed since.
   if (known_origin && !news->empty()) spread.serials = *news;
   const auto w =
@@ -277,7 +322,7 @@ made inherit_hold(step& s, const lot::InheritHoldT& c) {
   reached.reason = c.reason;
   reached.descendants = w.told;
   reached.elsewhere = w.elsewhere;
-  reached.more = w.more || has_more_to_follow(s, *find_hold(s.next, c.hold));
+  reached.more = w.more || has_more_to_follow(s, *find_hold(s, c.hold));
   reached.material = s.next.material;
   reached.unit = s.next.unit;
   reached.stock = held_stock(s, news.value_or(units));
@@ -285,7 +330,9 @@ made inherit_hold(step& s, const lot::InheritHoldT& c) {
   reached.again = again && !news;  // more of the lot is held: the systems hear of that as well
   if (news) reached.serials = *news;
   if (!again || news || !from.plant.empty())
-    reached.escaped = escapes(s, c.hold, 0, news.value_or(units));
+    reached.escaped = escapes(s, c.hold, from, 0, news.value_or(units));
+  reached.erp_id = s.next.erp_id;
+  reached.work = take_tokens(s);
   s.d.tell<process::schema>(c.hold, reached, Lane::hold);
   return s.done();
 }
@@ -293,7 +340,7 @@ made inherit_hold(step& s, const lot::InheritHoldT& c) {
 made lift_hold(step& s, const lot::LiftHoldT& c) {
   const source from{c.origin, plant_seen(s.ctx, c.origin_plant)};
   const bool own = from.batch == s.ctx.id() && from.plant.empty();
-  const auto* open = find_hold(s.next, c.hold);
+  const auto* open = find_hold(s, c.hold);
   if (!open || own || !comes_from(*open, from.batch, from.plant)) return s.done();
   const lot::HoldEntryT entry = *open;
   lot::HoldLiftedT event;
@@ -304,7 +351,7 @@ made lift_hold(step& s, const lot::LiftHoldT& c) {
   event.by = c.released_by;
   s.emit(std::move(event));
   tell_lifted(s, entry, from, c.reason, 0);
-  if (find_hold(s.next, c.hold)) return s.done();  // another origin still reaches this lot
+  if (find_hold(s, c.hold)) return s.done();  // another origin still reaches this lot
   process::LiftedT lifted;
   lifted.batch = s.ctx.id();
   lifted.last = !any_hold(s.next);
@@ -315,16 +362,9 @@ made lift_hold(step& s, const lot::LiftHoldT& c) {
 made continue_hold(step& s, const lot::ContinueHoldT& c) {
   process::ExtendT extend;
   extend.batch = s.ctx.id();
-  const auto* open = find_hold(s.next, c.hold);
-  if (c.escapes_after != 0) {
-    extend.escaped = escapes(s, c.hold, c.escapes_after, open ? open->serials : serials());
-    if (open)
-      tell_extend(s, *open, std::move(extend));
-    else
-      s.d.tell<process::schema>(c.hold, extend, Lane::hold);
-    return s.done();
-  }
+  const auto* open = find_hold(s, c.hold);
   const source from{c.origin, c.origin_plant};
+  const bool reaches = open && comes_from(*open, from.batch, from.plant);
   if (c.lift) {
     lot::HoldEntryT entry;
     entry.hold = c.hold;
@@ -332,45 +372,24 @@ made continue_hold(step& s, const lot::ContinueHoldT& c) {
     tell_lifted(s, entry, from, c.reason, c.after);
     return s.done();
   }
-  extend.ends = true;
-  // Else it was released meanwhile: no one else needs to hear of it.
-  if (!open || !comes_from(*open, from.batch, from.plant)) {
+  s.token_seed = std::to_string(c.token);
+  count_token(s, c.token, from, true);
+  if (c.escapes_after != 0) {
+    extend.escaped = escapes(s, c.hold, from, c.escapes_after, open ? open->serials : serials());
+  } else {
+    // If it was released meanwhile, no one else needs to hear of it.
+    const auto w = reaches ? tell_descendants(s, *open, from, c.after) : wave();
+    extend.descendants = w.told;
+    extend.elsewhere = w.elsewhere;
+    extend.ends = !w.more && !(open && has_more_to_follow(s, *open));
+  }
+  if (open) {
+    tell_extend(s, *open, std::move(extend));
+  } else {
+    extend.work = take_tokens(s);
     s.d.tell<process::schema>(c.hold, extend, Lane::hold);
-    return s.done();
   }
-  const auto w = tell_descendants(s, *open, from, c.after);
-  extend.descendants = w.told;
-  extend.elsewhere = w.elsewhere;
-  extend.ends = !w.more && !has_more_to_follow(s, *open);
-  tell_extend(s, *open, std::move(extend));
   return s.done();
-}
-
-void tell_holds(step& s, const lot::LinkT& link) {
-  const auto moved = link.order.empty()
-                         ? s.ctx.row<lot::MovementRowT>("movements", key_of("post", link.report))
-                         : std::nullopt;
-  for (const auto& entry : s.next.holds) {
-    // What has left by a movement was free of the holds that were on parts of the lot then; one
-    // that was placed since may be on it, as a unit that is held since has its hold with it.
-    const bool of_units = !entry.serials.empty() && !link.serials.empty();
-    const bool left_free = moved && is_part(entry) && entry.placed_at < moved->at;
-    if (!goes_downstream(entry) || (left_free && !of_units)) continue;
-    const auto units = reached_by(entry, link);
-    if (!units) continue;
-    for (std::size_t i = 0; i < entry.origins.size(); ++i)
-      tell_inherit(s, entry, source_of(entry, i), {link.batch, link.plant, *units});
-    process::ExtendT extend;
-    extend.batch = s.ctx.id();
-    if (link.plant.empty()) {
-      extend.descendants.push_back(link.batch);
-    } else {
-      auto& other = extend.elsewhere.emplace_back();
-      other.plant = link.plant;
-      other.batch = link.batch;
-    }
-    tell_extend(s, entry, std::move(extend));
-  }
 }
 
 }  // namespace millrace::actors::batches

@@ -9,7 +9,7 @@ namespace millrace::actors::batches {
 
 namespace {
 
-constexpr std::size_t lots_max = 200;
+constexpr std::size_t lots_max = 5'000;
 
 const lot::LotT* find_lot(const lot::StateT& state, std::string_view inspection) {
   for (const auto& one : state.lots)
@@ -21,6 +21,7 @@ const lot::LotT* find_lot(const lot::StateT& state, std::string_view inspection)
 /// blocked.
 std::vector<lot::StockLineT> decided_stock(const lot::StateT& state, const lot::LotT& inspected,
                                            lot::Decision decision) {
+  if (inspected.scope) return stock_in_scope(state, inspected, decision);
   std::vector<lot::StockLineT> pool;
   for (const auto& line : state.stock) {
     const bool blocked = line.type == lot::StockType::blocked && !inspected.retest_of.empty() &&
@@ -51,6 +52,51 @@ bool move(std::vector<lot::StockLineT>& pool, decimal quantity, lot::StockType t
   return !quantity.is_positive();
 }
 
+decimal quantity_in(const std::vector<lot::StockLineT>& pool) {
+  decimal sum;
+  for (const auto& line : pool) sum += line.quantity;
+  return sum;
+}
+
+/// Stock that another open inspection covers as well is not freed yet: that one decides last.
+void pass_on(const lot::StateT& state, const lot::LotT& inspected, lot::UsageDecidedT& event) {
+  const auto* heir = inspected.scope ? sharing_inspection(state, inspected.inspection) : nullptr;
+  if (!heir) return;
+  const auto frees = [&](const lot::StockMoveT& one) {
+    return one.from == lot::StockType::quality_inspection &&
+           one.to == usable_type(state, lot::StockType::unrestricted);
+  };
+  event.passed_to = heir->inspection;
+  for (const auto& one : event.moves)
+    if (frees(one)) event.passed += one.quantity;
+  std::erase_if(event.moves, frees);
+}
+
+/// Fills in the event's moves, or returns the rejection.
+std::optional<made> plan_moves(step& s, const lot::LotT& inspected, const lot::DecideUsageT& c,
+                               lot::UsageDecidedT& event) {
+  auto pool = decided_stock(s.next, inspected, c.decision);
+  const auto outside = stock_of(s.next, lot::StockType::quality_inspection) - quantity_in(pool);
+  for (const auto& part : c.quantities) {
+    auto quantity = in_lot_unit(s, part.quantity, part.unit);
+    if (!quantity)
+      return made::refuse(lot::Refusal::unit_mismatch,
+                          "Unit " + part.unit + " has no conversion to " + s.next.unit + ".");
+    // The sender may name later receipts as staying in inspection, which they do anyway.
+    if (part.stock == lot::StockType::quality_inspection && *quantity > quantity_in(pool))
+      *quantity -= outside;
+    if (!move(pool, *quantity, usable_type(s.next, part.stock), event.moves))
+      return made::refuse(lot::Refusal::quantities_mismatch,
+                          "The quantities exceed what is to be decided.");
+  }
+  const auto usual =
+      c.decision == lot::Decision::reject ? lot::StockType::blocked : lot::StockType::unrestricted;
+  if (!move(pool, quantity_in(pool), usable_type(s.next, usual), event.moves))
+    return made::fault("the rest of the pool is not in the pool");
+  pass_on(s.next, inspected, event);
+  return std::nullopt;
+}
+
 lot::Quality quality_after(const lot::StateT& state, const lot::LotT& inspected,
                            lot::Decision decision) {
   if (decision == lot::Decision::reject) return lot::Quality::rejected;
@@ -66,17 +112,14 @@ void post_moves(step& s, const std::vector<lot::StockMoveT>& moves, const lot::D
   std::size_t n = 0;
   for (const auto& one : moves) {
     lot::MovementPostingT posting;
-    posting.batch = s.ctx.id();
-    posting.material = s.next.material;
+    complete_posting(s, posting);
     posting.movement = one.movement;
     posting.quantity = one.quantity;
-    posting.unit = s.next.unit;
     posting.location = one.location;
     posting.from = one.from;
     posting.to = one.to;
     posting.reference = "inspection/" + c.inspection;
     posting.reason = c.reason;
-    posting.at = s.ctx.now();
     // A key of its own: a posting that the ERP refuses must not keep a hold
     // from it.
     s.d.deliver(System::erp, "usage/" + std::string(s.ctx.id()), posting,
@@ -88,7 +131,7 @@ void post_moves(step& s, const std::vector<lot::StockMoveT>& moves, const lot::D
 void release_retested(step& s, const lot::LotT& inspected, const lot::DecideUsageT& c) {
   std::size_t steps = 0;
   for (std::string id = inspected.retest_of; !id.empty() && steps++ < lots_max;) {
-    const auto* open = find_hold(s.next, id);
+    const auto* open = find_hold(s, id);
     if (open && comes_from(*open, s.ctx.id(), {}))
       drop_hold(s, id, "decided by inspection " + c.inspection, c.decided_by, {});
     const auto* before = find_lot(s.next, id);
@@ -106,6 +149,12 @@ std::string_view movement_between(lot::StockType from, lot::StockType to) {
   if (from == blocked && to == quality_inspection) return "349";
   if (from == blocked && to == unrestricted) return "343";
   if (from == unrestricted && to == blocked) return "344";
+  if (from == returns && to == unrestricted) return "453";
+  if (from == unrestricted && to == returns) return "454";
+  if (from == returns && to == quality_inspection) return "457";
+  if (from == quality_inspection && to == returns) return "458";
+  if (from == returns && to == blocked) return "459";
+  if (from == blocked && to == returns) return "460";
   return {};
 }
 
@@ -117,7 +166,9 @@ made start_inspection(step& s, const lot::StartInspectionT& c) {
     return made::refuse(lot::Refusal::inspection_unknown,
                         "There is no inspection " + c.retest_of + " of this lot to retest.");
   if (s.next.lots.size() >= lots_max)
-    return made::refuse(lot::Refusal::too_many, "Too many inspections of this lot.");
+    return made::refuse(
+        lot::Refusal::too_many,
+        "The lot has 5,000 inspections, which is the limit. Receive further stock into a new lot.");
   lot::InspectionStartedT event;
   event.inspection = c.inspection;
   event.retest_of = c.retest_of;
@@ -125,6 +176,15 @@ made start_inspection(step& s, const lot::StartInspectionT& c) {
   event.quantity = stock_of(s.next, lot::StockType::quality_inspection);
   if (!c.retest_of.empty()) event.quantity += stock_of(s.next, lot::StockType::blocked);
   event.unit = s.next.unit;
+  if (s.any_size) {
+    const auto wanted = c.quantity ? in_lot_unit(s, *c.quantity, c.unit) : std::nullopt;
+    if (c.quantity && !wanted)
+      return made::refuse(lot::Refusal::unit_mismatch,
+                          "Unit " + c.unit + " has no conversion to " + s.next.unit + ".");
+    event.scope = std::make_unique<lot::InspectionScopeT>(
+        scope_for(s.next, wanted, find_lot(s.next, c.retest_of)));
+    if (!event.scope->shared) event.quantity = event.scope->quantity + event.scope->blocked;
+  }
   s.emit(std::move(event));
   return s.done();
 }
@@ -145,23 +205,8 @@ made decide_usage(step& s, const lot::DecideUsageT& c) {
     return made::refuse(lot::Refusal::inspection_unknown,
                         "Inspection " + c.inspection + " is not open on this lot.");
   const lot::LotT inspected = *found;
-  auto pool = decided_stock(s.next, inspected, c.decision);
   lot::UsageDecidedT event;
-  for (const auto& part : c.quantities) {
-    const auto quantity = in_lot_unit(s, part.quantity, part.unit);
-    if (!quantity)
-      return made::refuse(lot::Refusal::unit_mismatch,
-                          "Unit " + part.unit + " has no conversion to " + s.next.unit + ".");
-    if (!move(pool, *quantity, usable_type(s.next, part.stock), event.moves))
-      return made::refuse(lot::Refusal::quantities_mismatch,
-                          "The quantities exceed what is to be decided.");
-  }
-  decimal rest;
-  for (const auto& line : pool) rest += line.quantity;
-  const auto usual =
-      c.decision == lot::Decision::reject ? lot::StockType::blocked : lot::StockType::unrestricted;
-  if (!move(pool, rest, usable_type(s.next, usual), event.moves))
-    return made::fault("the rest of the pool is not in the pool");
+  if (auto no = plan_moves(s, inspected, c, event)) return std::move(*no);
   event.inspection = c.inspection;
   event.decision = c.decision;
   event.quality = quality_after(s.next, inspected, c.decision);

@@ -6,6 +6,7 @@
 
 #include "actors/inventory/batch_step.hpp"
 #include "actors/inventory/units.hpp"
+#include "actors/policy/plant_time.hpp"
 
 namespace millrace::actors::batches {
 
@@ -69,7 +70,8 @@ std::vector<lot::StockLineT> put_to(const std::vector<lot::StockLineT>& taken, l
 std::optional<made> known(step& s, const lot::PostMovementT& c, decimal quantity) {
   const auto row = s.ctx.row<lot::MovementRowT>("movements", key_of("post", c.posting));
   if (!row) return std::nullopt;
-  if (row->movement == c.movement && row->quantity == quantity) return made();
+  if (row->movement == c.movement && same_quantity(s, row->quantity, quantity, c.unit))
+    return made();
   return made::refuse(lot::Refusal::posting_differs, "Posting " + c.posting + " was movement " +
                                                          row->movement + " of " +
                                                          text_of(row->quantity, s.next) + '.');
@@ -120,14 +122,16 @@ std::optional<std::vector<lot::StockLineT>> take_disposed(const lot::StateT& sta
 }
 
 std::optional<made> set_hold_aside(step& s, lot::StateT& state, const std::string& hold) {
-  const auto* open = find_hold(state, hold);
+  const auto* open = find_hold(s, hold);
   if (!open)
     return made::refuse(lot::Refusal::hold_unknown, "No hold " + hold + " is open on this lot.");
   const auto authority = hold_authority(open->type);
   if (!s.ctx.from().is_actor && !s.ctx.from().speaks_for(authority))
     return made::refuse_with("command.not_owner", "Hold " + hold + " is disposed of by its owner " +
                                                       std::string(system_name(authority)) + '.');
-  std::erase_if(state.holds, [&](const auto& one) { return one.hold == hold; });
+  if (std::erase_if(state.holds, [&](const auto& one) { return one.hold == hold; }) == 0)
+    discount(*state.more_holds, *open);
+  s.disposed_hold = hold;
   return std::nullopt;
 }
 
@@ -146,8 +150,8 @@ std::optional<obstacle> why_not_move(step& s, const lot::StateT& state, lot::Sto
     if (const auto shipment = promised_to(state, serial); !shipment.empty())
       return obstacle{lot::Refusal::short_stock,
                       serial + " is allocated to shipment " + shipment + '.'};
-    if (held_serial(state, serial)) return obstacle{lot::Refusal::held, serial + " is held."};
   }
+  if (auto why = held_unit(s, serials)) return why;
   const auto free = type == unrestricted
                         ? free_unrestricted(state) - reserved_total(state) - allocated_total(state)
                         : std::min(stock_of(state, type), stock_total(state) - kept_back(state));
@@ -170,13 +174,20 @@ void as_restricted(const lot::StateT& state, std::vector<lot::StockLineT>& lines
   for (auto& line : lines) line.type = usable_type(state, line.type);
 }
 
-void follow_in_erp(step& s, lot::MovementPostingT posting,
-                   const std::vector<lot::StockLineT>& lines, const std::string& tag) {
-  if (!s.ctx.bound(System::erp) || s.ctx.from().speaks_for(System::erp)) return;
+void complete_posting(step& s, lot::MovementPostingT& posting) {
   posting.batch = s.ctx.id();
   posting.material = s.next.material;
   posting.unit = s.next.unit;
   posting.at = s.ctx.now();
+  posting.erp_batch = s.next.erp_id.empty() ? posting.batch : s.next.erp_id;
+  posting.posting_date = posting_date_of(s.ctx, posting.posting_date, posting.at);
+}
+
+void follow_in_erp(step& s, lot::MovementPostingT posting,
+                   const std::vector<lot::StockLineT>& lines, const std::string& tag) {
+  if (!s.ctx.bound(System::erp) || s.ctx.from().speaks_for(System::erp)) return;
+  complete_posting(s, posting);
+  if (lines.size() > 1) posting.serials.clear();  // the lot does not know where each unit is
   std::size_t n = 0;
   for (const auto& line : lines) {
     posting.quantity = line.quantity;
@@ -190,7 +201,7 @@ void follow_in_erp(step& s, lot::MovementPostingT posting,
 }
 
 made post_movement(step& s, const lot::PostMovementT& c) {
-  const auto quantity = in_lot_unit(s, c.quantity, c.unit);
+  const auto quantity = issue_in_lot_unit(s, s.next.issued, c.quantity, c.unit);
   if (!quantity)
     return made::refuse(lot::Refusal::unit_mismatch,
                         "Unit " + c.unit + " has no conversion to " + s.next.unit + ".");
@@ -238,6 +249,8 @@ made post_movement(step& s, const lot::PostMovementT& c) {
   follow.document = c.document;
   follow.reference = "posting/" + c.posting;
   follow.reason = c.reason;
+  follow.posting_date = c.posting_date;
+  follow.serials = c.serials;
   auto lines = event.taken;
   if (!c.hold.empty()) {  // the hold has put it into blocked stock there
     for (auto& line : lines) line.type = blocked;
@@ -288,6 +301,7 @@ made reverse_movement(step& s, const lot::ReverseMovementT& c) {
   follow.to_location = event.put.front().location;
   follow.document = c.document;
   follow.reference = "posting/" + c.posting;
+  follow.serials = row->serials;
   follow.reversal_of = c.posting;
   follow.reason = c.reason;
   const auto lines = event.taken.empty() ? event.put : event.taken;

@@ -45,6 +45,8 @@ void alert_quality(step& s, const lot::ConsumeT& c, decimal quantity) {
   event.quantity = quantity;
   for (const auto& hold : s.next.holds)
     if (hold.status != lot::HoldStatus::future) event.holds.push_back(hold.hold);
+  for (auto& id : holds_naming(s, c.serials))
+    if (!find_hold(s.next, id)) event.holds.push_back(std::move(id));
   s.emit(std::move(event));
 }
 
@@ -70,10 +72,11 @@ std::optional<obstacle> why_not_consume(step& s, const lot::ConsumeT& c, decimal
   if (!c.material.empty() && c.material != state.material)
     return obstacle{lot::Refusal::material_mismatch,
                     "The lot is of material " + state.material + ", not " + c.material + "."};
-  const bool serial_held = std::any_of(c.serials.begin(), c.serials.end(),
-                                       [&](const auto& one) { return held_serial(state, one); });
-  if (held_whole(state) || serial_held || (!c.location.empty() && held_at(state, c.location)))
+  if (held_whole(state) || held_unit(s, c.serials) ||
+      (!c.location.empty() && held_at(state, c.location)))
     return obstacle{lot::Refusal::held, "The stock is held."};
+  if (!state.awaiting.empty() && awaits(state, std::string(awaited_operation) + c.operation))
+    return obstacle{lot::Refusal::held, "Holds for this operation are taking effect."};
   if (const auto why = unit_gone(s, c.serials)) return why;
   switch (c.stock) {
     case lot::StockType::unrestricted:
@@ -122,7 +125,7 @@ void tell_of_coming(step& s, const lot::ConsumeT& c, const obstacle& why) {
 made consume(step& s, const lot::ConsumeT& c) {
   if (s.ctx.has_row("movements", posting_key("consume", c.order, c.report)))
     return s.done();  // posted, or taken back before
-  const auto quantity = in_lot_unit(s, c.quantity, c.unit);
+  const auto quantity = issue_in_lot_unit(s, s.next.consumed, c.quantity, c.unit);
   if (!quantity)
     return made::refuse(lot::Refusal::unit_mismatch,
                         "Unit " + c.unit + " has no conversion to " + s.next.unit + ".");
@@ -130,8 +133,11 @@ made consume(step& s, const lot::ConsumeT& c) {
     return made::refuse(lot::Refusal::quantity_range, "A consumption is more than nothing.");
   reach_operation(s, c.operation);
   const auto wrong_material = !c.material.empty() && c.material != s.next.material;
+  const auto expired = wrong_material ? std::nullopt : check_expiry(s, c, *quantity);
   if (!wrong_material) link_outputs(s, c, *quantity);
-  if (const auto why = why_not_consume(s, c, *quantity)) {
+  auto why = why_not_consume(s, c, *quantity);
+  if (expired && !(why && why->why == lot::Refusal::held)) why = expired;
+  if (why) {
     if (why->why == lot::Refusal::held) alert_quality(s, c, *quantity);
     tell_of_coming(s, c, *why);
     return s.park(why->why, why->detail);
@@ -144,8 +150,7 @@ made consume(step& s, const lot::ConsumeT& c) {
   event.quantity = *quantity;
   event.unit = s.next.unit;
   event.taken = std::move(*taken);
-  for (const auto& one : s.next.reservations)
-    if (one.order == c.order) event.from_reservation = std::min(one.quantity, *quantity);
+  event.from_reservation = std::min(reserved_for(s, c.order), *quantity);
   event.serials = c.serials;
   event.occurred_at = c.occurred_at;
   event.posting_date = c.posting_date;
@@ -158,6 +163,11 @@ made reverse_consume(step& s, const lot::ReverseConsumeT& c) {
   const auto row =
       s.ctx.row<lot::MovementRowT>("movements", posting_key("consume", c.order, c.report));
   if (row && row->reversed) return s.done();
+  if (c.links_only) {
+    if (!row)
+      unlink_outputs(s, c.order, c.report, c.reason.empty() ? "report withdrawn" : c.reason, true);
+    return s.done();
+  }
   lot::ConsumptionReversedT event;
   event.order = c.order;
   event.report = c.report;
@@ -185,10 +195,11 @@ static lot::LinkT link_of(const lot::InputT& input, const std::string& order) {
 }
 
 /// The input's lot has to tell its holds, then the link.
-static void ask_for_link(step& s, const lot::InputT& input, const std::string& order) {
+static void ask_for_link(step& s, const lot::InputT& input, const std::string& order,
+                         const std::string& material) {
   lot::LinkOutputT link;
   link.output = s.ctx.id();
-  link.material = s.next.material;
+  link.material = material;
   link.order = order;
   link.operation = input.operation;
   link.report = input.report;
@@ -200,6 +211,53 @@ static void ask_for_link(step& s, const lot::InputT& input, const std::string& o
   link.output_serials = input.output_serials;
   link.person = input.person;
   s.d.tell<lot::schema>(input.batch, link, Lane::hold);
+}
+
+/// Asks the inputs that are not linked yet; returns the names to wait for.
+static std::vector<std::string> ask_for_links(step& s, const std::string& order,
+                                              const std::string& material,
+                                              const std::vector<lot::InputT>& inputs) {
+  std::vector<std::string> names;
+  for (const auto& input : inputs_to_link(s, order, inputs)) {
+    names.push_back(awaited_name(link_of(input, order)));
+    ask_for_link(s, input, order, material);
+  }
+  return names;
+}
+
+static void emit_with_inputs(step& s, lot::ProducedT event, const lot::ProduceT& c) {
+  auto inputs = c.inputs;
+  const bool remade = output_reversed(s, c.order);
+  const bool in_pages = remade && s.next.inputs > s.page();
+  if (remade && !in_pages)
+    for (auto& input : removed_inputs(s, c.order, 0, s.next.inputs))
+      inputs.push_back(std::move(input));
+  event.awaiting = ask_for_links(s, c.order, c.material, inputs);
+  if (c.inputs_follow) event.awaiting.push_back(std::string(awaited_order) + c.order);
+  if (in_pages) {
+    event.awaiting.push_back(std::string(awaited_relinking) + c.order);
+    s.d.continue_with(task::relink_inputs, key_of({}, c.order), Lane::confirmation);
+  }
+  s.emit(std::move(event));
+}
+
+void relink_inputs(step& s, const std::string& order, std::uint32_t after) {
+  const auto last =
+      static_cast<std::uint32_t>(std::min<std::size_t>(s.next.inputs, after + s.page()));
+  const bool more = last < s.next.inputs;
+  await(s, ask_for_links(s, order, s.next.material, removed_inputs(s, order, after, last)),
+        more ? std::string() : std::string(awaited_relinking) + order);
+  if (more)
+    s.d.continue_with(task::relink_inputs, key_of(number_key(last), order), Lane::confirmation);
+}
+
+made add_inputs(step& s, const lot::AddInputsT& c) {
+  if (!s.ctx.has_row("movements", key_of("output", c.order)))
+    return s.park(lot::Refusal::report_unknown,
+                  "Order " + c.order + " has not produced into this lot yet.");
+  await(s, ask_for_links(s, c.order, s.next.material, c.inputs),
+        c.last ? std::string(awaited_order) + c.order : std::string());
+  return s.done();
 }
 
 /// Stock that no inspection looks at has no usage decision to wait for.
@@ -218,7 +276,8 @@ made produce(step& s, const lot::ProduceT& c) {
   if (!s.next.material.empty() && s.next.material != c.material)
     return s.park(lot::Refusal::material_mismatch,
                   "This lot is of material " + s.next.material + '.');
-  const auto quantity = convert(*known, c.quantity, c.unit, known->base_unit);
+  const auto quantity =
+      convert_increment(*known, s.next.arrived, c.quantity, c.unit, known->base_unit);
   if (!quantity)
     return made::refuse(lot::Refusal::unit_mismatch,
                         "Unit " + c.unit + " has no conversion to " + known->base_unit + ".");
@@ -250,13 +309,12 @@ made produce(step& s, const lot::ProduceT& c) {
   event.occurred_at = c.occurred_at;
   event.posting_date = c.posting_date;
   event.recognised_at = recognition_of(c, event.stock);
-  const auto inputs = inputs_to_link(s, c);
-  for (const auto& input : inputs) event.awaiting.push_back(awaited_name(link_of(input, c.order)));
-  s.emit(std::move(event));
-  for (const auto& input : inputs) ask_for_link(s, input, c.order);
+  event.indexed = s.any_size;
+  const auto expires = event.expires;
+  emit_with_inputs(s, std::move(event), c);
   note_serials(s, c.serials);
   reach_operation(s, c.operation);
-  watch_expiry(s);
+  date_arrival(s, *known, *quantity, expires, false);
   return s.done();
 }
 

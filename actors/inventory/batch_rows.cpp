@@ -51,11 +51,22 @@ serials listed_under(const lot::StateT& state, const lot::LinkT& link, bool up) 
   return own.empty() && state.serial_managed ? serials{std::string()} : own;
 }
 
+/// Makes the link the newest of its report; returns the number of the one before, or 0.
+std::uint32_t chain_link(evolution& evo, const lot::LinkT& link, std::uint32_t number) {
+  const auto key = key_of("report", link.order, link.report);
+  auto newest = evo.row<lot::LinkRowT>("link_numbers", key).value_or(lot::LinkRowT());
+  const auto previous = std::exchange(newest.number, number);
+  evo.put_row("link_numbers", key, newest);
+  return previous;
+}
+
 template <class Row>
 void put_link(const lot::StateT& state, evolution& evo, std::string_view direction,
               std::string_view table, std::uint32_t number, const lot::LinkT& link) {
   Row row;
   row.link = std::make_unique<lot::LinkT>(link);
+  if constexpr (std::is_same_v<Row, lot::GenealogyDownRowT>)
+    if (state.indexed) row.previous = chain_link(evo, link, number);
   evo.put_row(table, number_key(number), row);
   const bool up = direction == "up";
   for (const auto& serial : listed_under(state, link, up)) {
@@ -79,6 +90,7 @@ void end_link(const lot::StateT& state, evolution& evo, std::string_view directi
   if (!row || row->removed_at.given()) return;
   row->removed_at = evo.stamp();
   row->removed_because = e.reason;
+  if constexpr (std::is_same_v<Row, lot::GenealogyDownRowT>) row->revivable = e.revivable;
   evo.put_row(table, number_key(number->number), *row);
   const bool up = direction == "up";
   for (const auto& serial : listed_under(state, *row->link, up)) {
@@ -111,6 +123,20 @@ void put_holds(const lot::StateT& state, const lot::EventUnion& event, evolution
   if (const auto* e = event.AsHoldInherited()) put_hold(state, evo, e->hold, {}, {});
   if (const auto* e = event.AsHoldReleased()) put_hold(state, evo, e->hold, e->by, e->reason);
   if (const auto* e = event.AsHoldLifted()) put_hold(state, evo, e->hold, e->by, e->reason);
+  if (const auto* e = event.AsHoldLifted(); e && state.indexed && find_hold(state, e->hold)) {
+    lot::LiftedOriginRowT row;
+    row.at = evo.stamp();
+    evo.put_row("lifted_origins", key_of(e->hold, e->origin_plant, e->origin), row);
+  }
+}
+
+void put_expired_use(evolution& evo, const lot::ExpiredStockUsedT& e) {
+  put_movement(evo, key_of("expired", e.order, e.report), "expired", e.quantity, {}, {});
+}
+
+void put_consumption_reversed(evolution& evo, const lot::ConsumptionReversedT& e) {
+  put_serials(evo, e.serials, {});
+  reverse_movement(evo, key_of("consume", e.order, e.report), "consume");
 }
 
 void put_shipped(const lot::StateT& state, evolution& evo, const lot::ShippedT& e) {
@@ -125,10 +151,21 @@ void put_shipped(const lot::StateT& state, evolution& evo, const lot::ShippedT& 
   evo.put_row("shipped", number_key(state.shipments), row);
 }
 
-void put_received(evolution& evo, const lot::ReceivedT& e) {
-  if (!e.receipt.empty())
-    put_movement(evo, key_of("receipt", e.receipt), "receipt", e.quantity,
-                 {line_of(e.location, e.stock, e.quantity)}, {});
+void put_received(const lot::StateT& state, evolution& evo, const lot::ReceivedT& e) {
+  lot::MovementRowT row;
+  row.what = "receipt";
+  row.quantity = e.quantity;
+  row.lines = {line_of(e.location, e.stock, e.quantity)};
+  row.at = evo.stamp();
+  if (e.indexed) {
+    row.expires = e.named_expiry;
+    row.source = std::make_unique<lot::SupplierLotRowT>();
+    row.source->supplier = e.supplier;
+    row.source->supplier_lot = e.supplier_lot;
+    if (from_other_source(state, e))
+      evo.put_row("supplier_lots", key_of(e.supplier_lot, e.supplier), *row.source);
+  }
+  if (!e.receipt.empty()) evo.put_row("movements", key_of("receipt", e.receipt), row);
   put_serials(evo, e.serials, {});
 }
 
@@ -172,7 +209,7 @@ void put_recognised(evolution& evo, const lot::RecognisedT& e) {
 void put_rows(const lot::StateT& state, const lot::EventUnion& event, evolution& evo) {
   switch (event.type) {
     case lot::Event::Received:
-      return put_received(evo, *event.AsReceived());
+      return put_received(state, evo, *event.AsReceived());
     case lot::Event::Produced:
       return put_produced(state, evo, *event.AsProduced());
     case lot::Event::Recognised:
@@ -181,11 +218,10 @@ void put_rows(const lot::StateT& state, const lot::EventUnion& event, evolution&
       return put_production_reversed(evo, *event.AsProductionReversed());
     case lot::Event::Consumed:
       return put_consumed(evo, *event.AsConsumed());
-    case lot::Event::ConsumptionReversed: {
-      const auto& e = *event.AsConsumptionReversed();
-      put_serials(evo, e.serials, {});
-      return reverse_movement(evo, key_of("consume", e.order, e.report), "consume");
-    }
+    case lot::Event::ConsumptionReversed:
+      return put_consumption_reversed(evo, *event.AsConsumptionReversed());
+    case lot::Event::ExpiredStockUsed:
+      return put_expired_use(evo, *event.AsExpiredStockUsed());
     case lot::Event::Shipped:
       return put_shipped(state, evo, *event.AsShipped());
     case lot::Event::OutputLinked:
@@ -226,7 +262,6 @@ void put_rows(const lot::StateT& state, const lot::EventUnion& event, evolution&
     case lot::Event::Reindexed:
     case lot::Event::InputsAwaited:
     case lot::Event::ExpiryChanged:
-    case lot::Event::ExpiredStockUsed:
       return;
     case lot::Event::MovementPosted:
     case lot::Event::MovementReversed:

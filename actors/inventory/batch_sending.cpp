@@ -11,7 +11,7 @@ namespace millrace::actors::batches {
 
 namespace {
 
-constexpr std::size_t transits_max = 100;
+constexpr std::size_t transits_max = 1'000;
 constexpr std::string_view take_tag = "take~", back_tag = "back~";
 
 /// What split, merge, regrade and transfer have in common.
@@ -52,7 +52,8 @@ std::optional<made> refusal_of(step& s, const sending& c, decimal quantity) {
   if (find_transit(s.next, c.posting))
     return made::refuse(lot::Refusal::in_transit, "Posting " + c.posting + " is under way.");
   if (const auto row = s.ctx.row<lot::MovementRowT>("movements", key_of("post", c.posting))) {
-    if (row->movement == c.movement && row->quantity == quantity && row->batch == c.batch)
+    if (row->movement == c.movement && same_quantity(s, row->quantity, quantity, c.unit) &&
+        row->batch == c.batch)
       return made();
     return made::refuse(lot::Refusal::posting_differs,
                         "Posting " + c.posting + " was another movement.");
@@ -73,7 +74,9 @@ std::optional<made> refusal_of(step& s, const sending& c, decimal quantity) {
     return made::refuse(lot::Refusal::genealogy_pending,
                         "The holds of " + s.next.awaiting.front() + " are not known here yet.");
   if (s.next.transits.size() >= transits_max)
-    return made::refuse(lot::Refusal::too_many, "Too much of the lot is under way.");
+    return made::refuse(lot::Refusal::too_many,
+                        "The lot has 1,000 transfers in transit, which is the limit. Retry when "
+                        "some have arrived.");
   return std::nullopt;
 }
 
@@ -111,12 +114,15 @@ void ask_to_take(step& s, const sending& c, decimal quantity, lot::StockType arr
   ask.supplier_lot = s.next.supplier_lot;
   ask.order = s.next.order;
   ask.merges = c.merges;
+  const bool travelled =
+      !c.plant.empty() || !s.next.root.empty() || !s.next.transferred_from.empty();
+  if (s.any_size && travelled) ask.root = root_of(s);
   if (s.next.concession) ask.concession = std::make_unique<lot::ConcessionT>(*s.next.concession);
   s.d.ask<lot::schema>(c.batch, ask, std::string(take_tag) + c.posting, Lane::hold, c.plant);
 }
 
 made send(step& s, const sending& c) {
-  const auto quantity = in_lot_unit(s, c.quantity, c.unit);
+  const auto quantity = issue_in_lot_unit(s, s.next.issued, c.quantity, c.unit);
   if (!quantity)
     return made::refuse(lot::Refusal::unit_mismatch,
                         "Unit " + c.unit + " has no conversion to " + s.next.unit + ".");
@@ -190,6 +196,7 @@ void follow_transit(step& s, const lot::TransitT& transit, bool back) {
   follow.document = transit.document;
   follow.reference = "posting/" + transit.posting;
   follow.reason = transit.reason;
+  follow.serials = transit.serials;
   if (back) follow.reversal_of = transit.posting;
   follow_in_erp(s, std::move(follow), transit.taken,
                 (back ? "reverse/" : "post/") + transit.posting);
@@ -216,7 +223,6 @@ void take_answered(step& s, const lot::TransitT& transit, const answer& a) {
     event.posting = transit.posting;
     s.emit(std::move(event));
     link_to_output(s, link_of(transit, s.next.unit, s.ctx.now()));
-    end_waiting(s);
     follow_transit(s, transit, false);
     s.d.settle(transit.command);
     return;
@@ -261,6 +267,12 @@ void back_answered(step& s, const lot::TransitT& transit, const answer& a) {
 }
 
 }  // namespace
+
+std::string root_of(const step& s) {
+  if (!s.next.root.empty()) return s.next.root;
+  return s.next.transferred_from.empty() ? awaited_name(s.ctx.plant(), s.ctx.id())
+                                         : s.next.transferred_from;
+}
 
 made split(step& s, const lot::SplitT& c) {
   auto out = sending_of(c, "split", s.next.material);

@@ -2,6 +2,9 @@
 // its parts. Not for others.
 #pragma once
 
+#include <array>
+#include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -11,6 +14,7 @@
 #include "actors/common/by_whom.hpp"
 #include "actors/common/row_keys.hpp"
 #include "actors/inventory/batch.hpp"
+#include "actors/inventory/batch_overflow.hpp"
 #include "actors/inventory/stock.hpp"
 #include "actors/masterdata/material.hpp"
 
@@ -25,16 +29,34 @@ using made = decision<lot::schema>;
 /// A decision in the making: `next` is the state with what has been emitted so
 /// far.
 struct step {
+  step(context& c, const lot::StateT& state);
+
   context& ctx;
+  const lot::StateT& before;
   lot::StateT next;
   made d;
-  std::string failed;  // what `apply` did not take
+  std::string failed;                                          // what `apply` did not take
+  const bool any_size;                                         // feature::plant_data is in force
+  drafted_rows rows;                                           // only the overflow rows are drafted
+  std::vector<std::unique_ptr<lot::HoldEntryT>> loaded_holds;  // owns what find_hold read from rows
+  std::string disposed_hold;  // the hold whose disposition this decision is
+  bool expired_use = false;   // this decision emitted ExpiredStockUsed
+  /// Tokens not yet reported to the hold process, by the plant that counts them (see hold.Work).
+  std::map<std::string, std::uint64_t> tokens;
+  std::string token_seed;  // distinguishes decisions that change no state
 
   template <class EventT>
   void emit(EventT event) {
+    reindex();
     d.emit(std::move(event));
-    if (auto done = apply(next, d.events.back(), ctx.now()); !done) failed = done.error().detail;
+    apply_last();
   }
+  /// Emits Reindexed if the lot was written below feature level 3.
+  void reindex();
+  /// How many items this decision may handle; unlimited below feature level 3.
+  [[nodiscard]] std::size_t page();
+  /// True when further messages belong into a continuation.
+  [[nodiscard]] bool full();
   /// Parks the fact; what has been emitted stands.
   [[nodiscard]] made park(lot::Refusal why, std::string reason) {
     auto out = made::park(why, std::move(reason));
@@ -43,7 +65,28 @@ struct step {
     return out;
   }
   [[nodiscard]] made done() { return std::move(d); }
+
+ private:
+  void apply_last();
+  std::size_t page_ = 0, effects_measured_ = 0, message_bytes_ = 0;
 };
+
+/// Names of the work that continues in later decisions.
+namespace task {
+inline constexpr std::string_view revoke = "revoke", link = "link", end_waiting = "end_waiting",
+                                  future_holds = "future_holds", unlink_outputs = "unlink_outputs",
+                                  unlink_inputs = "unlink_inputs", relink_inputs = "relink_inputs";
+}  // namespace task
+/// The reverse of key_of and of number_key, for cursors.
+[[nodiscard]] std::array<std::string, 4> parts_of(std::string_view key);
+[[nodiscard]] std::uint32_t number_in(std::string_view key);
+
+/// Besides input lots, `awaiting` names unfinished work during which nothing may be granted.
+inline constexpr std::string_view awaited_order = "order/", awaited_posting = "posting/",
+                                  awaited_operation = "operation/", awaited_relinking = "links/";
+[[nodiscard]] bool awaits(const lot::StateT& state, std::string_view name);
+/// Adds `names` to `awaiting` and removes `done`.
+void await(step& s, std::vector<std::string> names, const std::string& done = {});
 
 // ---- small helpers ----
 
@@ -60,6 +103,12 @@ struct step {
 /// `quantity` in the lot's unit; an empty unit is the lot's. nullopt when it
 /// cannot be converted.
 [[nodiscard]] std::optional<decimal> in_lot_unit(step& s, decimal quantity, std::string_view unit);
+/// The same for stock that leaves and adds to `total`: the total is rounded, and a quantity that
+/// differs from the remaining stock only by rounding takes that stock.
+[[nodiscard]] std::optional<decimal> issue_in_lot_unit(step& s, decimal total, decimal quantity,
+                                                       std::string_view unit);
+/// Equal, but for the rounding of a conversion from `unit`.
+[[nodiscard]] bool same_quantity(const step& s, decimal a, decimal b, std::string_view unit);
 /// Takes `quantity` of that type out of the state's lines, those at held places
 /// left aside; with a location, from there and then from stock without a place.
 /// nullopt when there is not as much. Changes nothing.
@@ -78,7 +127,41 @@ struct obstacle {
   std::string detail;
 };
 
+// ---- batch_overflow ----
+/// An open hold, in the state or in a row. Valid until the next event.
+[[nodiscard]] const lot::HoldEntryT* find_hold(step& s, std::string_view hold);
+/// Ids of the holds in force that name any of the units.
+[[nodiscard]] std::vector<std::string> holds_naming(step& s, const std::vector<std::string>& units);
+[[nodiscard]] std::optional<obstacle> held_unit(step& s, const std::vector<std::string>& units);
+[[nodiscard]] decimal reserved_for(step& s, std::string_view order);
+// ---- batch_expiry ----
+[[nodiscard]] made set_expiry(step& s, const lot::SetExpiryT& c);
+/// Updates the expiry date after stock has arrived. `stated`: a receipt gave the date.
+void date_arrival(step& s, const millrace::material::StateT& material, decimal quantity,
+                  timestamp expires, bool stated);
+/// Moves on to the next date when the oldest stock is gone.
+void advance_expiry(step& s);
+/// The obstacle if the stock had expired when it was used; alerts quality once.
+[[nodiscard]] std::optional<obstacle> check_expiry(step& s, const lot::ConsumeT& c,
+                                                   decimal quantity);
+/// Whether an earlier decision found that for this report, which is still not posted.
+[[nodiscard]] bool used_expired(step& s, const std::string& order, const std::string& report);
+void hold_for_expired_input(step& s, const lot::LinkInputT& c, bool new_link);
+// ---- batch_inspection_scope ----
+/// The stock of an inspection that starts now.
+[[nodiscard]] lot::InspectionScopeT scope_for(const lot::StateT& state,
+                                              std::optional<decimal> wanted,
+                                              const lot::LotT* retested);
+[[nodiscard]] std::vector<lot::StockLineT> stock_in_scope(const lot::StateT& state,
+                                                          const lot::LotT& inspected,
+                                                          lot::Decision decision);
+/// A later open inspection of the same stock, or nullptr.
+[[nodiscard]] const lot::LotT* sharing_inspection(const lot::StateT& state,
+                                                  const std::string& inspection);
+void evolve_scopes(lot::StateT& state, const lot::EventUnion& event);
 // ---- batch_stock ----
+/// Whether the receipt names another supplier or supplier lot than the state.
+[[nodiscard]] bool from_other_source(const lot::StateT& state, const lot::ReceivedT& e);
 [[nodiscard]] made receive(step& s, const lot::ReceiveT& c);
 [[nodiscard]] made adjust_stock(step& s, const lot::AdjustStockT& c);
 [[nodiscard]] made transfer_stock(step& s, const lot::TransferStockT& c);
@@ -91,6 +174,9 @@ void heed_supplier(step& s, const lot::ReceiveT& c, decimal quantity);
 [[nodiscard]] made consume(step& s, const lot::ConsumeT& c);
 [[nodiscard]] made reverse_consume(step& s, const lot::ReverseConsumeT& c);
 [[nodiscard]] made produce(step& s, const lot::ProduceT& c);
+[[nodiscard]] made add_inputs(step& s, const lot::AddInputsT& c);
+/// Asks again for the links that ended when the order's output was reversed, after link `after`.
+void relink_inputs(step& s, const std::string& order, std::uint32_t after);
 [[nodiscard]] made reverse_produce(step& s, const lot::ReverseProduceT& c);
 /// Where stock goes and what quality a new lot has, by the material's plan or
 /// the sender's wish.
@@ -110,7 +196,7 @@ struct placing {
 /// Units arrive that a hold may still name from before they left.
 void units_come_back(step& s, const std::vector<std::string>& units);
 /// The material hears in which lot these units are.
-void note_serials(step& s, const std::vector<std::string>& serials);
+void note_serials(step& s, const std::vector<std::string>& serials, bool received = false);
 // ---- batch_recognition ----
 [[nodiscard]] made recognise(step& s, const lot::RecogniseT& c);
 /// What of that production does not count as inventory yet.
@@ -162,12 +248,16 @@ void as_restricted(const lot::StateT& state, std::vector<lot::StockLineT>& lines
 [[nodiscard]] std::optional<std::vector<lot::StockLineT>> take_disposed(const lot::StateT& state,
                                                                         const std::string& location,
                                                                         decimal quantity);
+/// Fills in the lot, its ERP number, the time and the posting date.
+void complete_posting(step& s, lot::MovementPostingT& posting);
 /// Tells the ERP a movement that another has asked for, one posting a line.
 void follow_in_erp(step& s, lot::MovementPostingT posting,
                    const std::vector<lot::StockLineT>& lines, const std::string& tag);
 // ---- batch_sending, batch_taking ----
 /// Movement type of a transfer with a receipt (101) where it arrives.
 inline constexpr std::string_view transfer_in_two_steps = "351";
+/// "hamburg/HSG-1": the lot from which this one's stock first went to another plant, else itself.
+[[nodiscard]] std::string root_of(const step& s);
 [[nodiscard]] made split(step& s, const lot::SplitT& c);
 [[nodiscard]] made merge(step& s, const lot::MergeT& c);
 [[nodiscard]] made regrade(step& s, const lot::RegradeT& c);
@@ -184,20 +274,28 @@ inline constexpr std::string_view transfer_in_two_steps = "351";
 [[nodiscard]] made unlink_input(step& s, const lot::UnlinkInputT& c);
 /// Of what went into a lot that an order makes: what is not linked yet, or no longer, because the
 /// lot had been taken back. Each has to tell its holds and its link.
-[[nodiscard]] std::vector<lot::InputT> inputs_to_link(step& s, const lot::ProduceT& c);
+[[nodiscard]] std::vector<lot::InputT> inputs_to_link(step& s, const std::string& order,
+                                                      const std::vector<lot::InputT>& inputs);
+/// The order's removed links among the numbers (after, last].
+[[nodiscard]] std::vector<lot::InputT> removed_inputs(step& s, const std::string& order,
+                                                      std::uint32_t after, std::uint32_t last);
 /// Links to an output and tells it its holds and the link.
 void link_to_output(step& s, const lot::LinkT& link);
-/// Ends links to outputs of that order and report (report empty: all of the
-/// order); the outputs are told.
+/// Ends links to outputs of that order and report; the outputs are told. `revivable`: the report
+/// may link again. `from`: the link number to continue at.
 void unlink_outputs(step& s, std::string_view order, std::string_view report,
-                    const std::string& reason);
-void unlink_inputs(step& s, std::string_view order, const std::string& reason);
+                    const std::string& reason, bool revivable = false, std::uint32_t from = 0);
+void unlink_inputs(step& s, std::string_view order, const std::string& reason,
+                   std::uint32_t after = 0);
+/// True when all that the order had made of this lot is reversed.
+[[nodiscard]] bool output_reversed(step& s, std::string_view order);
 // ---- batch_holds ----
 [[nodiscard]] made place_hold(step& s, const lot::PlaceHoldT& c);
 [[nodiscard]] made release_hold(step& s, const lot::ReleaseHoldT& c);
 [[nodiscard]] made inherit_hold(step& s, const lot::InheritHoldT& c);
 [[nodiscard]] made lift_hold(step& s, const lot::LiftHoldT& c);
 [[nodiscard]] made continue_hold(step& s, const lot::ContinueHoldT& c);
+/// Only among the holds in the state.
 [[nodiscard]] const lot::HoldEntryT* find_hold(const lot::StateT& state, std::string_view hold);
 /// True when the hold reaches the lot from that one; `plant` is empty for this
 /// one.
@@ -214,10 +312,12 @@ void raise_hold(step& s, lot::HoldEntryT entry);
 /// Ends the hold where it was placed.
 void drop_hold(step& s, const std::string& hold, const std::string& reason, const std::string& by,
                const std::string& person);
-/// Tells one lot every open hold that reaches it, and the processes that it was
-/// told. By a movement only free stock has gone there: holds that were on a part
-/// then stay with the rest.
-void tell_holds(step& s, const lot::LinkT& link);
+// ---- batch_link_holds ----
+/// Sends the output every open hold that reaches it, then the link, whose row has that number.
+void announce_link(step& s, const lot::LinkT& link, std::uint32_t number, bool revived);
+void continue_link(step& s, std::string_view cursor);
+/// Stock has arrived, or is back: holds that waited for nothing else have all descendants.
+void end_waiting(step& s, std::string_view cursor = {});
 // ---- batch_inspections ----
 /// SAP movement type between two stock types; empty where the status writes it.
 [[nodiscard]] std::string_view movement_between(lot::StockType from, lot::StockType to);

@@ -4,6 +4,8 @@
 #include <algorithm>
 
 #include "actors/inventory/batch_step.hpp"
+#include "actors/policy/plant_time.hpp"
+#include "schemas/text.hpp"
 
 namespace millrace::actors::batches {
 
@@ -48,13 +50,14 @@ std::optional<lot::Refusal> check_serials(step& s, const std::vector<std::string
   return std::nullopt;
 }
 
-void note_serials(step& s, const std::vector<std::string>& serials) {
+void note_serials(step& s, const std::vector<std::string>& serials, bool received) {
   if (serials.empty()) return;
   units_come_back(s, serials);
   millrace::material::NoteSerialsT note;
   note.batch = s.ctx.id();
   note.serials = serials;
-  s.d.tell<millrace::material::schema>(s.next.material, note);
+  if (received && s.any_size) note.note = millrace::material::SerialNote::received;
+  s.d.tell<millrace::material::schema>(s.next.material, note, Lane::confirmation);
 }
 
 /// The ERP owns the financial stock: what the warehouse has received is posted there as well.
@@ -67,13 +70,46 @@ static void receipt_in_erp(step& s, const lot::ReceiveT& c, lot::StockType stock
   lot::MovementPostingT follow;
   follow.movement = "101";
   follow.to = stock;
+  follow.serials = c.serials;
+  if (s.ctx.bound(System::erp))
+    follow.posting_date = posting_date_of(s.ctx, c.posting_date, c.occurred_at);
   follow.document = c.document;
   follow.reference =
       c.purchase_order.empty() ? "receipt/" + c.receipt : "purchase-order/" + c.purchase_order;
   follow_in_erp(s, std::move(follow), {line}, "receipt/" + c.receipt);
 }
 
-made receive(step& s, const lot::ReceiveT& c) {
+bool from_other_source(const lot::StateT& state, const lot::ReceivedT& e) {
+  return (!e.supplier.empty() && e.supplier != state.supplier) ||
+         (!e.supplier_lot.empty() && e.supplier_lot != state.supplier_lot);
+}
+
+/// What the posted receipt said where the repeated one says something else; empty if nothing.
+static std::string difference_from(const step& s, const lot::MovementRowT& posted,
+                                   const lot::ReceiveT& c, decimal quantity) {
+  if (!same_quantity(s, posted.quantity, quantity, c.unit)) return text_of(posted.quantity, s.next);
+  const auto differs = [](const std::string& now, const std::string& then) {
+    return !now.empty() && now != then;
+  };
+  if (!posted.lines.empty() && differs(c.location, posted.lines.front().location))
+    return "posted to location \"" + posted.lines.front().location + '"';
+  // Of a receipt from below feature level 3 only the lot's earliest date is known.
+  const bool dated_alike = posted.source ? c.expires == posted.expires
+                                         : s.next.expires.given() && c.expires > s.next.expires;
+  if (c.expires.given() && c.expires != s.next.expires && !dated_alike)
+    return "posted without this value of expires. Use set-expiry to change the lot's date";
+  if (!posted.source) return {};
+  if (differs(c.supplier, posted.source->supplier))
+    return "posted with supplier \"" + posted.source->supplier + '"';
+  if (differs(c.supplier_lot, posted.source->supplier_lot))
+    return "posted with supplier_lot \"" + posted.source->supplier_lot + '"';
+  return {};
+}
+
+made receive(step& s, const lot::ReceiveT& sent) {
+  auto c = sent;
+  c.supplier = trim_blanks(sent.supplier);
+  c.supplier_lot = trim_blanks(sent.supplier_lot);
   const auto* known = s.ctx.look_up<material>(c.material);
   if (!known)
     return made::refuse(lot::Refusal::material_unknown,
@@ -81,7 +117,8 @@ made receive(step& s, const lot::ReceiveT& c) {
   if (!s.next.material.empty() && s.next.material != c.material)
     return made::refuse(lot::Refusal::material_mismatch,
                         "This lot is of material " + s.next.material + ".");
-  const auto quantity = convert(*known, c.quantity, c.unit, known->base_unit);
+  const auto quantity =
+      convert_increment(*known, s.next.arrived, c.quantity, c.unit, known->base_unit);
   if (!quantity)
     return made::refuse(lot::Refusal::unit_mismatch,
                         "Unit " + c.unit + " has no conversion to " + known->base_unit + ".");
@@ -89,10 +126,10 @@ made receive(step& s, const lot::ReceiveT& c) {
     return made::refuse(lot::Refusal::quantity_range, "The lot cannot hold that much.");
   if (!c.receipt.empty())
     if (const auto row = s.ctx.row<lot::MovementRowT>("movements", key_of("receipt", c.receipt))) {
-      if (row->quantity == *quantity)
-        return s.done();  // the same receipt again: it has been posted
+      const auto was = difference_from(s, *row, c, *quantity);
+      if (was.empty()) return s.done();  // the same receipt again: it has been posted
       return made::refuse(lot::Refusal::receipt_differs,
-                          "Receipt " + c.receipt + " was " + text_of(row->quantity, s.next) + ".");
+                          "Receipt " + c.receipt + " was " + was + ".");
     }
   if (const auto wrong = check_serials(s, c.serials, *quantity))
     return made::refuse(*wrong,
@@ -121,11 +158,14 @@ made receive(step& s, const lot::ReceiveT& c) {
   event.qms_id = c.qms_id;
   event.by = by_whom(s.ctx);
   event.purchase_order = c.purchase_order;
+  event.indexed = s.any_size;
+  event.named_expiry = c.expires;
   const auto stock = event.stock;
+  const auto expires = event.expires;
   s.emit(std::move(event));
   receipt_in_erp(s, c, stock, *quantity);
-  note_serials(s, c.serials);
-  watch_expiry(s);
+  note_serials(s, c.serials, true);
+  date_arrival(s, *known, *quantity, expires, c.expires.given());
   heed_supplier(s, c, *quantity);
   return s.done();
 }
@@ -208,9 +248,7 @@ made transfer_stock(step& s, const lot::TransferStockT& c) {
   event.reason = c.reason;
   event.by = by_whom(s.ctx);
   lot::MovementPostingT follow;
-  follow.movement = c.from_stock == c.to_stock                ? "311"
-                    : c.from_stock == lot::StockType::blocked ? "343"
-                                                              : "344";
+  follow.movement = c.from_stock == c.to_stock ? "311" : movement_between(c.from_stock, c.to_stock);
   follow.to = c.to_stock;
   follow.to_location = c.to_location;
   follow.document = c.document;

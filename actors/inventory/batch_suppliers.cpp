@@ -10,7 +10,7 @@ void heed_supplier(step& s, const lot::ReceiveT& c, decimal quantity) {
   if (c.supplier.empty()) return;
   if (const auto* known = s.ctx.look_up<supplier>(c.supplier)) {
     for (const auto& one : known->containments) {
-      if (!concerns(one, c.supplier_lot, s.next.material) || find_hold(s.next, one.containment) ||
+      if (!concerns(one, c.supplier_lot, s.next.material) || find_hold(s, one.containment) ||
           s.ctx.has_row("holds", one.containment))
         continue;
       lot::HoldEntryT entry;

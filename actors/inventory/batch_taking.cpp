@@ -25,12 +25,26 @@ bool has_live_output(step& s) {
   return false;
 }
 
+/// Stock takes the lot's quality when it returns, which must not undo the other plant's decision.
+std::optional<made> refusal_of_return(const step& s, const lot::TakeInT& c) {
+  const auto& own = s.next.concession;
+  const bool same_terms = !c.concession || (own && own->concession == c.concession->concession);
+  if (c.quality == lot::Quality::released || (c.quality == s.next.quality && same_terms))
+    return std::nullopt;
+  return made::refuse(
+      lot::Refusal::quality_mismatch,
+      std::string("The stock's quality is ") + EnumNameQuality(c.quality) +
+          " and differs from the receiving lot's. Transfer it under a new lot number.");
+}
+
 /// Why the stock cannot become part of this lot, or this lot; nullopt when it
 /// can. A lot that has gone into others takes none: so the genealogy of
-/// movements has no circles.
+/// movements has no circles. The exception is its own stock, back from another plant.
 std::optional<made> refusal_of(step& s, const lot::TakeInT& c, const std::string& from) {
+  const bool returns = s.next.material == c.material && c.root == root_of(s);
   if (!c.merges) {
     if (s.next.material.empty() || s.next.transferred_from == from) return std::nullopt;
+    if (returns && !plant_seen(s.ctx).empty()) return refusal_of_return(s, c);
     return made::refuse(lot::Refusal::exists, "The lot exists already.");
   }
   if (s.next.material.empty())
@@ -51,7 +65,7 @@ std::optional<made> refusal_of(step& s, const lot::TakeInT& c, const std::string
     return made::refuse(lot::Refusal::expired, "It expired at " + s.next.expires.to_string() + '.');
   if (!s.next.transits.empty())
     return made::refuse(lot::Refusal::in_transit, "Stock of the lot is on its way to another.");
-  if (has_live_output(s))
+  if (!returns && has_live_output(s))
     return made::refuse(lot::Refusal::has_outputs, "The lot has gone into others already.");
   return std::nullopt;
 }
@@ -86,7 +100,9 @@ made take_in(step& s, const lot::TakeInT& c) {
   event.quantity = *quantity;
   event.unit = known->base_unit;
   event.location = c.location;
-  event.stock = c.stock;
+  event.stock = usable_type(s.next, c.stock);
+  event.indexed = s.any_size;
+  if (s.any_size) event.root = c.root;
   event.quality = c.quality;
   event.expires = c.expires;
   event.serials = c.serials;
@@ -102,7 +118,7 @@ made take_in(step& s, const lot::TakeInT& c) {
   arrived.quantity = *quantity;
   s.emit(std::move(event));
   note_serials(s, c.serials);
-  watch_expiry(s);
+  date_arrival(s, *known, *quantity, c.expires, false);
   watch_concession(s);
   if (c.movement == transfer_in_two_steps) second_step_in_erp(s, "101", c.posting, arrived);
   return s.done();

@@ -7,6 +7,7 @@
 #include <unordered_set>
 #include <utility>
 
+#include "cluster/base/sha256.hpp"
 #include "cluster/feature_level.hpp"
 
 namespace millrace::actors::batches {
@@ -24,7 +25,7 @@ struct gathered {
   std::unordered_set<std::string> known;
 
   /// Adds units, none for all of the lot; how many bytes more it names.
-  std::size_t add(const serials& units) {
+  std::size_t add(const serials& units, bool any_size) {
     if (known.empty()) return 0;  // it is all of it already
     std::size_t bytes = 0;
     for (const auto& one : units) {
@@ -32,7 +33,7 @@ struct gathered {
       to.units.push_back(one);
       bytes += bytes_of(one);
     }
-    if (!units.empty() && can_be_named(to.units)) return bytes;
+    if (!units.empty() && (any_size || can_be_named(to.units))) return bytes;
     known.clear();
     to.units.clear();
     return 0;
@@ -48,8 +49,10 @@ wave each_descendant(step& s, std::uint32_t after, const lot::HoldEntryT* hold, 
   std::vector<gathered> targets;
   std::size_t bytes = 0;
   std::map<std::string, std::size_t> seen;
+  const auto held = hold ? serial_set(hold->serials.begin(), hold->serials.end()) : serial_set();
+  const std::size_t room = !s.any_size ? told_max : s.full() ? 0 : s.page();
   for (out.last = after; out.last < s.next.outputs; ++out.last) {
-    if (targets.size() >= told_max || out.last - after >= links_max || bytes >= told_bytes_max) {
+    if (targets.size() >= room || out.last - after >= links_max || bytes >= told_bytes_max) {
       out.more = true;
       break;
     }
@@ -57,13 +60,15 @@ wave each_descendant(step& s, std::uint32_t after, const lot::HoldEntryT* hold, 
     if (!row || (row->removed_at.given() && hold)) continue;
     const auto& link = *row->link;
     if (link.batch == s.ctx.id() && link.plant.empty()) continue;
-    const auto units = hold ? reached_by(*hold, link) : serials();
+    const auto units = hold ? reached_by(*hold, held, link) : serials();
     if (!units) continue;
     const auto [at, first] = seen.emplace(link.plant + '/' + link.batch, targets.size());
-    if (first)
+    if (first) {
       targets.push_back({{link.batch, link.plant, *units}, {units->begin(), units->end()}});
-    else
-      bytes += targets[at->second].add(*units);
+      for (const auto& unit : *units) bytes += bytes_of(unit);
+    } else {
+      bytes += targets[at->second].add(*units, s.any_size);
+    }
   }
   for (const auto& [one, known] : targets) {
     tell(one);
@@ -78,6 +83,23 @@ wave each_descendant(step& s, std::uint32_t after, const lot::HoldEntryT* hold, 
   return out;
 }
 
+/// A token for the message that is sent next; 0 below feature level 3.
+std::uint64_t issue_token(step& s, const source& from, const target& to) {
+  if (!s.any_size) return 0;
+  auto seed = key_of(s.ctx.plant(), s.ctx.id(), s.token_seed, to.batch);
+  const auto command = s.ctx.command_id();
+  for (const auto part : std::initializer_list<std::uint64_t>{
+           command.hi, command.lo, s.ctx.sequence(),
+           static_cast<std::uint64_t>(s.ctx.now().micros()), s.d.effects.size()})
+    seed += '/' + std::to_string(part);
+  const auto digest = sha256(seed);
+  std::uint64_t token = 0;
+  for (std::size_t i = 0; i < 8; ++i) token = token << 8 | digest[i];
+  token >>= 11;  // exact as a JSON number
+  count_token(s, token, from, to.plant.empty());
+  return token;
+}
+
 void go_on(step& s, const wave& w, const lot::HoldEntryT& entry, const source& from, bool lift) {
   if (!w.more) return;
   lot::ContinueHoldT rest;
@@ -89,10 +111,27 @@ void go_on(step& s, const wave& w, const lot::HoldEntryT& entry, const source& f
   rest.type = entry.type;
   rest.reason = entry.reason;
   rest.by = entry.placed_by;
+  if (!lift) rest.token = issue_token(s, from, {});
   s.d.tell<lot::schema>(s.ctx.id(), rest, Lane::hold);
 }
 
 }  // namespace
+
+void count_token(step& s, std::uint64_t token, const source& from, bool local) {
+  if (token == 0) return;
+  s.tokens[from.plant] ^= token;
+  if (local && !from.plant.empty()) s.tokens[{}] ^= token;
+}
+
+std::vector<process::WorkT> take_tokens(step& s) {
+  std::vector<process::WorkT> out;
+  for (const auto& [plant, tokens] : std::exchange(s.tokens, {})) {
+    auto& work = out.emplace_back();
+    work.plant = plant;
+    work.tokens = tokens;
+  }
+  return out;
+}
 
 bool goes_downstream(const lot::HoldEntryT& hold) {
   return hold.location.empty() && hold.status != lot::HoldStatus::future;
@@ -112,6 +151,7 @@ void tell_inherit(step& s, const lot::HoldEntryT& entry, const source& from, con
   inherit.via = s.ctx.id();
   inherit.placed_by = entry.placed_by;
   inherit.serials = to.units;
+  inherit.token = issue_token(s, from, to);
   s.d.tell<lot::schema>(to.batch, inherit, Lane::hold, to.plant);
 }
 
@@ -150,6 +190,7 @@ void tell_extend(step& s, const lot::HoldEntryT& entry, process::ExtendT extend)
   for (std::size_t i = 0; i < entry.origins.size(); ++i) homes.insert(source_of(entry, i).plant);
   extend.foreign = homes.erase(std::string()) == 0;
   extend.homes.assign(homes.begin(), homes.end());
+  extend.work = take_tokens(s);
   s.d.tell<process::schema>(entry.hold, extend, Lane::hold);
 }
 
@@ -161,31 +202,26 @@ static bool may_follow(const lot::HoldEntryT& entry, const lot::TransitT& transi
 }
 
 bool has_more_to_follow(const step& s, const lot::HoldEntryT& entry) {
+  const auto is_linking = [](const auto& name) { return name.starts_with(awaited_posting); };
+  if (goes_downstream(entry) && std::ranges::any_of(s.next.awaiting, is_linking)) return true;
   return in_force(s.ctx, feature::holds_in_transit) &&
          std::ranges::any_of(s.next.transits,
                              [&](const auto& one) { return may_follow(entry, one); });
 }
 
-void end_waiting(step& s) {
-  for (const auto& entry : s.next.holds) {
-    if (!goes_downstream(entry) || has_more_to_follow(s, entry)) continue;
-    process::ExtendT extend;
-    extend.batch = s.ctx.id();
-    extend.ends = true;
-    tell_extend(s, entry, std::move(extend));
-  }
-}
-
-std::vector<process::EscapeT> escapes(step& s, const std::string& hold, std::uint32_t after,
-                                      const serials& units) {
+std::vector<process::EscapeT> escapes(step& s, const std::string& hold, const source& from,
+                                      std::uint32_t after, const serials& units) {
   std::vector<process::EscapeT> out;
-  const auto last = std::min(s.next.shipments, after + escapes_max);
-  for (std::uint32_t n = after + 1; n <= last; ++n) {
-    const auto row = s.ctx.row<lot::ShippedRowT>("shipped", number_key(n));
+  const serial_set held(units.begin(), units.end());
+  const std::size_t room = !s.any_size ? escapes_max : s.full() ? 1 : s.page();
+  auto last = after;
+  for (std::size_t size = 0;
+       last < s.next.shipments && last - after < room && size < told_bytes_max / 3;) {
+    const auto row = s.ctx.row<lot::ShippedRowT>("shipped", number_key(++last));
     if (!row) continue;
     serials gone;
     for (const auto& serial : row->serials)
-      if (std::find(units.begin(), units.end(), serial) != units.end()) gone.push_back(serial);
+      if (held.contains(serial)) gone.push_back(serial);
     if (!units.empty() && !row->serials.empty() && gone.empty()) continue;
     process::EscapeT one;
     one.shipment = row->shipment;
@@ -195,6 +231,7 @@ std::vector<process::EscapeT> escapes(step& s, const std::string& hold, std::uin
     one.batch = s.ctx.id();
     one.at = row->at;
     one.serials = units.empty() ? row->serials : std::move(gone);
+    for (const auto& serial : one.serials) size += bytes_of(serial);
     out.push_back(std::move(one));
   }
   if (last < s.next.shipments) {
@@ -202,6 +239,8 @@ std::vector<process::EscapeT> escapes(step& s, const std::string& hold, std::uin
     rest.hold = hold;
     rest.origin = s.ctx.id();
     rest.escapes_after = last;
+    rest.origin_plant = from.plant;
+    rest.token = issue_token(s, from, {});
     s.d.tell<lot::schema>(s.ctx.id(), rest, Lane::hold);
   }
   return out;

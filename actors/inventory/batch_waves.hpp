@@ -45,8 +45,10 @@ void tell_inherit(step& s, const lot::HoldEntryT& entry, const source& from, con
 /// Whether stock is on its way to another lot that the hold may have to follow there: until that
 /// one has taken or refused it, not all descendants are known.
 [[nodiscard]] bool has_more_to_follow(const step& s, const lot::HoldEntryT& entry);
-/// Stock has arrived, or is back: holds that waited for nothing else have all descendants.
-void end_waiting(step& s);
+/// Notes the token of a message about the hold from `from`. `local`: it stays within this plant.
+void count_token(step& s, std::uint64_t token, const source& from, bool local);
+/// The tokens noted so far, for the next report to the hold process.
+[[nodiscard]] std::vector<process::WorkT> take_tokens(step& s);
 // ---- batch_held_units ----
 /// Whether it holds less than the whole lot.
 [[nodiscard]] bool is_part(const lot::HoldEntryT& hold);
@@ -55,10 +57,9 @@ void widen(lot::HoldEntryT& into, const lot::HoldEntryT& more);
 /// Notes how many of the units that the hold names are in stock, `arriving` ones included.
 void weigh(step& s, lot::HoldEntryT& hold, const serials& arriving);
 void weigh_again(step& s, std::string_view hold, const serials& arriving);
-/// The units that a hold may name beside those that the lot's holds name already; none, which is
+/// The units that a hold may name beside those that are named already; none, which is
 /// all of the lot, where that would be too many.
-[[nodiscard]] serials as_named(const lot::StateT& state, std::string_view hold,
-                               const serials& units);
+[[nodiscard]] serials as_named(step& s, std::string_view hold, const serials& units);
 /// Of the units that a hold reaches (none = all of the lot) those that it does not hold yet;
 /// nullopt when it holds them all.
 [[nodiscard]] std::optional<serials> not_held_yet(const lot::HoldEntryT& open,
@@ -76,6 +77,7 @@ void tell_extend(step& s, const lot::HoldEntryT& entry, process::ExtendT extend)
 /// What has left, from number `after` on; the rest is named by a message to itself.
 /// Of some units only what may have been them.
 [[nodiscard]] std::vector<process::EscapeT> escapes(step& s, const std::string& hold,
-                                                    std::uint32_t after, const serials& units);
+                                                    const source& from, std::uint32_t after,
+                                                    const serials& units);
 
 }  // namespace millrace::actors::batches

@@ -44,7 +44,7 @@ decimal stock_total(const lot::StateT& state) {
 }
 
 decimal reserved_total(const lot::StateT& state) {
-  decimal sum;
+  auto sum = state.more_reservations ? state.more_reservations->quantity : zero;
   for (const auto& one : state.reservations) sum += one.quantity;
   return sum;
 }
@@ -56,15 +56,20 @@ decimal allocated_total(const lot::StateT& state) {
 }
 
 bool held_whole(const lot::StateT& state) {
+  if (state.more_holds && state.more_holds->whole != 0) return true;
   return std::any_of(state.holds.begin(), state.holds.end(),
                      [](const auto& hold) { return in_force(hold) && !partial(hold); });
 }
 
 bool any_hold(const lot::StateT& state) {
+  if (state.more_holds && state.more_holds->in_force != 0) return true;
   return std::any_of(state.holds.begin(), state.holds.end(), in_force);
 }
 
 bool held_at(const lot::StateT& state, std::string_view location) {
+  if (const auto& more = state.more_holds;
+      more && (more->whole != 0 || std::ranges::count(more->locations, location) != 0))
+    return true;
   return std::any_of(state.holds.begin(), state.holds.end(), [&](const auto& hold) {
     return in_force(hold) &&
            (!partial(hold) || (!hold.location.empty() && hold.location == location));
@@ -78,13 +83,15 @@ bool held_serial(const lot::StateT& state, std::string_view serial) {
   });
 }
 
+decimal kept_by(const lot::HoldEntryT& hold) {
+  return hold.quantity ? *hold.quantity  // of units that it names: so many are in stock
+                       : decimal::from_units(static_cast<std::int64_t>(hold.serials.size()));
+}
+
 decimal held_quantity(const lot::StateT& state) {
-  decimal sum;
-  for (const auto& hold : state.holds) {
-    if (!in_force(hold)) continue;
-    sum += hold.quantity ? *hold.quantity  // of units that it names: so many are in stock
-                         : decimal::from_units(static_cast<std::int64_t>(hold.serials.size()));
-  }
+  auto sum = state.more_holds ? state.more_holds->quantity : zero;
+  for (const auto& hold : state.holds)
+    if (in_force(hold)) sum += kept_by(hold);
   return sum;
 }
 
@@ -125,11 +132,17 @@ availability availability_of(const lot::StateT& state) {
     const auto who = system_name(hold_authority(hold.type));
     out.blockers.push_back({"batch.held", "hold/" + hold.hold, hold.placed_at, std::string(who)});
   }
+  if (state.more_holds && state.more_holds->in_force != 0)
+    out.blockers.push_back(
+        {"batch.held", std::to_string(state.more_holds->in_force) + " more holds", {}, "qms"});
   if (!released(state))
     out.blockers.push_back({"batch.not_released", stock_blocker_by(state), {}, "qms"});
   if (state.expired) out.blockers.push_back({"batch.expired", "expiry", state.expires, "qms"});
   for (const auto& input : state.awaiting)
-    out.blockers.push_back({"batch.genealogy_pending", "batch/" + input, {}, "mes"});
+    out.blockers.push_back({"batch.genealogy_pending",
+                            input.starts_with("order/") ? input : "batch/" + input,
+                            {},
+                            "mes"});
   for (const auto& one : state.unrecognised) {
     const bool by_erp = one.until == lot::Recognition::goods_receipt;
     out.blockers.push_back(
@@ -142,6 +155,11 @@ availability availability_of(const lot::StateT& state) {
     out.blockers.push_back({"batch.allocated", "shipment/" + one.shipment, one.at, "wms"});
   for (const auto& one : state.reservations)
     out.blockers.push_back({"batch.reserved", "order/" + one.order, one.at, "erp"});
+  if (state.more_reservations)
+    out.blockers.push_back({"batch.reserved",
+                            std::to_string(state.more_reservations->count) + " more orders",
+                            {},
+                            "erp"});
   if (stock_of(state, lot::StockType::unrestricted).is_zero() && in_inspection.is_zero())
     out.blockers.push_back({"batch.short_stock", "stock", {}, "erp"});
   return out;

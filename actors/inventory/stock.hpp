@@ -25,8 +25,10 @@ namespace lot = millrace::batch;
 [[nodiscard]] bool any_hold(const lot::StateT& state);
 /// True when stock at that place is held by place, or everything is.
 [[nodiscard]] bool held_at(const lot::StateT& state, std::string_view location);
-/// True when an open hold names that serial.
+/// True when an open hold in the state names that serial; the rows `held_units` have the others.
 [[nodiscard]] bool held_serial(const lot::StateT& state, std::string_view serial);
+/// What one hold keeps back by quantity or serials.
+[[nodiscard]] decimal kept_by(const lot::HoldEntryT& hold);
 /// What holds by quantity and by serials keep back, together.
 [[nodiscard]] decimal held_quantity(const lot::StateT& state);
 /// What orders have made and what does not count as inventory yet.

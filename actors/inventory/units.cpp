@@ -15,24 +15,33 @@ std::optional<serials> across(const serials& here, const serials& there, std::st
 
 std::optional<serials> reached_by(const millrace::batch::HoldEntryT& hold,
                                   const millrace::batch::LinkT& link) {
+  return reached_by(hold, serial_set(hold.serials.begin(), hold.serials.end()), link);
+}
+
+std::optional<serials> reached_by(const millrace::batch::HoldEntryT& hold, const serial_set& held,
+                                  const millrace::batch::LinkT& link) {
   if (hold.serials.empty()) {
     const bool disposed_of = hold.quantity && hold.quantity->is_zero();
     return disposed_of ? std::nullopt : std::optional(link.output_serials);
   }
-  std::optional<serials> out;
-  for (const auto& serial : hold.serials) {
-    const auto there = across(link.serials, link.output_serials, serial);
-    if (!there) continue;
-    if (there->empty()) return serials();
-    if (!out) out.emplace();
-    add_serials(*out, *there);
+  if (link.serials.empty()) return link.output_serials;
+  serials paired;
+  for (std::size_t i = 0; i < link.serials.size(); ++i) {
+    if (!held.contains(link.serials[i])) continue;
+    if (link.serials.size() != link.output_serials.size()) return link.output_serials;
+    paired.push_back(link.output_serials[i]);
   }
+  if (paired.empty()) return std::nullopt;
+  serials out;
+  add_serials(out, paired);
   return out;
 }
 
 void add_serials(serials& to, const serials& more) {
+  to.reserve(to.size() + more.size());  // `known` points into it
+  serial_set known(to.begin(), to.end());
   for (const auto& one : more)
-    if (std::find(to.begin(), to.end(), one) == to.end()) to.push_back(one);
+    if (known.insert(one).second) to.push_back(one);
 }
 
 std::string promised_to(const millrace::batch::StateT& lot, std::string_view serial) {

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <unordered_set>
 #include <vector>
 
 #include "schemas/inventory/batch_kind.hpp"
@@ -13,6 +14,8 @@ namespace millrace::actors {
 
 /// Serial numbers of a lot; none = all of it, or which is not known.
 using serials = std::vector<std::string>;
+/// For look-ups in a list, which must outlive it.
+using serial_set = std::unordered_set<std::string_view>;
 
 /// What stands across the link from `serial`, which is of the side that names `here`. An empty
 /// serial is the whole lot. nullopt: the link does not concern that unit.
@@ -24,13 +27,18 @@ using serials = std::vector<std::string>;
 /// Units of the link's output that an open hold on its input reaches; nullopt = none.
 [[nodiscard]] std::optional<serials> reached_by(const millrace::batch::HoldEntryT& hold,
                                                 const millrace::batch::LinkT& link);
+/// The same for many links: `held` are the hold's serials.
+[[nodiscard]] std::optional<serials> reached_by(const millrace::batch::HoldEntryT& hold,
+                                                const serial_set& held,
+                                                const millrace::batch::LinkT& link);
 /// Adds those that are not there yet.
 void add_serials(serials& to, const serials& more);
 /// The shipment that this unit is promised to by name; empty = none.
 [[nodiscard]] std::string promised_to(const millrace::batch::StateT& lot, std::string_view serial);
 /// What naming a unit costs in a state or a message, about.
 [[nodiscard]] std::size_t bytes_of(const std::string& serial);
-/// Whether a hold may name so many units of a lot; beyond that it holds all of it.
+/// Below feature level 3: whether a hold may name so many units of a lot; beyond that it holds all
+/// of it.
 [[nodiscard]] bool can_be_named(const serials& units);
 /// Whether a report may name so many units on each side: they cannot be told apart otherwise.
 [[nodiscard]] bool can_be_paired(const serials& in, const serials& out);

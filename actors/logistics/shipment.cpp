@@ -3,8 +3,11 @@
 #include "actors/logistics/shipment.hpp"
 
 #include <algorithm>
+#include <set>
 
 #include "actors/logistics/shipment_state.hpp"
+#include "actors/policy/plant_time.hpp"
+#include "cluster/feature_level.hpp"
 #include "schemas/inventory/batch_kind.hpp"
 
 namespace millrace::actors {
@@ -17,6 +20,8 @@ using made = decision<goods::schema>;
 using goods::AllocationStatus;
 using goods::Life;
 using goods::Refusal;
+
+constexpr std::size_t allocations_max = 10'000;  // one decision asks the lots of all of them
 
 /// A decision in the making: `next` is the state with what has been emitted so
 /// far.
@@ -67,10 +72,10 @@ made plan(step& s, const goods::PlanT& c) {
   if (s.ctx.sequence() != 0)
     return made::refuse(Refusal::exists, "Shipment " + std::string(s.ctx.id()) + " exists.");
   if (c.items.empty()) return made::refuse(Refusal::empty, "A shipment has at least one item.");
-  for (std::size_t i = 0; i < c.items.size(); ++i)
-    for (std::size_t j = 0; j < i; ++j)
-      if (c.items[i].item == c.items[j].item)
-        return made::refuse(Refusal::item_twice, "Item " + c.items[i].item + " appears twice.");
+  std::set<std::string_view> seen;
+  for (const auto& one : c.items)
+    if (!seen.insert(one.item).second)
+      return made::refuse(Refusal::item_twice, "Item " + one.item + " appears twice.");
   goods::PlannedT event;
   event.customer = c.customer;
   event.items = c.items;
@@ -95,6 +100,12 @@ made allocate(step& s, const goods::AllocateT& c) {
     return made::refuse(Refusal::over_allocated,
                         "Item " + c.item + " needs " + item->quantity.to_string() + ' ' +
                             item->unit + ", " + claimed(*item).to_string() + " are allocated.");
+  std::size_t allocations = 0;
+  for (const auto& one : s.next.items) allocations += one.allocations.size();
+  if (allocations >= allocations_max)
+    return made::refuse(
+        Refusal::too_many,
+        "A shipment has at most 10,000 allocations. Plan another shipment for the rest.");
   lot::AllocateT ask;
   ask.shipment = s.ctx.id();
   ask.item = c.item;
@@ -183,6 +194,7 @@ made ship(step& s, const goods::ShipT& c) {
   goods::OperationStartedT event;
   event.carrier = c.carrier;
   event.document = c.document;
+  if (in_force(s.ctx, feature::plant_data)) event.occurred_at = c.occurred_at;
   lot::ShipT ask;
   ask.customer = s.next.customer;
   return operate(s, AllocationStatus::picked, AllocationStatus::shipping, "ship", std::move(event),
@@ -289,6 +301,9 @@ made allocate_answered(step& s, const asked& what, const answer& a) {
   // granted less.
   event.quantity =
       granted && item && granted->unit == item->unit ? granted->quantity : found->quantity;
+  if (granted && granted->requested)
+    event.quantity = decimal::proportion(found->quantity, granted->quantity, *granted->requested)
+                         .value_or(event.quantity);
   s.emit(std::move(event));
   s.d.settle(command);
   return std::move(s.d);
@@ -307,7 +322,7 @@ made deallocate_answered(step& s, const asked& what, const answer& a) {
   return std::move(s.d);
 }
 
-void post_goods_issue(step& s, const asked& what, const goods::AllocationT& part) {
+void post_goods_issue(step& s, const asked& what, const goods::AllocationT& part, const answer& a) {
   if (!s.ctx.bound(System::erp)) return;
   const auto* item = find_item(s.next, what.item);
   goods::GoodsIssueT issue;
@@ -319,6 +334,10 @@ void post_goods_issue(step& s, const asked& what, const goods::AllocationT& part
   issue.quantity = part.quantity;
   issue.unit = part.unit;
   issue.at = s.ctx.now();
+  const auto left = a.event<lot::schema, lot::ShippedT>().value_or(lot::ShippedT());
+  issue.erp_batch = left.erp_id.empty() ? what.batch : left.erp_id;
+  issue.serials = left.serials;
+  issue.posting_date = plant_date(s.ctx, s.next.operation->occurred_at);
   s.d.deliver(System::erp, "shipment/" + std::string(s.ctx.id()), issue,
               "issue~" + what.item + '~' + what.batch);
 }
@@ -346,7 +365,7 @@ made operation_answered(step& s, const asked& what, const answer& a) {
     event.batch = what.batch;
     event.quantity = part.quantity;
     s.emit(std::move(event));
-    post_goods_issue(s, what, part);
+    post_goods_issue(s, what, part, a);
   }
   conclude(s);
   return std::move(s.d);

@@ -92,6 +92,7 @@ void operation_started(goods::StateT& state, const goods::OperationStartedT& e) 
   state.operation = std::make_unique<goods::OperationT>();
   state.operation->what = e.what;
   state.operation->command = e.command;
+  state.operation->occurred_at = e.occurred_at;
   if (!e.carrier.empty()) state.carrier = e.carrier;
   if (e.as_allocated) {
     for (auto& item : state.items) item.quantity = claimed(item);

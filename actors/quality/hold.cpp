@@ -31,6 +31,7 @@ process::ReachedT reached_of(const report& r, const std::vector<System>& systems
   out.escaped = r.escaped;
   out.more = r.more;
   out.systems = systems;
+  out.not_notified = r.not_notified;
   return out;
 }
 
@@ -39,9 +40,16 @@ void arm_clock(step& s) {
   s.d.timer("enforce", s.ctx.now().plus_ms(seconds ? seconds->micros() / 1000 : 30'000));
 }
 
+void note_partly_enforced(step& s, bool overdue) {
+  process::PartiallyEnforcedT event;
+  event.waits_for = waits_for(s.next, s.lots, s.any_size ? &event.first_awaited : nullptr);
+  event.overdue = overdue;
+  s.emit(std::move(event));
+}
+
 /// How far a hold in force is by now.
 void settle_placing(step& s) {
-  if (!all_committed(s.next)) return;
+  if (!all_reached(s.next)) return;
   const bool late = s.next.systems_failed != 0 || s.next.overdue;
   // One more lot takes it back from enforced, until the outer systems have followed there as well.
   if (!s.next.contained_at.given() || s.next.status == Status::requested ||
@@ -56,6 +64,7 @@ void settle_placing(step& s) {
     if (s.next.status == (escaped ? Status::enforced_with_escapes : Status::enforced)) return;
     process::EnforcedT event;
     event.escapes = s.next.escapes;
+    event.not_notified = s.next.not_notified;
     s.emit(std::move(event));
     s.d.cancel_timer("enforce");
     return;
@@ -63,13 +72,12 @@ void settle_placing(step& s) {
   if (!late) return;
   // Names come and go with each answer; when those listed are through, the next ones are. No lot is
   // waited for any more.
-  const bool names_lot = std::ranges::any_of(
-      s.next.waits_for, [](const auto& one) { return one.starts_with("batch/"); });
+  const bool names_lot = std::ranges::any_of(s.next.waits_for, [](const auto& one) {
+    return one.starts_with("batch/") || one == unreported_lots;
+  });
   if (s.next.status == Status::partially_enforced && !s.next.waits_for.empty() && !names_lot)
     return;
-  process::PartiallyEnforcedT event;
-  event.waits_for = waits_for(s.next, s.lots);
-  s.emit(std::move(event));
+  note_partly_enforced(s, false);
 }
 
 made settle(step& s) {
@@ -120,6 +128,14 @@ void take_report(step& s, const report& r) {
   event.type = r.type;
   event.reason = r.reason;
   event.more = r.more;
+  event.tokens = s.tokens;
+  if (s.any_size) event.not_notified = r.not_notified;
+  if (s.any_size && r.plant.empty()) {
+    event.blocked = std::make_unique<process::BlockedT>();
+    event.blocked->erp_id = r.erp_id;
+    event.blocked->location = r.location;
+    event.blocked->stock = r.stock;
+  }
   s.emit(std::move(event));
   if (news || r.more_units) note_escaped(s, r.escaped, r.plant);
 }
@@ -149,6 +165,8 @@ made start(step& s, const process::StartT& c) {
   r.first = c.first;
   r.more = c.more;
   r.origin = true;
+  r.erp_id = c.erp_id;
+  r.not_notified = unbound_systems(s.ctx);
   take_report(s, r);
   static_cast<void>(ask_systems(s, r));
   if (!armed) arm_clock(s);
@@ -163,11 +181,13 @@ made extend(step& s, const process::ExtendT& c) {
   event.descendants = c.descendants;
   if (!c.foreign) event.elsewhere = seen_here(s, c.elsewhere);
   event.ends = c.ends;
+  event.tokens = s.tokens;
   s.emit(std::move(event));
   note_escaped(s, c.escaped, plant);
   auto told = c;
   told.foreign = false;
   told.homes.clear();
+  told.work.clear();
   for (const auto& home : c.homes) s.d.tell<process::schema>(s.ctx.id(), told, Lane::hold, home);
   return settle(s);
 }
@@ -207,6 +227,8 @@ made reached(step& s, const process::ReachedT& c) {
   r.first = c.first;
   r.more = c.more;
   r.more_units = !c.again;
+  r.erp_id = c.erp_id;
+  r.not_notified = r.plant.empty() ? unbound_systems(s.ctx) : c.not_notified;
   const bool armed = clock_runs(s.next);
   take_report(s, r);
   if (r.plant.empty()) {
@@ -221,6 +243,23 @@ made reached(step& s, const process::ReachedT& c) {
   return settle(s);
 }
 
+/// Decides on a lot's report. Tokens that another plant counts are sent there after the report, so
+/// that its process knows the lot and its systems before the count reaches zero.
+template <class Report>
+made with_tokens(step& s, const Report& c, made (*decide_on)(step&, const Report&)) {
+  for (const auto& work : c.work)
+    if (work.plant.empty()) s.tokens ^= work.tokens;
+  auto out = decide_on(s, c);
+  for (const auto& work : c.work) {
+    if (work.plant.empty()) continue;
+    process::ExtendT passed;
+    passed.batch = c.batch;
+    passed.work.emplace_back().tokens = work.tokens;
+    out.template tell<process::schema>(s.ctx.id(), passed, Lane::hold, work.plant);
+  }
+  return out;
+}
+
 /// Another plant may tell of a lot that no hold of this one has ever reached.
 bool is_known(step& s, const std::string& batch) {
   const auto plant = sender_plant(s.ctx);
@@ -233,6 +272,7 @@ made release(step& s, const process::ReleaseT& c) {
   event.reason = c.reason;
   event.released_by = c.released_by;
   event.inherited = c.inherited;
+  event.more = c.more;
   s.emit(std::move(event));
   if (c.inherited) return settle(s);
   process::LiftedT told;
@@ -301,11 +341,11 @@ decision<hold::schema> hold::decide(const schema::state& state, const schema::co
     case Command::NONE:
       break;
     case Command::Start:
-      return holds::start(s, *command.AsStart());
+      return holds::with_tokens(s, *command.AsStart(), holds::start);
     case Command::Reached:
-      return holds::reached(s, *command.AsReached());
+      return holds::with_tokens(s, *command.AsReached(), holds::reached);
     case Command::Extend:
-      return holds::extend(s, *command.AsExtend());
+      return holds::with_tokens(s, *command.AsExtend(), holds::extend);
     case Command::Release:
       return holds::release(s, *command.AsRelease());
     case Command::Lifted:
@@ -332,11 +372,9 @@ decision<hold::schema> hold::on_timer(const schema::state& state, std::string_vi
   const bool in_force = status == millrace::hold::Status::placing ||
                         status == millrace::hold::Status::contained ||
                         status == millrace::hold::Status::partially_enforced;
-  if (!in_force || holds::all_acknowledged(s.next)) return std::move(s.d);
-  millrace::hold::PartiallyEnforcedT event;
-  event.waits_for = holds::waits_for(s.next, s.lots);
-  event.overdue = true;
-  s.emit(std::move(event));
+  if (!in_force || (holds::all_acknowledged(s.next) && s.next.in_flight == 0))
+    return std::move(s.d);
+  holds::note_partly_enforced(s, true);
   return std::move(s.d);
 }
 
@@ -348,11 +386,15 @@ decision<hold::schema> hold::on_delivered(const schema::state& state, const deli
   if (cut == std::string_view::npos)
     return decision<schema>::fault("a delivery came back that no hold has sent");
   if (d.tag.substr(0, cut) == holds::part_release) return std::move(s.d);  // nobody waits for it
-  const bool release = d.tag.substr(0, cut) == "lift";
+  const bool release = d.tag.starts_with("lift");
   const bool agreed = d.end == engine::DeliveryEnd::acknowledged;
   millrace::hold::HeedT word;
   word.batch = d.tag.substr(cut + 1);
   word.system = d.system;
+  word.not_sent = d.not_sent;
+  // Deliveries for one lot are ordered, so only the last one's acknowledgement covers them all.
+  if (agreed && !holds::is_latest_request(s, word.batch, d.system, d.tag.substr(0, cut)))
+    return std::move(s.d);
   if (agreed)
     word.status = release ? AckStatus::released : AckStatus::acknowledged;
   else

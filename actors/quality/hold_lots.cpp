@@ -157,10 +157,14 @@ const process::AcknowledgerT* find_system(const process::LotRowT& lot, System sy
   return nullptr;
 }
 
-std::vector<std::string> waits_for(const process::StateT& state, rows& lots) {
+std::vector<std::string> waits_for(const process::StateT& state, rows& lots, std::uint32_t* first) {
   std::vector<std::string> out;
   auto left = state.lots_open + state.systems_open;
-  for (std::uint32_t n = 1; n <= state.lots && left > 0 && out.size() < waits_for_shown_max; ++n) {
+  if (state.in_flight != 0 && state.lots_open == 0) out.emplace_back(unreported_lots);
+  // Starts where the last search found its first lot, so acknowledged lots are not read again.
+  const auto skipped = std::max(state.first_awaited, 1u) - 1;
+  for (std::uint32_t i = 0; i < state.lots && left > 0 && out.size() < waits_for_shown_max; ++i) {
+    const auto n = (skipped + i) % state.lots + 1;
     const auto row = lots.lot(n);
     if (!row) continue;
     if (open(*row->member)) --left;
@@ -168,6 +172,7 @@ std::vector<std::string> waits_for(const process::StateT& state, rows& lots) {
       if (one.system == System::none ? !open(*row->member) : !is_awaited(one.status)) continue;
       if (one.system != System::none) --left;
       if (out.size() >= waits_for_shown_max) continue;
+      if (first && *first == 0) *first = n;
       auto named = one;
       if (!named.last_heard.given()) named.last_heard = last_heard(state, one.plant, one.system);
       out.push_back(text_of(named));

@@ -41,6 +41,9 @@ class lot_change {
   [[nodiscard]] bool known() const { return known_; }
   [[nodiscard]] process::MemberT& member() { return *row_.member; }
   [[nodiscard]] std::vector<std::string>& homes() { return row_.homes; }
+  void set_blocked(const process::BlockedT& blocked) {
+    row_.blocked = std::make_unique<process::BlockedT>(blocked);
+  }
   /// The lot itself has System::none.
   [[nodiscard]] process::AcknowledgerT& acknowledger(System system);
 
@@ -67,8 +70,11 @@ void take_over(process::StateT& state, rows& lots);
 void await(process::StateT& state, const process::AcknowledgerT& one);
 void no_longer_awaited(process::StateT& state, const process::AcknowledgerT& one);
 /// "erp for batch/PMP-1: connection refused", for the first that have not acknowledged (placing or
-/// releasing).
-[[nodiscard]] std::vector<std::string> waits_for(const process::StateT& state, rows& lots);
+/// releasing). `first` receives the number of the first such lot.
+[[nodiscard]] std::vector<std::string> waits_for(const process::StateT& state, rows& lots,
+                                                 std::uint32_t* first = nullptr);
+/// Stands in that list while no lot can be named.
+inline constexpr std::string_view unreported_lots = "descendant lots that have not reported yet";
 
 /// Notes what had left: all as rows, the first in the state.
 void note_escapes(process::StateT& state, rows& lots, const std::vector<process::EscapeT>& escaped);

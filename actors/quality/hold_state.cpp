@@ -39,7 +39,7 @@ void expect(process::StateT& state, rows& lots, const std::string& plant,
 
 /// A lot that has to be waited for again takes the hold back to placing.
 void reopen(process::StateT& state) {
-  if (all_committed(state)) return;
+  if (state.status == process::Status::released ? all_committed(state) : all_reached(state)) return;
   switch (state.status) {
     case process::Status::requested:
     case process::Status::contained:
@@ -63,6 +63,11 @@ void note_home(std::vector<std::string>& homes, const std::string& home) {
     homes.push_back(home);
 }
 
+void note_not_notified(process::StateT& state, System system) {
+  const auto at = std::ranges::lower_bound(state.not_notified, system);
+  if (at == state.not_notified.end() || *at != system) state.not_notified.insert(at, system);
+}
+
 void reaching(process::StateT& state, const process::ReachingT& e, timestamp at, rows& lots) {
   if (state.batch.empty() && !state.asked_at.given()) {  // a descendant's word came first
     state.type = e.type;
@@ -70,12 +75,15 @@ void reaching(process::StateT& state, const process::ReachingT& e, timestamp at,
     state.asked_at = at;
   }
   note_home(state.homes, e.home);
+  state.in_flight ^= e.tokens;
+  for (const auto system : e.not_notified) note_not_notified(state, system);
   // In the plant of the origin the lot it came through is waited for, should it be news.
   if (!e.via.empty() && e.home.empty() && e.plant.empty())
     expect_one(state, lots, {}, e.via, {}, at);
   {
     lot_change lot(state, lots, e.plant, e.batch);
     note_home(lot.homes(), e.home);
+    if (e.blocked) lot.set_blocked(*e.blocked);
     auto& one = lot.member();
     one.origin |= e.origin;
     one.committed = true;
@@ -104,6 +112,7 @@ void reaching(process::StateT& state, const process::ReachingT& e, timestamp at,
 }
 
 void extended(process::StateT& state, const process::ExtendedT& e, timestamp at, rows& lots) {
+  state.in_flight ^= e.tokens;
   if (e.ends) lot_change(state, lots, e.plant, e.batch).member().more = false;
   expect(state, lots, e.plant, e.descendants, e.elsewhere, e.batch, at);
   reopen(state);
@@ -116,6 +125,7 @@ void system_asked(process::StateT& state, const process::SystemAskedT& e, timest
   one.by_platform = e.by_platform;
   one.reason.clear();
   if (!e.release) one.asked_at = at;
+  if (!e.release) one.round = e.round;
   if (e.release) {
     one.status = e.by_platform ? AckStatus::released : AckStatus::release_asked;
     if (e.by_platform) one.released_at = at;
@@ -129,8 +139,13 @@ void system_acknowledged(process::StateT& state, const process::SystemAcknowledg
                          timestamp at, rows& lots) {
   lot_change lot(state, lots, e.plant, e.batch);
   auto& one = lot.acknowledger(e.system);
-  one.last_heard = at;
-  heard_of(state, e.plant, e.system, at);
+  if (e.not_sent) {
+    one.by_platform |= one.round == 0;  // an earlier request may have been sent
+    note_not_notified(state, e.system);
+  } else {
+    one.last_heard = at;
+    heard_of(state, e.plant, e.system, at);
+  }
   one.document = e.document;
   if (e.release) {
     one.status = AckStatus::released;
@@ -170,6 +185,7 @@ void release_requested(process::StateT& state, const process::ReleaseRequestedT&
                        rows& lots) {
   lot_change(state, lots, {}, e.batch).member().origin = false;
   lift(state, lots, {}, e.batch, !e.inherited);
+  if (e.more) lot_change(state, lots, {}, e.batch).member().more = true;
   state.released_by = e.released_by;
   state.release_reason = e.reason;
   if (!given_up(state)) return;
@@ -239,6 +255,7 @@ void apply(process::StateT& state, const process::EventUnion& event, timestamp a
     case process::Event::PartiallyEnforced:
       state.status = process::Status::partially_enforced;
       state.waits_for = event.AsPartiallyEnforced()->waits_for;
+      state.first_awaited = event.AsPartiallyEnforced()->first_awaited;
       state.overdue |= event.AsPartiallyEnforced()->overdue;
       return;
     case process::Event::Escaped:

@@ -11,6 +11,10 @@ void apply(process::StateT& state, const process::EventUnion& event, timestamp a
 
 /// Every known lot refuses by its own commit, and none has more descendants to name.
 [[nodiscard]] bool all_committed(const process::StateT& state);
+/// Besides, no message is still carrying the hold to a lot.
+[[nodiscard]] inline bool all_reached(const process::StateT& state) {
+  return all_committed(state) && state.in_flight == 0;
+}
 [[nodiscard]] inline bool is_enforced(process::Status status) {
   return status == process::Status::enforced || status == process::Status::enforced_with_escapes;
 }

@@ -8,6 +8,7 @@
 #include "actors/quality/hold_rows.hpp"
 #include "actors/quality/hold_state.hpp"
 #include "cluster/decision.hpp"
+#include "cluster/feature_level.hpp"
 
 namespace millrace::actors::holds {
 
@@ -20,6 +21,8 @@ struct step {
   made d;
   drafted_rows lots;
   const bool was_enforced;
+  const bool any_size = in_force(ctx, feature::plant_data);
+  std::uint64_t tokens = 0;  // of the report under decision, as far as this process counts them
 
   step(context& c, const process::StateT& state)
       : ctx(c), next(state), lots(c), was_enforced(is_enforced(state.status)) {
@@ -66,9 +69,16 @@ struct report {
   const decimal* quantity = nullptr;
   bool first = false, more = false, origin = false;
   bool more_units = false;  // should it have told of itself before: it holds more of it now
+  std::string erp_id;
+  std::vector<System> not_notified;
 };
 
 // ---- hold_systems ----
+/// The systems that should follow a hold and are not bound at this plant.
+[[nodiscard]] std::vector<System> unbound_systems(const context& ctx);
+/// False if the system was asked again after the delivery with that tag prefix.
+[[nodiscard]] bool is_latest_request(step& s, const std::string& batch, System system,
+                                     std::string_view request);
 /// Notes that a system was asked to place or to release, here or in another plant.
 void note_asked(step& s, const std::string& plant, const std::string& batch, System system,
                 bool release, bool by_platform);

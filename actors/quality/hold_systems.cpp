@@ -22,7 +22,39 @@ decimal count_of(const std::vector<std::string>& serials) {
   return decimal::from_units(static_cast<std::int64_t>(serials.size()));
 }
 
+/// How often the system was asked again to place the hold on the lot; nullopt if never asked.
+std::optional<std::uint32_t> round_of(step& s, const std::string& batch, System system) {
+  const auto lot = find_lot(s.lots, {}, batch);
+  const auto* known = lot ? find_system(*lot, system) : nullptr;
+  return known ? std::optional(known->round) : std::nullopt;
+}
+
+/// "place" or "lift" in the first round, then "place1", ...
+std::string request_name(step& s, std::string_view verb, const std::string& batch, System system) {
+  const auto round = round_of(s, batch, system).value_or(0);
+  return std::string(verb) + (round == 0 ? std::string() : std::to_string(round));
+}
+
+void describe_blocked(process::LiftT& lift, const process::LotRowT& lot) {
+  lift.unit = lot.member->unit;
+  lift.erp_batch = lot.blocked && !lot.blocked->erp_id.empty() ? lot.blocked->erp_id : lift.batch;
+  if (!lot.blocked) return;
+  lift.location = lot.blocked->location;
+  lift.stock = lot.blocked->stock;
+}
+
 }  // namespace
+
+std::vector<System> unbound_systems(const context& ctx) {
+  std::vector<System> out;
+  for (const auto system : outer_systems)
+    if (takes_part(ctx, system) && !ctx.bound(system)) out.push_back(system);
+  return out;
+}
+
+bool is_latest_request(step& s, const std::string& batch, System system, std::string_view request) {
+  return request == request_name(s, request.starts_with("lift") ? "lift" : "place", batch, system);
+}
 
 void note_asked(step& s, const std::string& plant, const std::string& batch, System system,
                 bool release, bool by_platform) {
@@ -32,6 +64,8 @@ void note_asked(step& s, const std::string& plant, const std::string& batch, Sys
   event.system = system;
   event.release = release;
   event.by_platform = by_platform;
+  if (s.any_size && !release && plant.empty())
+    if (const auto round = round_of(s, batch, system)) event.round = *round + 1;
   s.emit(std::move(event));
 }
 
@@ -53,6 +87,7 @@ std::vector<System> ask_systems(step& s, const report& r) {
   place.serials = r.serials;
   place.location = r.location;
   place.stock = r.stock;
+  place.erp_batch = r.erp_id.empty() ? r.batch : r.erp_id;
   place.first = r.first;
   place.inherited = !r.origin;
   std::vector<System> out;
@@ -61,7 +96,8 @@ std::vector<System> ask_systems(step& s, const report& r) {
     const bool bound = s.ctx.bound(system);
     note_asked(s, {}, r.batch, system, false, !bound);
     if (!bound) continue;
-    s.d.deliver(system, key_for(r.batch), place, "place~" + r.batch, Lane::hold);
+    s.d.deliver(system, key_for(r.batch), place,
+                request_name(s, "place", r.batch, system) + '~' + r.batch, Lane::hold);
     out.push_back(system);
   }
   return out;
@@ -75,6 +111,7 @@ std::vector<System> ask_release(step& s, const std::string& batch, bool last) {
   lift.material = lot ? lot->member->material : std::string();
   lift.reason = s.next.release_reason;
   lift.last = last;
+  if (lot) describe_blocked(lift, *lot);
   std::vector<System> out;
   for (const auto system : outer_systems) {
     const auto* known = lot ? find_system(*lot, system) : nullptr;
@@ -83,7 +120,8 @@ std::vector<System> ask_release(step& s, const std::string& batch, bool last) {
                        !known->by_platform;  // who was never asked has nothing to undo
     note_asked(s, {}, batch, system, true, !asked);
     if (!asked) continue;
-    s.d.deliver(system, key_for(batch), lift, "lift~" + batch, Lane::hold);
+    s.d.deliver(system, key_for(batch), lift, request_name(s, "lift", batch, system) + '~' + batch,
+                Lane::hold);
     out.push_back(system);
   }
   return out;
@@ -99,6 +137,7 @@ void ask_part_release(step& s, const process::FreeUnitsT& c) {
   lift.reason = c.reason;
   lift.quantity = std::make_unique<decimal>(count_of(c.serials));
   lift.serials = c.serials;
+  describe_blocked(lift, *lot);
   for (const auto system : outer_systems) {
     const auto* known = find_system(*lot, system);
     if (known && !known->by_platform && s.ctx.bound(system))
@@ -116,6 +155,7 @@ void take_word(step& s, const process::HeedT& c, const std::string& plant) {
     event.system = c.system;
     event.release = release;
     event.document = c.document;
+    event.not_sent = c.not_sent && s.any_size;
     s.emit(std::move(event));
   } else {
     process::SystemFailedT event;

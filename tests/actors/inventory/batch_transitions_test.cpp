@@ -207,6 +207,13 @@ BOOST_AUTO_TEST_CASE(every_quality_by_every_command) {
       {Command::Produce, by_order(fill<ProduceT>()), cells("=")},
       {Command::ReverseProduce, by_order(fill<ReverseProduceT>()), cells("=")},
       {Command::Recognise, by_order(fill<RecogniseT>()), cells("=")},
+      {Command::AddInputs, by_order(fill_with<AddInputsT>([](auto& c) { c.order = "other"; })),
+       cells("!report_unknown")},
+      {Command::Reindex, by_order(ReindexT()), cells("=")},
+      {Command::SetExpiry, by_qms(fill_with<SetExpiryT>([](auto& c) {
+         c.expires = *timestamp::parse("2999-01-01T00:00:00Z");
+       })),
+       cells("= = = = = = = released")},
       {Command::LinkOutput, by_lot(fill<LinkOutputT>()), cells("=")},
       {Command::LinkInput, by_lot(fill<LinkInputT>()), cells("=")},
       {Command::UnlinkOutput, by_lot(fill<UnlinkOutputT>()), cells("=")},

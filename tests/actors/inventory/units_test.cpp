@@ -190,6 +190,7 @@ BOOST_AUTO_TEST_CASE(where_no_unit_is_named_all_of_the_lot_is_held) {
 
 BOOST_AUTO_TEST_CASE(a_hold_that_would_name_too_many_units_is_on_all_of_the_lot) {
   works w;
+  w.f.rules["feature_level"] = "2";
   names many;
   for (int i = 1000; i < 1700; ++i) many.push_back(std::string(76, 'P') + std::to_string(i));
   BOOST_CHECK(!actors::can_be_named(many));
@@ -201,6 +202,9 @@ BOOST_AUTO_TEST_CASE(a_hold_that_would_name_too_many_units_is_on_all_of_the_lot)
   works::ok(w.hold("SEAL-1", "H-1"));
   BOOST_CHECK_EQUAL(w.held("PMP-1"), "all");
   BOOST_CHECK(w.f.state_bytes("batch/PMP-1") < 100'000);
+  w.f.rules.erase("feature_level");
+  works::ok(w.hold("SEAL-1", "H-3"));
+  BOOST_CHECK(w.at("PMP-1").holds.back().serials == many);
 }
 
 BOOST_AUTO_TEST_CASE(a_freed_unit_stays_free_when_the_hold_reaches_another) {

@@ -502,3 +502,239 @@ BOOST_AUTO_TEST_CASE(no_interleaving_lets_held_stock_move_and_every_descendant_f
   });
   BOOST_CHECK(holds);
 }
+
+namespace {
+
+/// Whenever a plant with an origin reports the hold as enforced, all lots must have it from there.
+void expect_held_when_enforced(two_plants& f, const std::vector<lot_at>& lots,
+                               std::size_t origins) {
+  f.seen_step = [&f, lots, origins](const std::string& plant, const std::string& actor,
+                                    const decided&) {
+    if (plant != "hamburg" || actor != "hold/H-1") return;
+    const auto& process = f.state<millrace::hold::schema>("H-1", plant);
+    if (process.status != Status::enforced || process.origins != origins) return;
+    for (const auto& one : lots) {
+      const auto& holds = f.state<batch::schema>(one.id, one.plant).holds;
+      BOOST_REQUIRE_MESSAGE(!holds.empty() && holds[0].origins.size() == origins,
+                            one.id << " is not held yet");
+    }
+  };
+}
+
+/// A line of lots in which each also went into the next three.
+std::vector<lot_at> mesh(two_plants& f, std::size_t count, bool circle, bool both_plants) {
+  std::vector<lot_at> lots;
+  for (std::size_t i = 0; i < count; ++i) {
+    lots.push_back({both_plants && i % 3 == 2 ? "kyoto" : "hamburg", "L-" + std::to_string(i)});
+    f.receive(lots.back());
+  }
+  for (std::size_t i = 0; i < count; ++i)
+    for (std::size_t to = i + 1; to <= i + 3 && (circle || to < count); ++to)
+      f.link(lots[i], lots[to % count]);
+  return lots;
+}
+
+std::string unit_hold(int n) { return R"(,"serials":["U-)" + std::to_string(n) + R"("])"; }
+
+}  // namespace
+
+BOOST_AUTO_TEST_CASE(stock_that_arrives_does_not_end_the_wait_for_many_outputs) {
+  for (unsigned seed = 0; seed < 5; ++seed) {
+    two_plants f;
+    f.rules["work.page_size"] = "2";
+    const lot_at source{"hamburg", "A"};
+    f.receive(source);
+    std::vector<lot_at> outputs;
+    for (int i = 0; i < 30; ++i) {
+      outputs.push_back({"hamburg", "P-" + std::to_string(i)});
+      f.receive(outputs.back());
+      f.link(source, outputs.back());
+    }
+    f.cut = {{"hamburg", "kyoto"}};
+    f.post("batches/A/transfer-plant", System::erp,
+           R"({"posting":"T","plant":"kyoto","quantity":"1","unit":"EA"})");
+    outputs.push_back({"kyoto", "A"});
+    expect_held_when_enforced(f, outputs, 1);
+    f.place(source, "H-1");
+    f.cut.clear();
+    f.any_order(seed);
+    f.run();
+    BOOST_CHECK(f.process("hamburg", "H-1").status == Status::enforced);
+  }
+}
+
+BOOST_AUTO_TEST_CASE(a_second_origin_is_enforced_only_when_it_has_reached_every_lot) {
+  for (unsigned seed = 0; seed < 8; ++seed) {
+    two_plants f;
+    f.rules["work.page_size"] = "2";
+    const auto lots = mesh(f, 9, seed % 2 == 0, seed % 4 < 2);
+    f.any_order(seed);
+    std::size_t origins = 0;
+    for (const char* id : {"A", "B"}) {
+      f.receive({"hamburg", id});
+      f.link({"hamburg", id}, lots[0]);
+      expect_held_when_enforced(f, lots, ++origins);
+      f.place({"hamburg", id}, "H-1");
+      f.run();
+      BOOST_CHECK(f.process("hamburg", "H-1").status == Status::enforced);
+    }
+  }
+}
+
+BOOST_AUTO_TEST_CASE(a_released_origin_stops_circling_while_another_keeps_the_hold) {
+  for (unsigned seed = 0; seed < 16; ++seed) {
+    two_plants f;
+    if (seed % 4 < 2) f.rules["work.page_size"] = "2";
+    const auto lots = mesh(f, 4 + seed % 7, true, seed % 2 == 0);
+    for (const char* id : {"A", "B"}) {
+      f.receive({"kyoto", id});
+      f.link({"kyoto", id}, lots[0]);
+    }
+    f.place({"kyoto", "A"}, "H-1");
+    f.run();
+    f.cut = {{"hamburg", "kyoto"}};
+    f.place({"kyoto", "B"}, "H-1");
+    f.release({"kyoto", "B"}, "H-1");
+    f.cut.clear();
+    if (seed > 3) f.any_order(seed);
+    f.run();
+    for (const auto& one : lots)
+      BOOST_CHECK(f.lot(one).holds.at(0).origins == std::vector<std::string>{"A"});
+    BOOST_CHECK(f.process("kyoto", "H-1").status == Status::enforced);
+    f.release({"kyoto", "A"}, "H-1");
+    BOOST_CHECK(f.process("kyoto", "H-1").status == Status::released);
+  }
+}
+
+BOOST_AUTO_TEST_CASE(holds_beyond_the_state_cross_new_links_and_are_released) {
+  two_plants f;
+  f.rules["work.page_size"] = "3";
+  const lot_at input{"hamburg", "A"}, output{"hamburg", "B"};
+  f.receive(input, "1000");
+  f.receive(output);
+  for (int n = 0; n < 150; ++n) f.place(input, "H-" + std::to_string(n), unit_hold(n));
+  f.run();
+  BOOST_CHECK_EQUAL(f.lot(input).allocatable.to_string(), "850");
+  f.link(input, output);
+  BOOST_REQUIRE(f.lot(output).more_holds);
+  BOOST_CHECK_EQUAL(f.lot(output).holds.size() + f.lot(output).more_holds->whole, 150u);
+  BOOST_CHECK_EQUAL(f.lot(output).inputs, 1u);
+  for (int n = 0; n < 150; ++n) {
+    const auto id = "H-" + std::to_string(n * 67 % 150);
+    BOOST_CHECK(actors::held_whole(f.lot(output)));
+    BOOST_CHECK(f.process("hamburg", id).status == Status::enforced);
+    f.release(input, id);
+    BOOST_CHECK(f.lot(input).allocatable == decimal::from_units(851 + n));
+  }
+  BOOST_CHECK(!actors::any_hold(f.lot(output)));
+  BOOST_CHECK(f.rows<batch::MoreHoldRowT>("batch/A", "more_holds").empty());
+  BOOST_CHECK(f.rows<batch::HeldUnitRowT>("batch/A", "held_units").empty());
+}
+
+BOOST_AUTO_TEST_CASE(any_number_of_future_holds_take_effect_at_their_operation) {
+  two_plants f;
+  f.rules["work.page_size"] = "3";
+  const lot_at input{"hamburg", "A"};
+  f.receive(input, "1000");
+  for (int n = 0; n < 140; ++n)
+    f.place(input, "H-" + std::to_string(n), unit_hold(n) + R"(,"operation":"10")");
+  batch::ConsumeT c;
+  c.order = c.report = c.operation = "10";
+  c.quantity = decimal::from_units(1);
+  c.unit = "EA";
+  c.serials = {"U-127"};
+  f.tell<batch::schema>("order/10", "A", c);
+  BOOST_CHECK_EQUAL(f.parked("batch/A"), 1u);
+  BOOST_CHECK_EQUAL(f.lot(input).allocatable.to_string(), "860");
+}
+
+BOOST_AUTO_TEST_CASE(reservations_beyond_the_state_count_and_are_revoked_newest_first) {
+  two_plants f;
+  const lot_at shared{"hamburg", "A"};
+  f.receive(shared, "1010");
+  batch::ReserveT reserve;
+  reserve.quantity = decimal::from_units(1);
+  for (int n = 0; n < 1010; ++n) {
+    reserve.order = std::to_string(n);
+    f.tell<batch::schema>("order/O", "A", reserve);
+  }
+  BOOST_CHECK(f.lot(shared).allocatable.is_zero());
+  batch::UnreserveT unreserve;
+  for (const char* order : {"3", "1002"}) {
+    unreserve.order = order;
+    f.tell<batch::schema>("order/O", "A", unreserve);
+  }
+  f.place(shared, "H-1", R"(,"quantity":"8","unit":"EA")");
+  f.run();
+  const auto left = f.rows<batch::MoreReservationRowT>("batch/A", "more_reservations");
+  BOOST_REQUIRE_EQUAL(left.size(), 2u);
+  BOOST_CHECK_EQUAL(left[0].entry->order + ' ' + left[1].entry->order, "1001 1003");
+  f.place(shared, "H-2");
+  f.run();
+  BOOST_CHECK(actors::reserved_total(f.lot(shared)).is_zero());
+}
+
+BOOST_AUTO_TEST_CASE(a_reversal_ends_links_from_before_and_after_the_upgrade) {
+  two_plants f;
+  f.rules = {{"feature_level", "2"}, {"work.page_size", "2"}};
+  f.receive({"hamburg", "A"});
+  batch::LinkOutputT link;
+  link.order = "O";
+  for (int n = 0; n < 12; ++n) {
+    if (n == 6) f.rules.erase("feature_level");
+    link.output = "P-" + std::to_string(n);
+    link.report = n % 2 == 0 ? "even" : "odd";
+    f.tell<batch::schema>("order/O", "A", link);
+    BOOST_CHECK_EQUAL(f.lot({"hamburg", "A"}).stocked, n < 6 ? "" : "M");
+  }
+  batch::ReverseConsumeT reverse;
+  reverse.order = "O";
+  reverse.report = "even";
+  f.tell<batch::schema>("order/O", "A", reverse);
+  for (const auto& row : f.rows<batch::GenealogyDownRowT>("batch/A", "genealogy_down"))
+    BOOST_CHECK_EQUAL(row.removed_at.given(), row.link->report == "even");
+}
+
+BOOST_AUTO_TEST_CASE(a_system_that_was_asked_twice_has_to_acknowledge_both) {
+  two_plants f;
+  f.bound = 1u << static_cast<unsigned>(System::mes);
+  f.receive({"hamburg", "A"});
+  f.receive({"hamburg", "B"});
+  f.place({"hamburg", "A"}, "H-1");
+  batch::LinkOutputT link;
+  link.order = "O";
+  link.output = "B";
+  for (const char* unit : {"U-1", "U-2"}) {
+    link.report = unit;
+    link.output_serials = {unit};
+    f.tell<batch::schema>("order/O", "A", link);
+  }
+  BOOST_REQUIRE_EQUAL(f.outbox.size(), 3u);
+  for (; !f.outbox.empty(); f.deliver())
+    BOOST_CHECK(f.process("hamburg", "H-1").status == Status::contained);
+  BOOST_CHECK(f.process("hamburg", "H-1").status == Status::enforced);
+  BOOST_CHECK((f.process("hamburg", "H-1").not_notified == std::vector{System::erp, System::wms}));
+}
+
+BOOST_AUTO_TEST_CASE(deliveries_name_the_erps_lot_number_movement_type_and_date) {
+  two_plants f;
+  f.bound = 1u << static_cast<unsigned>(System::erp);
+  f.post("batches/M~A/receive", System::erp,
+         R"({"material":"M","quantity":"9","unit":"EA","stock":"returns","erp_id":"A"})");
+  f.post("batches/M~A/transfer-stock", System::wms,
+         R"({"quantity":"9","unit":"EA","from_stock":"returns","to_location":"01"})");
+  f.post(
+      "batches/M~A/post-movement", System::wms,
+      R"({"posting":"S","movement":"551","quantity":"1","unit":"EA","posting_date":"2026-03-31"})");
+  f.place({"hamburg", "M~A"}, "H-1", R"(,"location":"01")");
+  f.release({"hamburg", "M~A"}, "H-1");
+  BOOST_REQUIRE_EQUAL(f.outbox.size(), 4u);
+  const auto transfer = unpack_table<batch::MovementPostingT>(f.outbox[0].body);
+  BOOST_CHECK_EQUAL(transfer.movement + ' ' + transfer.erp_batch, "453 A");
+  BOOST_CHECK_EQUAL(unpack_table<batch::MovementPostingT>(f.outbox[1].body).posting_date,
+                    "2026-03-31");
+  BOOST_CHECK_EQUAL(unpack_table<millrace::hold::PlaceT>(f.outbox[2].body).erp_batch, "A");
+  const auto lift = unpack_table<millrace::hold::LiftT>(f.outbox[3].body);
+  BOOST_CHECK_EQUAL(lift.erp_batch + ' ' + lift.location + ' ' + lift.unit, "A 01 EA");
+  BOOST_CHECK_EQUAL(lift.stock.at(0).quantity.to_string(), "8");
+}

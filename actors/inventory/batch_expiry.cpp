@@ -1,0 +1,148 @@
+// A lot's expiry date: how receipts and corrections change it, and what follows when an order
+// reports that it used expired stock.
+#include <algorithm>
+#include <limits>
+
+#include "actors/inventory/batch_step.hpp"
+#include "cluster/base/sha256.hpp"
+
+namespace millrace::actors::batches {
+
+namespace {
+
+using dated_stock = std::vector<lot::FresherStockT>;
+
+constexpr std::size_t expiry_dates_max = 366;
+
+std::int64_t date_rank(const lot::FresherStockT& stock) {
+  return stock.expires.given() ? stock.expires.micros()
+                               : std::numeric_limits<std::int64_t>::max() / 2;
+}
+
+/// Includes stock in transit, which may still come back.
+decimal stock_owned(const lot::StateT& state) {
+  auto sum = stock_total(state);
+  for (const auto& transit : state.transits)
+    if (!transit.back) sum += transit.quantity;
+  return sum;
+}
+
+decimal total_of(const dated_stock& all) {
+  decimal sum;
+  for (const auto& one : all) sum += one.quantity;
+  return sum;
+}
+
+void add_dated(dated_stock& all, decimal quantity, timestamp expires) {
+  if (!quantity.is_positive()) return;
+  lot::FresherStockT fresh;
+  fresh.expires = expires;
+  auto at = std::ranges::lower_bound(all, date_rank(fresh), {}, date_rank);
+  if (at == all.end() || at->expires != expires) at = all.insert(at, fresh);
+  at->quantity += quantity;
+}
+
+/// Joins the two closest dates under the earlier one.
+void join_closest(dated_stock& all) {
+  const auto gap = [](auto at) { return date_rank(*at) - date_rank(*(at - 1)); };
+  auto closest = all.begin() + 1;
+  for (auto at = closest; at != all.end(); ++at)
+    if (gap(at) < gap(closest)) closest = at;
+  (closest - 1)->quantity += closest->quantity;
+  all.erase(closest);
+}
+
+void change_expiry(step& s, timestamp expires, dated_stock fresher, std::string reason) {
+  lot::ExpiryChangedT event;
+  event.expires = expires;
+  event.fresher = std::move(fresher);
+  event.reason = std::move(reason);
+  event.by = by_whom(s.ctx);
+  s.emit(std::move(event));
+  watch_expiry(s);
+}
+
+}  // namespace
+
+void date_arrival(step& s, const millrace::material::StateT& material, decimal quantity,
+                  timestamp expires, bool stated) {
+  const auto older = stock_owned(s.before);
+  // A batch has one date, the earliest; only a dated receipt into an empty batch replaces it.
+  const bool own_date = !material.batch_managed || (stated && older.is_zero());
+  if (!s.any_size || !own_date || !quantity.is_positive()) return watch_expiry(s);
+  auto all = s.before.fresher;
+  add_dated(all, older - total_of(all), s.before.expires);
+  add_dated(all, quantity, expires);
+  if (all.size() > expiry_dates_max) join_closest(all);
+  if (all.size() == 1 && all.front().expires == s.next.expires) return watch_expiry(s);
+  change_expiry(s, all.front().expires, {all.begin() + 1, all.end()}, "stock arrived");
+}
+
+void advance_expiry(step& s) {
+  const auto& fresher = s.next.fresher;
+  if (fresher.empty()) return;
+  auto oldest = stock_owned(s.next) - total_of(fresher);
+  auto rest = fresher.begin();
+  while (rest != fresher.end() && !oldest.is_positive()) oldest += (rest++)->quantity;
+  if (rest != fresher.begin())
+    change_expiry(s, (rest - 1)->expires, {rest, fresher.end()}, "the oldest stock is gone");
+}
+
+made set_expiry(step& s, const lot::SetExpiryT& c) {
+  if (!s.any_size)
+    return made::refuse_with("command.unknown",
+                             "set-expiry needs feature level 3. Finish the cluster upgrade first.");
+  if (c.expires != s.next.expires || !s.next.fresher.empty())
+    change_expiry(s, c.expires, {}, c.reason);
+  return s.done();
+}
+
+bool used_expired(step& s, const std::string& order, const std::string& report) {
+  return s.any_size && s.next.expires.given() &&
+         s.ctx.has_row("movements", key_of("expired", order, report)) &&
+         !s.ctx.has_row("movements", key_of("consume", order, report));
+}
+
+std::optional<obstacle> check_expiry(step& s, const lot::ConsumeT& c, decimal quantity) {
+  const auto used_at = c.occurred_at.given() ? c.occurred_at : s.ctx.now();
+  if (!s.any_size || !s.next.expires.given() || used_at < s.next.expires) return std::nullopt;
+  if (!used_expired(s, c.order, c.report)) {
+    // An undated report was judged when it first reached the lot.
+    if (!c.occurred_at.given() && s.ctx.reposting() && s.ctx.parked_as() != "batch.unknown")
+      return std::nullopt;
+    // Without batches, the stock that was used may be a receipt that is not posted yet.
+    const auto* known = s.ctx.look_up<material>(s.next.material);
+    if (known && !known->batch_managed && s.next.stock.empty()) return std::nullopt;
+    lot::ExpiredStockUsedT event;
+    event.order = c.order;
+    event.report = c.report;
+    event.quantity = quantity;
+    event.expires = s.next.expires;
+    event.used_at = used_at;
+    s.emit(std::move(event));
+    s.expired_use = true;
+  }
+  return obstacle{
+      lot::Refusal::expired,
+      "The lot expired at " + s.next.expires.to_string() +
+          ", before it was used. Reverse the report, or extend the date with set-expiry."};
+}
+
+void hold_for_expired_input(step& s, const lot::LinkInputT& c, bool new_link) {
+  const auto id_for = [&](std::string_view report) {
+    return "expired-" + sha256_hex(key_of(s.ctx.plant(), c.input, c.order, report)).substr(0, 12);
+  };
+  lot::HoldEntryT entry;
+  entry.hold = id_for({});
+  if (find_hold(s, entry.hold)) return;
+  // A release does not cover what is reported afterwards.
+  if (new_link && s.ctx.has_row("holds", entry.hold)) entry.hold = id_for(c.report);
+  if (s.ctx.has_row("holds", entry.hold)) return;
+  entry.type = lot::HoldType::quality;
+  entry.source = "batch/" + c.input;
+  entry.reason = "Order " + c.order + " used lot " + c.input + " after its expiry date.";
+  entry.placed_by = by_whom(s.ctx);
+  raise_hold(s, std::move(entry));
+}
+
+}  // namespace millrace::actors::batches

@@ -1,0 +1,141 @@
+// Binds each inspection to the stock that it was started for, so that its usage decision moves
+// nothing that arrived later.
+#include <algorithm>
+
+#include "actors/inventory/batch_step.hpp"
+
+namespace millrace::actors::batches {
+
+namespace {
+
+bool is_bound(const lot::LotT& inspection) { return inspection.open && inspection.scope; }
+
+/// Appends `quantity` of that type, after the first `skipped`.
+void add_slice(std::vector<lot::StockLineT>& out, const lot::StateT& state, lot::StockType type,
+               decimal skipped, decimal quantity) {
+  for (auto line : state.stock) {
+    if (line.type != type) continue;
+    const auto passed_over = std::min(skipped, line.quantity);
+    skipped -= passed_over;
+    line.quantity = std::min(line.quantity - passed_over, quantity);
+    quantity -= line.quantity;
+    if (line.quantity.is_positive()) out.push_back(std::move(line));
+  }
+}
+
+void scope_decided(lot::StateT& state, const lot::UsageDecidedT& e) {
+  for (auto& one : state.lots) {
+    if (!one.scope) continue;
+    auto& scope = *one.scope;
+    if (one.inspection == e.passed_to) scope.quantity += e.passed;
+    if (one.inspection != e.inspection) continue;
+    scope.quantity -= e.passed;
+    for (const auto& moved : e.moves) {
+      (moved.from == lot::StockType::blocked ? scope.blocked : scope.quantity) -= moved.quantity;
+      if (moved.to == lot::StockType::blocked) scope.blocked += moved.quantity;
+    }
+    scope.quantity = std::max(scope.quantity, decimal());
+  }
+}
+
+/// A sample counts against the inspection that drew it, else against the oldest open one.
+void count_sample(lot::StateT& state, const std::string& by, decimal change) {
+  auto found = std::ranges::find_if(state.lots, [&](const auto& one) {
+    return is_bound(one) && !one.scope->shared && by.ends_with("inspection/" + one.inspection);
+  });
+  if (found == state.lots.end()) found = std::ranges::find_if(state.lots, is_bound);
+  if (found != state.lots.end())
+    found->scope->quantity = std::max(decimal(), found->scope->quantity + change);
+}
+
+/// The inspection that shares a cancelled one's stock now decides on it.
+void scope_cancelled(lot::StateT& state, const std::string& inspection) {
+  const auto cancelled = std::ranges::find(state.lots, inspection, &lot::LotT::inspection);
+  if (cancelled == state.lots.end() || !cancelled->scope) return;
+  if (const auto* heir = sharing_inspection(state, inspection))
+    heir->scope->quantity += std::exchange(cancelled->scope->quantity, decimal());
+}
+
+/// Inspections that were started below feature level 3 cover what is in the lot now.
+void bind_open_inspections(lot::StateT& state) {
+  for (auto& one : state.lots) {
+    if (!one.open) continue;
+    const auto retested = std::ranges::find(state.lots, one.retest_of, &lot::LotT::inspection);
+    one.scope = std::make_unique<lot::InspectionScopeT>(
+        scope_for(state, {}, retested == state.lots.end() ? nullptr : &*retested));
+  }
+}
+
+}  // namespace
+
+lot::InspectionScopeT scope_for(const lot::StateT& state, std::optional<decimal> wanted,
+                                const lot::LotT* retested) {
+  const auto present = stock_of(state, lot::StockType::quality_inspection);
+  lot::InspectionScopeT scope;
+  scope.quantity = present;
+  for (const auto& one : state.lots)
+    if (is_bound(one)) scope.quantity -= one.scope->quantity;
+  if (retested) {
+    scope.blocked = stock_of(state, lot::StockType::blocked);
+    if (is_bound(*retested)) {
+      scope.quantity = {};
+    } else if (retested->scope && retested->scope->blocked.is_positive()) {
+      scope.blocked = std::min(scope.blocked, retested->scope->blocked);
+      scope.quantity = std::min(scope.quantity, retested->scope->quantity);
+      return scope;
+    }
+  }
+  scope.shared = scope.quantity.is_zero() && present.is_positive();
+  if (wanted) scope.quantity = std::min(scope.quantity, *wanted);
+  return scope;
+}
+
+std::vector<lot::StockLineT> stock_in_scope(const lot::StateT& state, const lot::LotT& inspected,
+                                            lot::Decision decision) {
+  decimal earlier;  // stock lines are in order of arrival, like the inspections
+  for (const auto& one : state.lots) {
+    if (one.inspection == inspected.inspection) break;
+    if (is_bound(one)) earlier += one.scope->quantity;
+  }
+  auto quantity = inspected.scope->quantity;
+  const bool rejected = decision == lot::Decision::reject;
+  if (rejected && inspected.scope->shared) quantity += std::exchange(earlier, decimal());
+  std::vector<lot::StockLineT> out;
+  add_slice(out, state, lot::StockType::quality_inspection, earlier, quantity);
+  if (!rejected) add_slice(out, state, lot::StockType::blocked, {}, inspected.scope->blocked);
+  return out;
+}
+
+const lot::LotT* sharing_inspection(const lot::StateT& state, const std::string& inspection) {
+  bool later = false;
+  for (const auto& one : state.lots) {
+    if (later && is_bound(one) && one.scope->shared) return &one;
+    later |= one.inspection == inspection;
+  }
+  return nullptr;
+}
+
+void evolve_scopes(lot::StateT& state, const lot::EventUnion& event) {
+  if (event.type == lot::Event::Reindexed) bind_open_inspections(state);
+  if (const auto* e = event.AsUsageDecided()) {
+    scope_decided(state, *e);
+    const auto decided = std::ranges::find(state.lots, e->inspection, &lot::LotT::inspection);
+    if (decided != state.lots.end() && decided->scope && decided->scope->shared &&
+        e->decision == lot::Decision::reject)
+      for (auto earlier = state.lots.begin(); earlier != decided; ++earlier)
+        if (is_bound(*earlier)) earlier->scope->quantity = {};
+  }
+  if (const auto* e = event.AsInspectionCancelled()) scope_cancelled(state, e->inspection);
+  if (const auto* e = event.AsMovementPosted(); e && e->movement == "331")
+    count_sample(state, e->by, -e->quantity);
+  if (const auto* e = event.AsMovementReversed(); e && e->movement == "332")
+    count_sample(state, e->by, e->quantity);
+  auto left = stock_of(state, lot::StockType::quality_inspection);
+  for (auto& one : state.lots) {
+    if (!is_bound(one)) continue;
+    one.scope->quantity = std::min(one.scope->quantity, left);
+    left -= one.scope->quantity;
+  }
+}
+
+}  // namespace millrace::actors::batches

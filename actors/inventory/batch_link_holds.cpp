@@ -1,0 +1,145 @@
+// Sends a lot's open holds across a new link, and then the link itself. The output grants nothing
+// until the link arrives, so the holds may take any number of decisions.
+#include <algorithm>
+#include <map>
+
+#include "actors/common/paging.hpp"
+#include "actors/inventory/batch_waves.hpp"
+
+namespace millrace::actors::batches {
+
+namespace {
+
+/// Units of the output that the hold reaches over this link; nullopt if it does not cross.
+std::optional<serials> crossing(step& s, const lot::HoldEntryT& entry, const lot::LinkT& link) {
+  if (!goes_downstream(entry)) return std::nullopt;
+  // Stock that left by a movement was free of the partial holds of that time. A later hold may be
+  // on it, and a held unit always takes its hold along.
+  const bool of_units = !entry.serials.empty() && !link.serials.empty();
+  if (link.order.empty() && is_part(entry) && !of_units) {
+    const auto moved = s.ctx.row<lot::MovementRowT>("movements", key_of("post", link.report));
+    if (moved && entry.placed_at < moved->at) return std::nullopt;
+  }
+  return reached_by(entry, link);
+}
+
+/// Sends the hold once for each origin that sorts after `origin`, and advances `origin`. False if
+/// the decision is full before the last one.
+bool send_hold(step& s, const lot::HoldEntryT& entry, const lot::LinkT& link, std::string& origin) {
+  const auto units = crossing(s, entry, link);
+  if (!units) return true;
+  if (s.full()) return false;
+  std::map<std::string, source> origins;
+  for (std::size_t i = 0; i < entry.origins.size(); ++i) {
+    const auto from = source_of(entry, i);
+    origins.emplace(from.plant + '/' + from.batch, from);
+  }
+  auto at = origins.upper_bound(origin);
+  for (; at != origins.end() && !s.full(); ++at) {
+    tell_inherit(s, entry, at->second, {link.batch, link.plant, *units});
+    origin = at->first;
+  }
+  process::ExtendT extend;
+  extend.batch = s.ctx.id();
+  if (link.plant.empty()) {
+    extend.descendants.push_back(link.batch);
+  } else {
+    auto& other = extend.elsewhere.emplace_back();
+    other.plant = link.plant;
+    other.batch = link.batch;
+  }
+  tell_extend(s, entry, std::move(extend));
+  return at == origins.end();
+}
+
+/// False if the holds do not fit this decision, or cannot be found without a scan.
+bool send_holds_at_once(step& s, const lot::LinkT& link) {
+  const auto& more = s.next.more_holds;
+  if (more && more->in_force != (link.serials.empty() ? 0 : more->by_serial)) return false;
+  const auto sent = [&](const lot::HoldEntryT& entry) {
+    std::string origin;
+    return send_hold(s, entry, link, origin);
+  };
+  if (!std::ranges::all_of(s.next.holds, sent)) return false;
+  return !more || std::ranges::all_of(holds_naming(s, link.serials), [&](const auto& id) {
+    return find_hold(s.next, id) || sent(*find_hold(s, id));
+  });
+}
+
+void send_link(step& s, const lot::LinkT& link, bool revived) {
+  lot::LinkInputT told;
+  told.input = s.ctx.id();
+  told.material = s.next.material;
+  told.order = link.order;
+  told.operation = link.operation;
+  told.report = link.report;
+  told.quantity = link.quantity;
+  told.unit = link.unit;
+  told.basis = link.basis;
+  told.at = link.at;
+  told.serials = link.serials;
+  told.output_serials = link.output_serials;
+  told.person = link.person;
+  told.revived = revived;
+  told.expired = s.expired_use || used_expired(s, link.order, link.report);
+  s.d.tell<lot::schema>(link.batch, told, Lane::hold, link.plant);
+}
+
+void end_waiting_of(step& s, const lot::HoldEntryT& entry) {
+  if (!goes_downstream(entry) || has_more_to_follow(s, entry)) return;
+  process::ExtendT extend;
+  extend.batch = s.ctx.id();
+  extend.ends = true;
+  tell_extend(s, entry, std::move(extend));
+}
+
+}  // namespace
+
+void announce_link(step& s, const lot::LinkT& link, std::uint32_t number, bool revived) {
+  const bool moved = link.order.empty();
+  if (send_holds_at_once(s, link)) {
+    send_link(s, link, revived);
+    if (moved) end_waiting(s);
+    return;
+  }
+  if (moved) await(s, {std::string(awaited_posting) + link.report});
+  s.d.continue_with(task::link, key_of(number_key(number), revived ? "revived" : ""), Lane::hold);
+}
+
+void continue_link(step& s, std::string_view cursor) {
+  auto [number, revived, hold, origin] = parts_of(cursor);
+  const auto row = s.ctx.row<lot::GenealogyDownRowT>("genealogy_down", number).value();
+  const auto& link = *row.link;
+  if (!row.removed_at.given()) {
+    // The cursor's hold may be sent in part; the rows `holds` give the others a stable order.
+    const auto* current = hold.empty() ? nullptr : find_hold(s, hold);
+    bool fits = !current || send_hold(s, *current, link, origin);
+    const auto ids = s.ctx.scan_rows("holds", {}, hold, s.page());
+    for (auto at = ids.begin(); fits && at != ids.end(); ++at) {
+      hold = at->first;
+      origin.clear();
+      if (const auto* open = find_hold(s, hold)) fits = send_hold(s, *open, link, origin);
+    }
+    if (!fits || ids.size() == s.page()) {
+      s.d.continue_with(task::link, key_of(number, revived, hold, origin), Lane::hold);
+      return;
+    }
+    send_link(s, link, !revived.empty());
+  }
+  if (!link.order.empty()) return;
+  await(s, {}, std::string(awaited_posting) + link.report);
+  end_waiting(s);
+}
+
+void end_waiting(step& s, std::string_view cursor) {
+  if (!s.next.more_holds) {
+    for (const auto& entry : s.next.holds) end_waiting_of(s, entry);
+    return;
+  }
+  const auto page =
+      next_rows<lot::HoldRowT>(s.d, s.ctx, task::end_waiting, "holds", {}, cursor, Lane::hold);
+  for (const auto& row : page.rows)
+    if (const auto* open = find_hold(s, row.first)) end_waiting_of(s, *open);
+}
+
+}  // namespace millrace::actors::batches
