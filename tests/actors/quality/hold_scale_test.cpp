@@ -20,7 +20,7 @@ using engine::Outcome;
 using millrace::hold::Status;
 using millrace::testing::floor_double;
 
-constexpr std::size_t state_bytes_max = 256 * 1024;
+constexpr std::size_t small_state_bytes = 256 * 1024;
 
 struct lot_at {
   std::string plant, id;
@@ -125,7 +125,7 @@ BOOST_AUTO_TEST_CASE(a_thousand_descendants_over_two_plants) {
   BOOST_CHECK(f.process("hamburg", "H-9").status == Status::contained);
   for (const char* plant : {"hamburg", "kyoto"}) {
     f.here = plant;
-    BOOST_CHECK_LT(f.state_bytes("hold/H-9"), state_bytes_max / 4);
+    BOOST_CHECK_LT(f.state_bytes("hold/H-9"), small_state_bytes / 4);
   }
   f.deliver_all();
   BOOST_CHECK(f.process("hamburg", "H-9").status == Status::enforced);
@@ -370,7 +370,7 @@ BOOST_AUTO_TEST_CASE(all_that_left_is_listed_however_much_it_is) {
   BOOST_CHECK(state.status == Status::enforced_with_escapes);
   BOOST_CHECK_EQUAL(state.escapes, 1100u);
   BOOST_CHECK_EQUAL(f.rows<millrace::hold::EscapeRowT>("hold/H-1", "escaped").size(), 1100u);
-  BOOST_CHECK_LT(f.state_bytes("hold/H-1"), state_bytes_max / 4);
+  BOOST_CHECK_LT(f.state_bytes("hold/H-1"), small_state_bytes / 4);
 }
 
 // ---- any sequence of commands, in any interleaving ----
