@@ -65,14 +65,19 @@ class Source:
         self.used = {name for name, _ in uses}
         self.called = {name for name, after in uses if after}
 
+    def makes_ambiguous(self, other: "Source") -> bool:
+        """Whether our headers define a second type with a name that the other file uses."""
+        new_types = {name for name, _ in self.types - other.types}
+        return other.opens_names and any(name in new_types and name in other.used for name, _ in other.types)
+
     def leaks_into(self, later: "Source") -> bool:
         aliases = {name for name, text in self.aliases.items() if later.aliases.get(name) != text}
         new_types = {name for name, _ in self.types - later.types}
-        later_types = {name for name, _ in later.types} if later.opens_names else set()
         return bool(
             self.functions & (later.called | later.others | later.aliases.keys())
             or (self.others | aliases) & later.used
-            or new_types & (later.functions | later.others | later_types & later.used)
+            or new_types & (later.functions | later.others)
+            or self.makes_ambiguous(later)
             or (self.functions & later.used if later.directives else False)
             or self.directives - later.directives
         )
@@ -83,6 +88,8 @@ def place(source: Source, group: list[Source], isolated: bool) -> bool:
     if sum(member.lines for member in group) + source.lines > UNIT_LINES_MAX:
         return False
     if any("// unity: apart" in member.text for member in (source, *group)):
+        return False
+    if isolated and any(member.makes_ambiguous(source) or source.makes_ambiguous(member) for member in group):
         return False
     for at in range(len(group), -1, -1):
         if isolated or not (any(s.leaks_into(source) for s in group[:at]) or any(map(source.leaks_into, group[at:]))):

@@ -33,7 +33,7 @@ constexpr int received = 200;  // over the first two lots
 const char* plants[] = {"hamburg", "lyon"};
 
 std::string lot_id(int n) { return "L-" + std::to_string(n % lots_max); }
-std::string quoted(const std::string& text) { return '"' + text + '"'; }
+std::string in_quotes(const std::string& text) { return '"' + text + '"'; }
 
 struct world {
   floor_double f;
@@ -98,7 +98,7 @@ void play(world& w, const act& a, int step) {
   const auto id = lot_id(a.from);
   const auto posting = "P-" + std::to_string(step);
   const auto quantity = R"("quantity":")" + std::to_string(1 + a.quantity) + R"(","unit":"EA")";
-  const auto head = R"({"posting":)" + quoted(posting) + ',' + quantity;
+  const auto head = R"({"posting":)" + in_quotes(posting) + ',' + quantity;
   const auto path = "batches/" + id + '/';
   const auto moved = [&](const floor_double::outcome& o) {
     if (o.what == engine::Outcome::accepted) w.postings.emplace_back(plant, id + '/' + posting);
@@ -106,23 +106,23 @@ void play(world& w, const act& a, int step) {
   switch (a.what) {
     case 0:
       return moved(w.post(plant, path + "split", System::wms,
-                          head + R"(,"batch":)" + quoted(lot_id(a.to)) + '}'));
+                          head + R"(,"batch":)" + in_quotes(lot_id(a.to)) + '}'));
     case 1:
       return moved(w.post(plant, path + "merge", System::wms,
-                          head + R"(,"batch":)" + quoted(lot_id(a.to)) + '}'));
+                          head + R"(,"batch":)" + in_quotes(lot_id(a.to)) + '}'));
     case 2:
       return moved(w.post(plant, path + "regrade", System::qms,
-                          head + R"(,"material":"N","batch":)" + quoted(lot_id(a.to)) + '}'));
+                          head + R"(,"material":"N","batch":)" + in_quotes(lot_id(a.to)) + '}'));
     case 3:
       return moved(w.post(plant, path + "transfer-plant", System::wms,
-                          head + R"(,"plant":)" + quoted(plants[(a.to + 1) % 2]) + R"(,"batch":)" +
-                              quoted(lot_id(a.to)) + '}'));
+                          head + R"(,"plant":)" + in_quotes(plants[(a.to + 1) % 2]) +
+                              R"(,"batch":)" + in_quotes(lot_id(a.to)) + '}'));
     case 4:
       return moved(w.post(plant, path + "post-movement", System::wms,
                           head + R"(,"movement":)" +
-                              quoted(a.to % 3 == 0   ? "551"
-                                     : a.to % 3 == 1 ? "344"
-                                                     : "333") +
+                              in_quotes(a.to % 3 == 0   ? "551"
+                                        : a.to % 3 == 1 ? "344"
+                                                        : "333") +
                               '}'));
     case 5: {
       if (w.postings.empty()) return;
@@ -131,7 +131,7 @@ void play(world& w, const act& a, int step) {
       const auto cut = what.find('/');
       static_cast<void>(
           w.post(where, "batches/" + what.substr(0, cut) + "/reverse-movement", System::wms,
-                 R"({"posting":)" + quoted(what.substr(cut + 1)) + R"(,"reason":"r"})"));
+                 R"({"posting":)" + in_quotes(what.substr(cut + 1)) + R"(,"reason":"r"})"));
       return;
     }
     case 6:
@@ -144,7 +144,7 @@ void play(world& w, const act& a, int step) {
         if (one.status == lot::HoldStatus::placed) hold = one.hold;
       if (!hold.empty())
         static_cast<void>(w.post(plant, path + "release-hold", System::qms,
-                                 R"({"hold":)" + quoted(hold) + R"(,"reason":"r"})"));
+                                 R"({"hold":)" + in_quotes(hold) + R"(,"reason":"r"})"));
       return;
     }
   }
@@ -249,7 +249,7 @@ BOOST_AUTO_TEST_CASE(taking_everything_back_restores_every_lot) {
       const auto cut = one->second.find('/');
       const auto back = w.post(
           one->first, "batches/" + one->second.substr(0, cut) + "/reverse-movement", System::wms,
-          R"({"posting":)" + quoted(one->second.substr(cut + 1)) + R"(,"reason":"r"})");
+          R"({"posting":)" + in_quotes(one->second.substr(cut + 1)) + R"(,"reason":"r"})");
       RC_ASSERT(back.what == engine::Outcome::accepted);
     }
     RC_ASSERT(shapes(w) == before);

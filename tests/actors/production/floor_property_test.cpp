@@ -35,7 +35,7 @@ constexpr int lots_max = 3;    // of each material
 constexpr int orders_max = 4;  // the even ones make RING of STEEL, the odd ones PUMP of RING
 constexpr int received = 100;  // of each lot of STEEL
 
-std::string quoted(const std::string& text) { return '"' + text + '"'; }
+std::string in_quotes(const std::string& text) { return '"' + text + '"'; }
 std::string lot_of(char material, int n) { return material + ('-' + std::to_string(n % lots_max)); }
 std::string order_of(int n) { return "O-" + std::to_string(n % orders_max); }
 bool makes_pumps(int n) { return n % 2 == 1; }
@@ -61,13 +61,13 @@ struct world {
     define("PUMP", "RING");
     for (int n = 0; n < lots_max; ++n)
       must("batches/" + lot_of('S', n) + "/receive", System::erp,
-           R"({"material":"STEEL","unit":"EA","quantity":)" + quoted(std::to_string(received)) +
+           R"({"material":"STEEL","unit":"EA","quantity":)" + in_quotes(std::to_string(received)) +
                '}');
     for (int n = 0; n < orders_max; ++n) {
       const auto path = "orders/" + order_of(n);
       must(path + "/create", System::erp,
            R"({"revision":"A","unit":"EA","quantity":"1000000","material":)" +
-               quoted(makes_pumps(n) ? "PUMP" : "RING") + '}');
+               in_quotes(makes_pumps(n) ? "PUMP" : "RING") + '}');
       must(path + "/release", System::erp, "{}");
     }
     f.choose = [state = seed](std::size_t n) mutable {
@@ -82,7 +82,7 @@ struct world {
     must(
         "materials/" + material + "/define", System::erp,
         R"({"revision":"A","base_unit":"EA","routing":[{"operation":"0010"}],"components":[{"quantity":"1","unit":"EA","operation":"0010","material":)" +
-            quoted(component) + "}]}");
+            in_quotes(component) + "}]}");
   }
   void must(const std::string& path, System by, const std::string& json) {
     const auto out = f.post(path, by, json);
@@ -134,26 +134,28 @@ void play_reports(world& w, const act& a, int step) {
   const char in = makes_pumps(a.to) ? 'R' : 'S', out = makes_pumps(a.to) ? 'P' : 'R';
   const auto id = "R-" + std::to_string(step);
   const auto quantity =
-      R"("quantity":)" + quoted(std::to_string(1 + a.quantity)) + R"(,"unit":"EA")";
+      R"("quantity":)" + in_quotes(std::to_string(1 + a.quantity)) + R"(,"unit":"EA")";
   const auto reversed = [&](bool took, const char* verb, const char* name) {
-    if (took) w.reports.emplace_back(order + verb, '{' + quoted(name) + ':' + quoted(id) + '}');
+    if (took)
+      w.reports.emplace_back(order + verb, '{' + in_quotes(name) + ':' + in_quotes(id) + '}');
   };
   switch (a.what) {
     case 0:
-      return reversed(w.took(order + "report-consumption", System::mes,
-                             R"({"operation":"0010","report":)" + quoted(id) + R"(,"material":)" +
-                                 quoted(in == 'S' ? "STEEL" : "RING") + R"(,"batch":)" +
-                                 quoted(lot_of(in, a.from)) + ',' + quantity + '}'),
-                      "reverse-consumption", "report");
+      return reversed(
+          w.took(order + "report-consumption", System::mes,
+                 R"({"operation":"0010","report":)" + in_quotes(id) + R"(,"material":)" +
+                     in_quotes(in == 'S' ? "STEEL" : "RING") + R"(,"batch":)" +
+                     in_quotes(lot_of(in, a.from)) + ',' + quantity + '}'),
+          "reverse-consumption", "report");
     case 1:
       return reversed(w.took(order + "report-production", System::mes,
-                             R"({"report":)" + quoted(id) + R"(,"batch":)" +
-                                 quoted(lot_of(out, a.from)) + ',' + quantity + '}'),
+                             R"({"report":)" + in_quotes(id) + R"(,"batch":)" +
+                                 in_quotes(lot_of(out, a.from)) + ',' + quantity + '}'),
                       "reverse-production", "report");
     case 2:
       return reversed(w.took(order + "confirm-operation", System::mes,
-                             R"({"operation":"0010","confirmation":)" + quoted(id) +
-                                 R"(,"yield":)" + quoted(std::to_string(1 + a.quantity)) +
+                             R"({"operation":"0010","confirmation":)" + in_quotes(id) +
+                                 R"(,"yield":)" + in_quotes(std::to_string(1 + a.quantity)) +
                                  (a.quantity % 10 == 9 ? R"(,"final":true})" : "}")),
                       "cancel-confirmation", "confirmation");
     case 3: {
@@ -168,8 +170,8 @@ void play_reports(world& w, const act& a, int step) {
       const char material = "SRP"[a.to % 3];
       const auto from = lot_of(material, a.from);
       if (w.took("batches/" + from + (a.what == 4 ? "/split" : "/merge"), System::wms,
-                 R"({"posting":)" + quoted(id) + ',' + quantity + R"(,"batch":)" +
-                     quoted(lot_of(material, a.to / 3)) + '}'))
+                 R"({"posting":)" + in_quotes(id) + ',' + quantity + R"(,"batch":)" +
+                     in_quotes(lot_of(material, a.to / 3)) + '}'))
         w.postings.emplace_back(from, id);
       return;
     }
@@ -177,7 +179,7 @@ void play_reports(world& w, const act& a, int step) {
       if (w.postings.empty()) return;
       const auto at = static_cast<std::size_t>(a.quantity) % w.postings.size();
       if (w.took("batches/" + w.postings[at].first + "/reverse-movement", System::wms,
-                 R"({"reason":"r","posting":)" + quoted(w.postings[at].second) + '}'))
+                 R"({"reason":"r","posting":)" + in_quotes(w.postings[at].second) + '}'))
         w.postings.erase(w.postings.begin() + static_cast<std::ptrdiff_t>(at));
       return;
     }
@@ -190,7 +192,7 @@ void play_quality(world& w, const act& a, const std::string& id, int step) {
   if (a.what == 13)
     return static_cast<void>(w.took("nonconformances/N-" + std::to_string(step) + "/raise",
                                     System::mes,
-                                    R"({"title":"t","lots":[{"batch":)" + quoted(id) + "}]}"));
+                                    R"({"title":"t","lots":[{"batch":)" + in_quotes(id) + "}]}"));
   const auto all = w.f.actors("nonconformance");
   if (all.empty()) return;
   const auto name = split_local(all[static_cast<std::size_t>(a.quantity) % all.size()]).second;
@@ -207,7 +209,7 @@ void play_quality(world& w, const act& a, const std::string& id, int step) {
       const auto there = actors::stock_total(w.f.state<lot::schema>(batch)).to_string();
       return next("dispose",
                   R"({"reason":"r","lines":[{"disposition":"scrap","unit":"EA","batch":)" +
-                      quoted(batch) + R"(,"quantity":)" + quoted(there) + "}]}");
+                      in_quotes(batch) + R"(,"quantity":)" + in_quotes(there) + "}]}");
     }
     case nc::Status::dispositioned:
       return next("execute");
@@ -231,7 +233,7 @@ void play(world& w, const act& a, int step) {
   if (a.what > 12) return play_quality(w, a, id, step);
   const auto shipment = "shipments/X-" + std::to_string(a.to % 2) + '/';
   const auto quantity =
-      R"("quantity":)" + quoted(std::to_string(1 + a.quantity)) + R"(,"unit":"EA")";
+      R"("quantity":)" + in_quotes(std::to_string(1 + a.quantity)) + R"(,"unit":"EA")";
   switch (a.what) {
     case 7:
       return static_cast<void>(
@@ -243,7 +245,7 @@ void play(world& w, const act& a, int step) {
         if (one.status == lot::HoldStatus::placed) hold = one.hold;
       if (hold.empty()) return;
       return static_cast<void>(w.took("batches/" + id + "/release-hold", System::qms,
-                                      R"({"reason":"r","hold":)" + quoted(hold) + '}'));
+                                      R"({"reason":"r","hold":)" + in_quotes(hold) + '}'));
     }
     case 9:
       return static_cast<void>(
@@ -252,7 +254,7 @@ void play(world& w, const act& a, int step) {
     case 10:
       return static_cast<void>(w.took(shipment + "allocate", System::wms,
                                       R"({"item":"10","partial":true,"batch":)" +
-                                          quoted(lot_of('R', a.from)) + ',' + quantity + '}'));
+                                          in_quotes(lot_of('R', a.from)) + ',' + quantity + '}'));
     case 11:
       return static_cast<void>(w.took(shipment + "pick", System::wms, R"({"as_allocated":true})"));
     case 12:
@@ -384,8 +386,9 @@ BOOST_AUTO_TEST_CASE(taking_every_report_back_restores_orders_and_lots) {
       play_reports(w, one, step++);
       if (w.reports.size() > reports) done.push_back(w.reports.back());
       if (w.postings.size() > postings)
-        done.emplace_back("batches/" + w.postings.back().first + "/reverse-movement",
-                          R"({"reason":"r","posting":)" + quoted(w.postings.back().second) + '}');
+        done.emplace_back(
+            "batches/" + w.postings.back().first + "/reverse-movement",
+            R"({"reason":"r","posting":)" + in_quotes(w.postings.back().second) + '}');
     }
     for (auto one = done.rbegin(); one != done.rend(); ++one) {
       const auto by = one->first.starts_with("batches/") ? System::wms : System::mes;
