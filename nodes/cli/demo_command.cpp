@@ -17,6 +17,7 @@ void add_demo_command(CLI::App& app, int& exit_code) {
                     "end after the story; exit 0 only if every expectation held");
   command->add_flag("--json", options->json,
                     "print one line of figures on stdout (the story goes to stderr)");
+  command->add_flag("--verbose", options->verbose, "print every step, check and timing");
   command->add_flag("--keep", options->keep,
                     "leave the data and the logs in the temporary directory");
   command->add_option("--seed", options->seed, "seed of the simulators")->capture_default_str();

@@ -25,7 +25,7 @@ sigset_t stop_signals() {
 }
 
 void print_urls(timeline& t, const world& w, const scenario& told) {
-  t.chapter("Everything stays up. Ctrl-C ends it.");
+  t.title("\nEverything is still running. Press Ctrl-C to stop.");
   t.note("  platform   " + w.node_url() + "   (Authorization: Bearer dev-ops)");
   t.note("             " + w.node_url() + "/v1/orders    " + w.node_url() + "/v1/batches");
   t.note("             " + w.node_url() + "/v1/events?plant=hamburg&after=0    " + w.node_url() +
@@ -80,9 +80,12 @@ int run(const options& o) {
   // left behind.
   const auto signals = stop_signals();
   pthread_sigmask(SIG_BLOCK, &signals, nullptr);
-  timeline t(o.json ? stderr : stdout);
+  const bool narrated = std::ranges::any_of(
+      told->steps, [](const auto& s) { return s.what == scenario_step::kind::tell; });
+  const bool brief = narrated && !o.verbose && !o.json;
+  timeline t(o.json ? stderr : stdout, brief);
   t.title("Millrace: " + told->title);
-  if (!told->about.empty()) t.note(told->about);
+  if (!told->about.empty()) t.note(told->about + (brief ? "\n" : ""));
   auto opened = world::open({"/proc/self/exe", o.seed, told->systems, o.nodes});
   if (!opened) {
     std::fprintf(stderr, "demo: %s\n", opened.error().detail.c_str());
@@ -90,7 +93,10 @@ int run(const options& o) {
   }
   auto& w = **opened;
   t.step("demo", "node and simulators run in processes of their own, data in " + w.directory());
-  if (o.keep) w.keep_directory();
+  if (o.keep) {
+    w.keep_directory();
+    t.tell("Demo", "Data and logs are kept in " + w.directory());
+  }
   const bool held = play(*told, w, t);
   if (interrupted()) {
     t.note("\nInterrupted.");

@@ -13,6 +13,7 @@ struct options {
   std::uint64_t seed = 1;
   std::size_t nodes = 3;  // a cluster, whose leader is killed where the story kills a node; or 1
   std::string scenario = "discrete";  // a built-in one by name, or a file
+  bool verbose = false;               // every step and check instead of the scenario's `tell` lines
 };
 
 /// Exit code: 0 when every expectation held, 1 when one did not, 2 when there is no such scenario

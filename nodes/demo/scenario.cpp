@@ -145,6 +145,7 @@ struct parser {
     if (take(text, "expect ")) return expectation(s, step::kind::expect, text);
     if (take(text, "check ")) return expectation(s, step::kind::check, text);
     if (take(text, "measure ")) return figure(s, text);
+    if (take(text, "tell ")) return tell(s, text);
     for (const auto& [words, what] : {std::pair{"node dies", step::kind::node_dies},
                                       {"node returns", step::kind::node_returns},
                                       {"platform dies", step::kind::platform_dies},
@@ -170,6 +171,14 @@ struct parser {
     s.what = what;
     out.steps.push_back(std::move(s));
     return true;
+  }
+
+  bool tell(step& s, std::string_view text) {
+    const auto colon = text.find(": ");
+    if (colon == std::string_view::npos) return fail("expected 'tell WHO: TEXT'");
+    s.who = text.substr(0, colon);
+    s.caption = trimmed(text.substr(colon + 2));
+    return plain(s, step::kind::tell);
   }
 
   bool paper(step& s, std::string_view text) {

@@ -27,6 +27,8 @@
 //   expect WHAT CONDITIONS                  polled until it holds; `check`: it must hold at once
 //   measure KEY TEXT                        milliseconds since the last action began
 //   measure KEY between ADDRESS FIELD and FIELD: TEXT     of two times of a state
+//   tell WHO: TEXT                          a business event; the only lines shown without
+//   --verbose
 // A step may end in `--> STATUS [CODE]`: then that answer is expected, else one without exception.
 //   FIELDS     name value, name value ...   value: text, "text", true, false, #number, now+5s,
 //              [value; value], {name value, name value}
@@ -83,7 +85,8 @@ struct scenario_step {
     expect,
     check,
     measure,
-    measure_between
+    measure_between,
+    tell  // a line of the short story
   };
   kind what = kind::chapter;
   std::size_t line = 0;

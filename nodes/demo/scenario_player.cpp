@@ -53,13 +53,11 @@ class player {
       case step::kind::plant:
         plant_ = s.text;
         break;
-      case step::kind::command: {
+      case step::kind::command:
         begun_ = clock::now();
-        const auto r = w_.platform(s.puts ? "PUT" : "POST", platform_path(s.path), s.who,
-                                   with_times(s.body), {}, s.person);
-        told(s, r);
+        told(s, w_.platform(s.puts ? "PUT" : "POST", platform_path(s.path), s.who,
+                            with_times(s.body), {}, s.person));
         break;
-      }
       case step::kind::act:
         begun_ = clock::now();
         told(s, w_.simulator(s.who, "POST", s.path, with_times(s.body)));
@@ -110,6 +108,9 @@ class player {
         break;
       case step::kind::measure_between:
         measure_between(s);
+        break;
+      case step::kind::tell:
+        t_.tell(s.who, s.caption);
         break;
     }
   }

@@ -18,7 +18,7 @@ std::string fixed(double value, int digits) {
 
 }  // namespace
 
-timeline::timeline(std::FILE* out) : out_(out) {
+timeline::timeline(std::FILE* out, bool brief) : out_(out), brief_(brief) {
   const char* no_color = std::getenv("NO_COLOR");
   colours_ = ::isatty(::fileno(out)) == 1 && (no_color == nullptr || *no_color == '\0');
 }
@@ -58,11 +58,21 @@ void timeline::title(std::string_view text) {
 }
 
 void timeline::chapter(std::string_view text) {
+  if (brief_) return;
   std::fprintf(out_, "\n%s\n", in(colour::bold, text).c_str());
   std::fflush(out_);
 }
 
+void timeline::tell(std::string_view who, std::string_view what) {
+  if (brief_) print_step(who, what, -1);
+}
+
 void timeline::step(std::string_view who, std::string_view what, double ms) {
+  last_step_ = what;
+  if (!brief_) print_step(who, what, ms);
+}
+
+void timeline::print_step(std::string_view who, std::string_view what, double ms) {
   const auto at = fixed(seconds(), 2);
   std::string name(who);
   name.resize(10, ' ');
@@ -77,6 +87,8 @@ void timeline::step(std::string_view who, std::string_view what, double ms) {
 void timeline::expectation(std::string_view what, bool held, std::string_view found) {
   ++expectations_;
   if (!held) ++failed_;
+  if (brief_ && held) return;
+  if (brief_) print_step("last step", last_step_, -1);
   const auto mark = held ? in(colour::green, "ok  ") : in(colour::red, "FAIL");
   std::fprintf(out_, "               %s %.*s\n", mark.c_str(), static_cast<int>(what.size()),
                what.data());
@@ -98,6 +110,7 @@ void timeline::figure(std::string_view name, std::string_view key, double ms) {
 void timeline::summary() {
   chapter("Measured");
   for (const auto& f : figures_) {
+    if (brief_) break;
     std::string name = f.name;
     name.resize(58, ' ');
     std::fprintf(out_, "  %s %10s ms\n", name.c_str(), fixed(f.ms, 1).c_str());
@@ -107,7 +120,8 @@ void timeline::summary() {
           ? in(colour::green, "All " + std::to_string(expectations_) + " expectations held")
           : in(colour::red, std::to_string(failed_) + " of " + std::to_string(expectations_) +
                                 " expectations did not hold");
-  std::fprintf(out_, "\n%s in %s s.\n", verdict.c_str(), fixed(seconds(), 1).c_str());
+  std::fprintf(out_, "\n%s in %s s.%s\n", verdict.c_str(), fixed(seconds(), 1).c_str(),
+               brief_ ? " Use --verbose to see every step, check and timing." : "");
   std::fflush(out_);
 }
 

@@ -13,7 +13,10 @@ namespace millrace::demo {
 class timeline {
  public:
   /// Colours when `out` is a terminal and NO_COLOR is not set.
-  explicit timeline(std::FILE* out);
+  /// A brief timeline prints only the title, notes, `tell` lines, failures and the result.
+  explicit timeline(std::FILE* out, bool brief = false);
+  /// A business event in plain English. Only a brief timeline prints it.
+  void tell(std::string_view who, std::string_view what);
   void title(std::string_view text);
   void chapter(std::string_view text);
   /// Something happened. `ms` below zero = not measured.
@@ -38,8 +41,11 @@ class timeline {
   enum class colour { none, dim, bold, green, red, cyan };
   [[nodiscard]] std::string in(colour c, std::string_view text) const;
   [[nodiscard]] double seconds() const;
+  void print_step(std::string_view who, std::string_view what, double ms);
 
   std::FILE* out_;
+  bool brief_;
+  std::string last_step_;  // context for a failure in a brief timeline
   bool colours_;
   std::chrono::steady_clock::time_point begun_ = std::chrono::steady_clock::now();
   std::vector<figure_entry> figures_;
