@@ -172,7 +172,13 @@ made give_up(step& s, const std::string& reason) {
 
 made deadline(step& s) {
   if (s.next.status != sr::Status::collecting) return s.done();
-  return give_up(s, "no complete report by the deadline");
+  // The deadline is for the report. Comparing a complete one takes as long as its size needs.
+  const auto asked = s.next.sources;
+  for (const auto& one : asked)
+    if (!one.last && one.status != sr::SourceStatus::failed)
+      fail_source(s, one.system, "no complete report by the deadline");
+  complete_when_done(s);
+  return s.done();
 }
 
 made cancel(step& s, const sr::CancelT& c) {
@@ -224,8 +230,20 @@ decision<stock_reconciliation::schema> stock_reconciliation::on_answer(const sch
   std::from_chars(a.tag.data() + second + 1, a.tag.data() + a.tag.size(), number);
   if (what == "adjust") return reconciliations::adjusted(s, number, a);
   const auto of = static_cast<System>(system.value_or(0));
+  if (!a.granted()) {  // an empty result would hide differences
+    if (state.status != millrace::stock_reconciliation::Status::collecting) return s.done();
+    return reconciliations::give_up(
+        s, "the plant's records could not be searched: " + std::string(a.code));
+  }
   if (what != "lots") return reconciliations::flight_found(s, of, number, a);
   return number == state.run ? reconciliations::lots_found(s, of, a) : s.done();
+}
+
+decision<stock_reconciliation::schema> stock_reconciliation::on_continue(const schema::state& state,
+                                                                         const continuation& c,
+                                                                         context& ctx) {
+  reconciliations::step s{ctx, state, {}};
+  return reconciliations::flights_continued(s, c);
 }
 
 decision<stock_reconciliation::schema> stock_reconciliation::on_timer(const schema::state& state,

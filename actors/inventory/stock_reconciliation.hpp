@@ -15,6 +15,8 @@ struct stock_reconciliation {
                                  context& ctx);
   static result<void> evolve(schema::state& state, const schema::event& event, evolution& evo);
   static decision<schema> on_answer(const schema::state& state, const answer& a, context& ctx);
+  static decision<schema> on_continue(const schema::state& state, const continuation& c,
+                                      context& ctx);
   /// Timers "run" (the schedule) and "deadline" (who has not reported by then has failed).
   static decision<schema> on_timer(const schema::state& state, std::string_view name, context& ctx);
   static decision<schema> on_delivered(const schema::state& state, const delivered& d,

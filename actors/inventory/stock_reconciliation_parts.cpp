@@ -3,10 +3,14 @@
 #include "actors/inventory/stock_reconciliation_parts.hpp"
 
 #include <algorithm>
+#include <set>
+#include <sstream>
 
+#include "actors/common/paging.hpp"
 #include "actors/inventory/stock.hpp"
 #include "actors/masterdata/material.hpp"
 #include "actors/policy/dual_run.hpp"
+#include "cluster/feature_level.hpp"
 #include "schemas/production/production_confirmation_kind.hpp"
 
 namespace millrace::actors::reconciliations {
@@ -15,7 +19,7 @@ namespace {
 
 namespace pc = millrace::production_confirmation;
 
-constexpr std::uint32_t found_max = 1000;
+constexpr std::uint32_t found_max = 1000;  // below feature level 3, where a search has one page
 
 struct lot_reference {
   using schema = lot::schema;
@@ -26,6 +30,59 @@ struct posting_reference {
 
 std::string tag_of(std::string_view what, System system, std::uint32_t part) {
   return std::string(what) + '\x1f' + EnumNameSystem(system) + '\x1f' + std::to_string(part);
+}
+
+bool pages(const step& s) { return in_force(s.ctx, feature::plant_data); }
+std::size_t search_size(step& s) { return pages(s) ? page_size(s.ctx) : found_max; }
+
+void search_lots(step& s, System system, std::string_view after) {
+  std::vector<std::pair<std::string, std::string>> filters;
+  if (!s.next.material.empty()) filters.emplace_back("material", s.next.material);
+  s.d.find_page("batch", std::move(filters), tag_of("lots", system, s.next.run), after,
+                search_size(s));
+}
+
+void search_flights(step& s, std::string_view backlog, std::uint32_t part, std::string_view after) {
+  s.d.find_page("production_confirmation", {{"backlog", std::string(backlog)}},
+                tag_of(backlog, System::erp, part), after, search_size(s));
+}
+
+void start_flight_search(step& s, std::uint32_t part) {
+  for (const auto* backlog : {"open", "refused"}) search_flights(s, backlog, part, {});
+}
+
+std::vector<sr::LineT> lines_of_part(step& s, std::uint32_t part) {
+  return s.ctx.row<sr::PartRowT>("parts", part_key(System::erp, part))
+      .value_or(sr::PartRowT())
+      .lines;
+}
+
+/// Records the sums of those postings that concern the lots of the part.
+void note_flights(step& s, std::uint32_t part, const std::vector<pc::TransactionT>& postings,
+                  bool more) {
+  std::set<std::string> lots;
+  for (auto& line : lines_of_part(s, part)) lots.insert(std::move(line.batch));
+  sr::FlightSeenT event;
+  event.system = System::erp;
+  event.part = part;
+  event.more = more;
+  for (const auto& one : postings) {
+    if (!lots.contains(one.batch)) continue;
+    sr::FlightT flight;
+    flight.batch = one.batch;
+    flight.quantity = -one.quantity;
+    flight.unit = one.unit;
+    flight.refused = one.status == millrace::order::PostingStatus::refused;
+    add_flights(event.flights, {flight});
+  }
+  if (!more || !event.flights.empty()) s.emit(std::move(event));
+}
+
+/// cursor := run " " part " " number of the next posting " " order
+void continue_flights(step& s, std::string_view backlog, std::uint32_t part, std::uint64_t number,
+                      std::string_view order) {
+  s.d.continue_with(backlog, std::to_string(s.next.run) + ' ' + std::to_string(part) + ' ' +
+                                 std::to_string(number) + ' ' + std::string(order));
 }
 
 const sr::WaitingT* find_waiting(const sr::StateT& state, System system, std::uint32_t part) {
@@ -100,9 +157,7 @@ void look_for_the_rest(step& s, System system) {
   if (source == nullptr || !source->last || source->status != sr::SourceStatus::reporting) return;
   for (const auto& one : s.next.waiting)
     if (one.system == system) return;
-  std::vector<std::pair<std::string, std::string>> filters;
-  if (!s.next.material.empty()) filters.emplace_back("material", s.next.material);
-  s.d.find("batch", std::move(filters), tag_of("lots", system, s.next.run), found_max);
+  search_lots(s, system, {});
 }
 
 /// Reported in this run, at a place or over all of them.
@@ -167,10 +222,8 @@ made report_stock(step& s, const sr::ReportStockT& c) {
   s.emit(std::move(event));
   // Only the ERP gets postings from here; the others know what they report themselves.
   if (c.system == System::erp) {
-    s.d.find("production_confirmation", {{"backlog", "open"}}, tag_of("open", c.system, c.part),
-             found_max);
-    s.d.find("production_confirmation", {{"backlog", "refused"}},
-             tag_of("refused", c.system, c.part), found_max);
+    // One part at a time, so that the state holds the postings of only one.
+    if (!pages(s) || s.next.waiting.size() == 1) start_flight_search(s, c.part);
     return s.done();
   }
   compare_part(s, c.system, c.part, c.lines);  // the row is there when this has been decided
@@ -180,26 +233,49 @@ made report_stock(step& s, const sr::ReportStockT& c) {
 
 made flight_found(step& s, System system, std::uint32_t part, const answer& a) {
   if (find_waiting(s.next, system, part) == nullptr) return s.done();
-  sr::FlightSeenT event;
-  event.system = system;
-  event.part = part;
+  const auto backlog = a.tag.substr(0, a.tag.find('\x1f'));
+  std::vector<pc::TransactionT> postings;
   for (const auto id : a.found) {
     const auto* known = s.ctx.look_up<posting_reference>(id);
     if (known == nullptr) continue;
-    for (const auto& one : known->open) {
-      if (one.batch.empty()) continue;
-      auto& flight = event.flights.emplace_back();
-      flight.batch = one.batch;
-      flight.quantity = -one.quantity;
-      flight.unit = one.unit;
-      flight.refused = one.status == millrace::order::PostingStatus::refused;
-    }
+    postings.insert(postings.end(), known->open.begin(), known->open.end());
+    if (known->unlisted == 0) continue;
+    continue_flights(s, backlog, part, known->unlisted_from, id);
+    note_flights(s, part, postings, true);
+    return s.done();
   }
-  s.emit(std::move(event));
+  const bool more = a.truncated && !a.found.empty() && pages(s);
+  if (more) search_flights(s, backlog, part, a.found.back());
+  note_flights(s, part, postings, more);
   if (find_waiting(s.next, system, part)->answers < 2) return s.done();
-  const auto row = s.ctx.row<sr::PartRowT>("parts", part_key(system, part));
-  compare_part(s, system, part, row ? row->lines : std::vector<sr::LineT>());
+  compare_part(s, system, part, lines_of_part(s, part));
+  if (pages(s) && !s.next.waiting.empty()) start_flight_search(s, s.next.waiting.front().part);
   look_for_the_rest(s, system);
+  return s.done();
+}
+
+made flights_continued(step& s, const continuation& c) {
+  using enum millrace::order::PostingStatus;
+  std::istringstream cursor{std::string(c.cursor)};
+  std::uint32_t of_run = 0, part = 0;
+  std::uint64_t number = 0;
+  std::string id;
+  std::getline((cursor >> of_run >> part >> number).ignore(), id);
+  if (of_run != s.next.run || find_waiting(s.next, System::erp, part) == nullptr) return s.done();
+  const auto* known = s.ctx.look_up<posting_reference>(id);
+  const auto last = known != nullptr ? known->last_number : 0;
+  std::vector<pc::TransactionT> postings;
+  for (auto left = page_size(s.ctx); left > 0 && number <= last; --left, ++number) {
+    auto row =
+        s.ctx.look_up_row<pc::schema, pc::TransactionT>(id, "transactions", std::to_string(number));
+    if (row && row->status != posted && row->status != cancelled)
+      postings.push_back(std::move(*row));
+  }
+  note_flights(s, part, postings, true);
+  if (number <= last)
+    continue_flights(s, c.task, part, number, id);
+  else
+    search_flights(s, c.task, part, id);
   return s.done();
 }
 
@@ -208,7 +284,9 @@ made lots_found(step& s, System system, const answer& a) {
   if (source == nullptr || source->status != sr::SourceStatus::reporting) return s.done();
   sr::PartComparedT event;
   event.system = system;
-  event.truncated = a.truncated;
+  event.more = a.truncated && !a.found.empty() && pages(s);
+  event.truncated = a.truncated && !event.more;
+  if (event.more) search_lots(s, system, a.found.back());
   auto next = s.next.differences;
   for (const auto id : a.found) {
     const auto* state = s.ctx.look_up<lot_reference>(id);
@@ -256,7 +334,7 @@ void complete_when_done(step& s) {
                        ? decimal::from_units(1)
                        : decimal::scaled(decimal::from_units(1), event.matching, event.lines)
                              .value_or(decimal());
-  event.incomplete = failed;
+  event.incomplete = failed || std::ranges::any_of(s.next.sources, &sr::SourceT::truncated);
   s.emit(std::move(event));
   s.d.cancel_timer("deadline");
 }

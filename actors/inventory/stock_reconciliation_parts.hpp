@@ -29,6 +29,9 @@ using step = draft<sr::schema, apply>;
 void compare(sr::ComparedT& line, const lot::StateT* state, System system, decimal flight,
              bool refused, decimal tolerance);
 
+/// Adds `flights` to `sums`, which has one entry for each lot and unit.
+void add_flights(std::vector<sr::FlightT>& sums, const std::vector<sr::FlightT>& flights);
+
 [[nodiscard]] const sr::SourceT* find_source(const sr::StateT& state, System system);
 [[nodiscard]] std::string line_key(System system, std::string_view batch, std::string_view location,
                                    lot::StockType type);
@@ -38,6 +41,8 @@ void compare(sr::ComparedT& line, const lot::StateT* state, System system, decim
 // stock_reconciliation_parts.cpp: what the systems report, part by part
 [[nodiscard]] made report_stock(step& s, const sr::ReportStockT& c);
 [[nodiscard]] made flight_found(step& s, System system, std::uint32_t part, const answer& a);
+/// The next page of one order's open postings.
+[[nodiscard]] made flights_continued(step& s, const continuation& c);
 [[nodiscard]] made lots_found(step& s, System system, const answer& a);
 /// Ends the run when every system has reported or failed.
 void complete_when_done(step& s);

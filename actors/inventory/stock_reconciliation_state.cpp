@@ -59,6 +59,7 @@ void handed_on(sr::StateT& state, const sr::PartHandedOnT& e) {
 void flight_seen(sr::StateT& state, const sr::FlightSeenT& e) {
   for (auto& one : state.waiting) {
     if (one.system != e.system || one.part != e.part) continue;
+    if (e.more) return add_flights(one.flights, e.flights);
     ++one.answers;
     one.flights.insert(one.flights.end(), e.flights.begin(), e.flights.end());
   }
@@ -79,7 +80,7 @@ void compared(sr::StateT& state, const sr::PartComparedT& e) {
       --state.open;  // it settled itself
     }
   }
-  if (e.part != 0) return;
+  if (e.part != 0 || e.more) return;
   source->status = sr::SourceStatus::reported;
   source->truncated = e.truncated;
 }
@@ -214,6 +215,20 @@ void apply(sr::StateT& state, const sr::EventUnion& event, timestamp at) {
     if (one.status == sr::SourceStatus::asked || one.status == sr::SourceStatus::reporting)
       state.waits_for.push_back(std::string(EnumNameSystem(one.system)) + ": " +
                                 sr::EnumNameSourceStatus(one.status));
+}
+
+void add_flights(std::vector<sr::FlightT>& sums, const std::vector<sr::FlightT>& flights) {
+  for (const auto& flight : flights) {
+    const auto sum = std::ranges::find_if(sums, [&](const auto& one) {
+      return one.batch == flight.batch && one.unit == flight.unit;
+    });
+    if (sum == sums.end()) {
+      sums.push_back(flight);
+    } else {
+      sum->quantity += flight.quantity;
+      sum->refused |= flight.refused;
+    }
+  }
 }
 
 const sr::SourceT* find_source(const sr::StateT& state, System system) {

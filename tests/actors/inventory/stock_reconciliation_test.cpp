@@ -483,3 +483,50 @@ BOOST_AUTO_TEST_CASE(a_correction_that_a_run_has_seen_before_its_answer_counts_o
   BOOST_CHECK_EQUAL(g.state().open, 1u);  // B-2 is still to be seen to
   BOOST_CHECK(ledger(g, 1).status == DifferenceStatus::resolved);
 }
+
+BOOST_AUTO_TEST_CASE(every_page_of_lots_is_compared_even_after_the_deadline) {
+  const std::string lots = "lots\037wms\0371";
+  auto g = fresh();
+  g.bound(System::wms)
+      .reference<actors::batch>("B-1", lot(1))
+      .reference<actors::batch>("B-2", lot(2))
+      .when(sr::RunT(), System::ops)
+      .when(report(System::wms, {line("B-1", 1)}), System::wms)
+      .when_found(lots, {"B-1"}, true);
+  BOOST_CHECK_EQUAL(g.effects().size(), 1u);
+  g.when_timer("deadline")
+      .then_state(status(Status::collecting))
+      .when_found(lots, {"B-2"})
+      .then_state(status(Status::completed));
+  BOOST_CHECK(ledger(g, 1).line->difference == units(-2));
+}
+
+BOOST_AUTO_TEST_CASE(postings_in_flight_count_on_every_page_and_in_child_rows) {
+  using process = actors::production_confirmation;
+  const std::string open = "open\037erp\0371";
+  const auto one = posting(-1, order::PostingStatus::sent);
+  auto many = one;
+  many.unlisted = 4;
+  many.unlisted_from = 2;
+  many.last_number = 6;
+  auto g = fresh();
+  for (int n = 2; n <= 6; ++n)
+    g.reference_row<process>("order 2", "transactions", std::to_string(n),
+                             (n == 3 ? posting(-1, order::PostingStatus::posted) : one).open[0]);
+  g.bound(System::erp)
+      .rule("work.page_size", "2")
+      .reference<actors::batch>("B-1", lot(93))
+      .reference<process>("order 1", one)
+      .reference<process>("order 2", many)
+      .reference<process>("order 3", one)
+      .when(sr::RunT(), System::ops)
+      .when(report(System::erp, {line("B-1", 100)}), System::erp)
+      .when_found(open, {"order 1"}, true)
+      .when_found(open, {"order 2", "order 3"})
+      .run_continuations();
+  BOOST_CHECK_EQUAL(g.state().waiting.at(0).flights.size(), 1u);
+  answered(g, {"B-1"}, {"order 3"});
+  g.then_state(status(Status::completed));
+  BOOST_CHECK_EQUAL(g.state().matching, 1u);
+  BOOST_CHECK_EQUAL(g.state().open, 0u);
+}
