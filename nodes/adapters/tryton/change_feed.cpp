@@ -1,0 +1,200 @@
+// The queries of a sweep, and its cursor.
+#include "nodes/adapters/tryton/change_feed.hpp"
+
+#include <algorithm>
+
+#include "cluster/base/sha256.hpp"
+#include "nodes/adapters/tryton/moves.hpp"
+
+namespace millrace::connectors::tryton {
+namespace {
+
+/// One page of a sweep.
+struct sweep_window {
+  timestamp since;
+  std::int64_t after = 0;
+  std::size_t limit = 0;
+
+  /// Rows that changed themselves or in one of `parts`. A new row has no write_date, and a row's
+  /// write_date stays when a child is added.
+  [[nodiscard]] json_value changed(std::initializer_list<std::string> parts = {""}) const {
+    auto any = list("OR");
+    for (const auto& part : parts)
+      for (const auto* stamp : {"create_date", "write_date"})
+        any.push(list(part + stamp, ">=", to_datetime(since)));
+    return list(list("id", ">", after), any);
+  }
+};
+
+/// The fields and time stamps of a related record.
+std::string with_stamps(const std::string& part, std::initializer_list<std::string> names = {}) {
+  auto fields = ' ' + part + "create_date " + part + "write_date";
+  for (const auto& name : names) fields += ' ' + part + name;
+  return fields;
+}
+
+std::string latest_stamp(const json_value& value) {
+  if (value.text("__class__") == "datetime") return iso_of(value);
+  std::string latest;
+  for (const auto& item : value.items()) latest = std::max(latest, latest_stamp(item));
+  for (const auto& member : value.members()) latest = std::max(latest, latest_stamp(member.value));
+  return latest;
+}
+
+rows changed_products(session& s, const sweep_window& window) {
+  auto fields =
+      "code name lot_required default_uom default_uom.symbol default_uom.category.uoms.symbol "
+      "default_uom.category.uoms.factor" +
+      with_stamps("") + with_stamps("template.") + with_stamps("boms.") +
+      with_stamps("boms.bom.", {"active"});
+  const auto unit = s.site().unit_field;
+  for (const auto* lines : {"boms.bom.inputs.", "boms.bom.outputs."})
+    fields += with_stamps(lines, {"product.code", "quantity", unit + ".symbol", unit + ".factor"});
+  return s.page(
+      "product.product",
+      list(is("type", "goods"), window.changed({"", "template.", "boms.", "boms.bom.",
+                                                "boms.bom.inputs.", "boms.bom.outputs."})),
+      fields, window.limit);
+}
+
+/// A new lot arrives with its first receipt.
+rows changed_lots(session& s, const sweep_window& window) {
+  return s.page("stock.lot",
+                list(list("write_uid", "!=", nullptr), list("write_uid", "!=", s.site().user),
+                     window.changed()),
+                "number product.code shelf_life_expiration_date expiration_date write_date",
+                window.limit);
+}
+
+void add_parties(session& s, rows& moves, const std::string& model, const std::string& party) {
+  auto ids = list();
+  for (const auto& move : moves)
+    if (move.text("shipment").starts_with(model + ','))
+      ids.push(referenced_id(move.text("shipment")));
+  if (ids.items().empty()) return;
+  for (const auto& shipment :
+       s.all(model, list(list("id", "in", ids)), "number " + party + ".code"))
+    for (auto& move : moves) {
+      if (move.text("shipment") != reference_to(model, id_of(shipment))) continue;
+      move.set("party", field(shipment, party + ".code"));
+      move.set("document", field(shipment, "number"));
+    }
+}
+
+/// Done moves into or out of the warehouse.
+rows changed_moves(session& s, const sweep_window& window) {
+  const auto crossing = [&](std::string_view inside, std::string_view outside) {
+    const auto warehouse = list(s.site().warehouse);
+    return list(list(inside, "child_of", warehouse, "parent"),
+                list(outside, "not child_of", warehouse, "parent"));
+  };
+  auto domain = list(is("state", "done"), is("company", s.site().company), list("quantity", ">", 0),
+                     window.changed(),
+                     list("OR", crossing("from_location", "to_location"),
+                          crossing("to_location", "from_location")));
+  if (const auto from = to_date(s.endpoint().settings.text("moves_from")); !from.is_null())
+    domain.push(list("effective_date", ">=", from));
+  return s.page("stock.move", domain,
+                "internal_quantity effective_date shipment product.code product.default_uom.symbol "
+                "lot.number lot.shelf_life_expiration_date lot.expiration_date to_location.type "
+                "to_location.warehouse" +
+                    with_stamps(""),
+                window.limit);
+}
+
+void describe_moves(session& s, rows& moves) {
+  const auto own = own_moves(s, moves);
+  for (auto& move : moves) {
+    move.set("own", own.contains(id_of(move)));
+    move.set("inbound", id_of(move, "to_location.warehouse") == s.site().warehouse);
+    move.set("location", s.site().storage_code);
+  }
+  add_parties(s, moves, "stock.shipment.in", "supplier");
+  add_parties(s, moves, "stock.shipment.out", "customer");
+}
+
+/// Inputs are read until the first is posted. From then on they show what is left, not the plan.
+rows changed_productions(session& s, const sweep_window& window) {
+  auto productions =
+      s.page("production",
+             list(is("company", s.site().company), is("warehouse", s.site().warehouse),
+                  list("state", "!=", "request"), window.changed({"", "inputs."})),
+             "number state product.code quantity planned_date planned_start_date write_uid " +
+                 s.site().unit_field + ".symbol" + with_stamps(""),
+             window.limit);
+  if (productions.empty()) return productions;
+  const auto plans =
+      s.all("production",
+            list(list("id", "in", ids_of(productions)),
+                 list("inputs", "not where", list(is("state", "done")))),
+            "id" + with_stamps("inputs.", {"state", "internal_quantity", "product.code",
+                                           "product.default_uom.symbol"}));
+  for (auto& production : productions) {
+    production.set("own", id_of(production, "write_uid") == s.site().user);
+    for (const auto& plan : plans)
+      if (id_of(plan) == id_of(production)) production.set("inputs.", field(plan, "inputs."));
+  }
+  return productions;
+}
+
+struct swept_model {
+  std::string_view name;
+  rows (*read)(session&, const sweep_window&);
+};
+constexpr swept_model swept_models[] = {{"product.product", changed_products},
+                                        {"stock.move", changed_moves},
+                                        {"stock.lot", changed_lots},
+                                        {"production", changed_productions}};
+
+/// A done move is one fact, even if Tryton later rewrites its cost.
+std::string record_key(std::string_view model, const json_value& row) {
+  const auto reference = reference_to(model, id_of(row));
+  return model == "stock.move" ? reference : reference + '@' + sha256_hex(row.dump()).substr(0, 16);
+}
+
+}  // namespace
+
+result<input_page> change_feed::poll(session& s, const std::string& cursor) {
+  const auto position = json_value::parse(cursor.empty() ? "{}" : cursor);
+  if (!position) return position.error();
+  const auto since = field(*position, "since").integer();
+  auto next = field(*position, "next").integer();
+  auto model = static_cast<std::size_t>(field(*position, "model").integer());
+  sweep_window window{timestamp::from_micros(since), field(*position, "after").integer(),
+                      static_cast<std::size_t>(s.endpoint().settings.integer("page_size"))};
+  const auto overlap = s.endpoint().settings.integer("overlap_s") * timestamp::scale_us;
+  std::erase_if(seen_, [&](const auto& entry) { return entry.second < since - overlap; });
+  offered_.clear();
+  s.begin();
+  input_page page{{}, cursor};
+  bool idle = next == 0;
+  while (s.ok() && model < std::size(swept_models) && page.records.size() < window.limit) {
+    const auto name = swept_models[model].name;
+    auto found = swept_models[model].read(s, window);
+    if (next == 0) next = (s.server_time().micros() / overlap - 1) * overlap;
+    idle &= found.empty();
+    window.after = found.size() < window.limit ? 0 : id_of(found.back());
+    if (window.after == 0) ++model;
+    std::erase_if(found, [&](const auto& row) { return seen_.contains(record_key(name, row)); });
+    if (name == "stock.move") describe_moves(s, found);
+    for (auto& row : found) {
+      const auto key = record_key(name, row);
+      const auto version = latest_stamp(row);
+      if (const auto at = timestamp::parse(version); at && at->micros() >= next)
+        offered_[key] = at->micros();
+      row.set("model", name);
+      row.set("version", version);
+      page.records.push_back({key, row.dump(), reference_to(name, id_of(row))});
+    }
+  }
+  if (!s.ok()) return error{"client.connection", s.failed()->detail};
+  page.more = model < std::size(swept_models);
+  if (page.more)
+    page.cursor =
+        dict({{"since", since}, {"next", next}, {"model", model}, {"after", window.after}}).dump();
+  else if (!idle || next < since)  // an idle endpoint writes nothing to the journal
+    page.cursor = dict({{"since", next}}).dump();
+  return page;
+}
+
+}  // namespace millrace::connectors::tryton

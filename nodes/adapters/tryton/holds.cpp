@@ -1,0 +1,171 @@
+// The three parts of a block in Tryton: assignments, location and shelf life date.
+#include "nodes/adapters/tryton/holds.hpp"
+
+#include <algorithm>
+
+namespace millrace::connectors::tryton {
+namespace {
+
+constexpr std::string_view saved_date_label = "on hold; the shelf life date was ";
+
+/// Each plant that holds the lot keeps a note with the real date. The last one restores it.
+void set_expired(session& s, const json_value& record, bool expired) {
+  const auto resource = reference_to("stock.lot", id_of(record));
+  const auto pattern = "Millrace %: " + std::string(saved_date_label) + '%';
+  const auto notes =
+      s.all("ir.note", list(is("resource", resource), list("message", "like", pattern)), "message");
+  auto own = notes;
+  std::erase_if(
+      own, [&](const auto& note) { return !note.text("message").starts_with(s.note_prefix()); });
+  auto real = iso_of(field(record, "shelf_life_expiration_date"));
+  const bool was_expired = real == hold_date;
+  if (was_expired && !notes.empty()) {
+    const auto message = notes.back().text("message");
+    real = message.substr(message.rfind(' ') + 1);
+  }
+  const auto write = [&](std::string_view date) {
+    s.call("stock.lot.write",
+           list(list(id_of(record)), dict({{"shelf_life_expiration_date", to_date(date)}})));
+  };
+  if (expired) {
+    if (own.empty() || !was_expired)
+      s.create("ir.note", dict({{"resource", resource},
+                                {"message", s.note_prefix() + std::string(saved_date_label) +
+                                                (real.empty() ? "empty" : real)}}));
+    if (!was_expired) write(hold_date);
+  } else if (!own.empty()) {
+    if (was_expired && own.size() == notes.size()) write(real);
+    s.call("ir.note.delete", list(ids_of(own)));
+  }
+}
+
+/// A transfer of an interrupted attempt must not complete after the stock has been counted.
+void delete_unfinished_transfers(session& s, const linked_lot& lot) {
+  const auto at_hold =
+      list("OR", is("from_location", s.site().hold), is("to_location", s.site().hold));
+  const auto drafts =
+      s.all("stock.move",
+            list(list("lot", "in", ids_of(lot.records)), at_hold, is("state", "draft"),
+                 is("create_uid", s.site().user), is("shipment", nullptr),
+                 is("production_input", nullptr), is("production_output", nullptr)),
+            "id");
+  if (drafts.empty()) return;
+  s.call("stock.move.delete", list(ids_of(drafts)));
+  if (const auto why = s.take_rejection()) s.fail(fault::not_yet, *why);
+}
+
+struct blocked_stock {
+  decimal total;  // in the hold location
+  decimal own;    // of that, put there by this plant
+  /// What this plant has taken from each place and not returned.
+  std::map<stock_place, decimal> taken_from;
+};
+
+blocked_stock blocked_in(session& s, const lot_ledger& ledger) {
+  const auto hold = s.site().hold;
+  auto moves = ledger.done;
+  std::erase_if(moves, [&](const auto& move) {
+    return id_of(move, "from_location") != hold && id_of(move, "to_location") != hold;
+  });
+  const auto own = own_moves(s, moves);
+  blocked_stock blocked;
+  for (const auto& move : moves) {
+    const bool enters = id_of(move, "to_location") == hold;
+    const auto quantity = s.quantity(move, "internal_quantity");
+    const auto change = enters ? quantity : -quantity;
+    blocked.total += change;
+    if (own.contains(id_of(move))) {
+      blocked.own += change;
+      const auto& other = field(move, enters ? "from_location." : "to_location.");
+      if (id_of(other, "warehouse") == s.site().warehouse)
+        blocked.taken_from[{id_of(move, "lot"), id_of(other)}] += change;
+    }
+    blocked.own = std::max(decimal(), std::min(blocked.own, blocked.total));
+  }
+  return blocked;
+}
+
+/// The quantity to block, rounded up to what the product's unit can express.
+decimal target_of(const linked_lot& lot) {
+  const auto step = from_float(field(lot.product, "default_uom.rounding")).value_or(decimal());
+  const auto rest = step.is_positive() ? lot.ours.blocked.micros() % step.micros() : 0;
+  return rest == 0 ? lot.ours.blocked : lot.ours.blocked + step - decimal::from_micros(rest);
+}
+
+/// Makes one transfer towards the target. False if none is needed or possible.
+bool transfer_once(session& s, const linked_lot& lot, lot_ledger& ledger,
+                   const blocked_stock& blocked) {
+  const auto hold = s.site().hold;
+  const auto missing = target_of(lot) - blocked.own;
+  if (lot.ours.held_whole || missing.is_positive()) {
+    for (const auto& [place, there] : ledger.stock) {
+      if (place.location == hold || !there.is_positive()) continue;
+      relocate(s, lot, ledger, place, hold, lot.ours.held_whole ? there : std::min(there, missing));
+      return true;
+    }
+    return false;
+  }
+  for (const auto& [place, taken] : blocked.taken_from) {
+    const auto quantity = std::min({taken, -missing, ledger.stock[{place.lot, hold}]});
+    if (!quantity.is_positive()) continue;
+    relocate(s, lot, ledger, {place.lot, hold}, place.location, quantity);
+    return true;
+  }
+  return false;
+}
+
+/// Puts documents back to waiting whose assigned stock has gone to the hold location. Returns one
+/// that Tryton does not put back, such as a packed shipment.
+std::string withdraw_assignments(session& s, lot_ledger& ledger) {
+  std::string stuck;
+  for (const auto& move : ledger.assigned) {
+    auto& left = ledger.stock[{id_of(move, "lot"), id_of(move, "from_location")}];
+    if (const auto quantity = s.quantity(move, "internal_quantity"); quantity <= left) {
+      left -= quantity;
+      continue;
+    }
+    const auto production = id_of(move, "production_input");
+    const auto document =
+        production != 0 ? reference_to("production", production) : move.text("shipment");
+    if (document.empty())
+      s.transition("stock.move", id_of(move), "draft");
+    else if (s.transition(document.substr(0, document.find(',')), referenced_id(document),
+                          "wait") != "waiting")
+      stuck = document;
+  }
+  return stuck;
+}
+
+}  // namespace
+
+decimal align_blocked_stock(session& s, const linked_lot& lot) {
+  if (!s.ok() || lot.records.empty()) return {};
+  const auto policy = s.endpoint().settings.text("expire_held_lots");
+  const bool any = lot.ours.held_whole || lot.ours.blocked.is_positive();
+  const bool whole = lot.ours.held_whole || (any && lot.ours.blocked == lot.ours.total);
+  const bool expired = policy == "always" ? any : policy == "whole" && whole;
+  for (const auto& record : lot.records) set_expired(s, record, expired);
+  // A closed stock period freezes the date. The stock is moved all the same.
+  const auto date_rejected = s.take_rejection();
+  delete_unfinished_transfers(s, lot);
+  lot_ledger ledger;
+  blocked_stock blocked;
+  do {
+    ledger = read_ledger(s, lot);
+    blocked = blocked_in(s, ledger);
+  } while (s.ok() && transfer_once(s, lot, ledger, blocked));
+  if (any)
+    if (const auto stuck = withdraw_assignments(s, ledger); !stuck.empty() && !expired)
+      s.fail(fault::not_yet,
+             stuck + " can still ship lot " + lot.ours.number + ". Cancel it in Tryton.");
+  if (date_rejected) s.fail(fault::rejected, *date_rejected);
+  return blocked.total;
+}
+
+void align_after(session& s, const linked_lot& lot, const json_value& move) {
+  if (lot.ours.held_whole || lot.ours.blocked.is_positive() ||
+      id_of(move, "from_location") == s.site().hold)
+    align_blocked_stock(s, lot);
+}
+
+}  // namespace millrace::connectors::tryton

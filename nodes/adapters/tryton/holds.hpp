@@ -1,0 +1,16 @@
+// Makes Tryton block what Millrace blocks. A delivery only names the lot; the lot's current state
+// decides what moves. Overlapping, repeated and late holds therefore all end in the same stock.
+#pragma once
+
+#include "nodes/adapters/tryton/lot_stock.hpp"
+
+namespace millrace::connectors::tryton {
+
+/// Moves stock into or out of the hold location, withdraws assignments, and sets or restores the
+/// shelf life date. Never frees stock that someone else put there. Returns the blocked quantity.
+decimal align_blocked_stock(session& s, const linked_lot& lot);
+
+/// The same after a posting, if the posting's `move` can have changed anything.
+void align_after(session& s, const linked_lot& lot, const json_value& move);
+
+}  // namespace millrace::connectors::tryton

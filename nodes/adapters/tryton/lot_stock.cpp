@@ -1,0 +1,143 @@
+// Finds where a lot is in the warehouse and books against that location.
+#include "nodes/adapters/tryton/lot_stock.hpp"
+
+#include <algorithm>
+
+#include "schemas/time_zone.hpp"
+
+namespace millrace::connectors::tryton {
+namespace {
+
+rows find_lot_records(session& s, const linked_lot& lot) {
+  return s.all("stock.lot", list(is("number", lot.ours.number), is("product", id_of(lot.product))),
+               "quantity shelf_life_expiration_date",
+               dict({{"locations", list(s.site().storage)}, {"with_childs", false}}));
+}
+
+std::int64_t ensure_lot(session& s, linked_lot& lot) {
+  if (lot.records.empty() && !lot.ours.number.empty()) {
+    auto values = dict({{"number", lot.ours.number}, {"product", id_of(lot.product)}});
+    const auto zone = s.endpoint().reader->time_zone();
+    if (!zone) s.fail(fault::not_yet, zone.error().detail);
+    if (zone && lot.ours.expires.given())
+      for (const auto* name : {"shelf_life_expiration_date", "expiration_date"})
+        values.set(name, to_date(local_date(lot.ours.expires, *zone)));
+    s.create("stock.lot", values);
+    lot.records = find_lot_records(s, lot);
+  }
+  return lot.records.empty() ? 0 : id_of(lot.records.front());
+}
+
+void wait_for_stock(session& s, const std::string& what, decimal available, decimal needed) {
+  s.fail(fault::not_yet, "Tryton has " + available.to_string() + " of " + what +
+                             ", but the posting needs " + needed.to_string() + '.');
+}
+
+stock_place source_without_lot(session& s, const json_value& product, decimal quantity) {
+  if (!field(product, "consumable").truth())
+    for (const auto& row : s.all("product.product", list(is("id", id_of(product))), "quantity",
+                                 dict({{"locations", list(s.site().warehouse)}})))
+      if (s.quantity(row) < quantity)
+        wait_for_stock(s, product.text("code"), s.quantity(row), quantity);
+  return {0, s.site().storage};
+}
+
+/// A place with the whole quantity. Stock in several bins is first brought together, so that one
+/// posting stays one move.
+stock_place source_of(session& s, const linked_lot& lot, decimal quantity, bool from_blocked) {
+  if (lot.ours.number.empty()) return source_without_lot(s, lot.product, quantity);
+  for (const auto& record : lot.records)
+    if (!from_blocked && s.quantity(record) >= quantity) return {id_of(record), s.site().storage};
+  while (s.ok()) {
+    const auto ledger = read_ledger(s, lot);
+    std::map<std::int64_t, decimal> totals;
+    std::vector<std::pair<stock_place, decimal>> places;
+    for (const auto& [place, there] : ledger.stock) {
+      totals[place.lot] += there;
+      if (there.is_positive()) places.emplace_back(place, there);
+    }
+    std::ranges::stable_sort(places, std::greater(), [&](const auto& entry) {
+      const bool preferred = (entry.first.location == s.site().hold) == from_blocked;
+      return std::tuple(totals[entry.first.lot], entry.first.lot, preferred, entry.second);
+    });
+    const auto available = places.empty() ? decimal() : totals[places[0].first.lot];
+    if (places.empty() || available < quantity) {
+      wait_for_stock(s, "lot " + lot.ours.number, available, quantity);
+      break;
+    }
+    for (const auto& [place, there] : places)
+      if (there >= quantity) return place;
+    if (places[1].first.location == s.site().hold)
+      std::swap(places[0], places[1]);  // never unblock
+    relocate(s, lot, ledger, places[1].first, places[0].first.location,
+             std::min(places[1].second, quantity - places[0].second));
+  }
+  return {};
+}
+
+}  // namespace
+
+linked_lot link_lot(session& s, const std::string& material, const std::string& batch) {
+  linked_lot lot;
+  auto ours = read_plant_lot(*s.endpoint().reader, batch);
+  if (ours)
+    lot.ours = *std::move(ours);
+  else
+    s.fail(fault::not_yet, "Lot " + batch + " could not be read: " + ours.error().detail);
+  lot.product = find_product(s, lot.ours.material.empty() ? material : lot.ours.material);
+  if (!lot.ours.number.empty()) lot.records = find_lot_records(s, lot);
+  return lot;
+}
+
+lot_ledger read_ledger(session& s, const linked_lot& lot) {
+  lot_ledger ledger;
+  const auto domain = list(list("lot", "in", ids_of(lot.records)), is("company", s.site().company),
+                           list("state", "in", list("assigned", "done")));
+  for (auto& move : s.all("stock.move", domain,
+                          "state lot internal_quantity shipment production_input from_location "
+                          "to_location from_location.warehouse to_location.warehouse")) {
+    const bool takes = id_of(move, "from_location.warehouse") == s.site().warehouse;
+    const bool puts = id_of(move, "to_location.warehouse") == s.site().warehouse;
+    if (move.text("state") == "assigned") {
+      if (takes) ledger.assigned.push_back(std::move(move));
+      continue;
+    }
+    const auto quantity = s.quantity(move, "internal_quantity");
+    if (takes) ledger.stock[{id_of(move, "lot"), id_of(move, "from_location")}] -= quantity;
+    if (puts) ledger.stock[{id_of(move, "lot"), id_of(move, "to_location")}] += quantity;
+    if (takes || puts) ledger.done.push_back(std::move(move));
+  }
+  return ledger;
+}
+
+void relocate(session& s, const linked_lot& lot, const lot_ledger& seen, stock_place from,
+              std::int64_t to, decimal quantity) {
+  const auto reference = "lot " + lot.ours.id + " transfer " + std::to_string(seen.done.size()) +
+                         " after move " + seen.done.back().text("id");
+  const auto id =
+      id_of(book_move(s, reference, {lot.product, from.lot, quantity, from.location, to}));
+  if (std::ranges::any_of(seen.done, [&](const auto& move) { return id_of(move) == id; }))
+    s.fail(fault::server, "The moves of lot " + lot.ours.number + " were altered in Tryton.");
+}
+
+json_value post_stock(session& s, linked_lot& lot, const stock_posting& posting) {
+  auto booked = find_booked(s, posting.reference);
+  if (!s.ok()) return {};
+  if (booked.is_null()) {
+    s.may_have_booked = false;
+    const auto quantity = in_default_unit(s, lot.product, posting.quantity, posting.unit);
+    const auto place = posting.inbound ? stock_place{ensure_lot(s, lot), posting.destination != 0
+                                                                             ? posting.destination
+                                                                             : s.site().storage}
+                                       : source_of(s, lot, quantity, posting.from_blocked);
+    if (!s.ok()) return {};
+    move_request move{lot.product,    place.lot,           quantity,
+                      place.location, posting.counterpart, posting.date};
+    if (posting.inbound) std::swap(move.from, move.to);
+    booked = book_move(s, posting.reference, move);
+  }
+  s.may_have_booked = s.ok() || s.failed()->what != fault::rejected;
+  return booked;
+}
+
+}  // namespace millrace::connectors::tryton

@@ -1,0 +1,53 @@
+// Reads a lot with the same rules that stock reconciliation applies to the ERP.
+#include "nodes/adapters/tryton/plant_lot.hpp"
+
+#include "actors/inventory/stock.hpp"
+#include "actors/inventory/stock_reconciliation_parts.hpp"
+#include "schemas/json.hpp"
+
+namespace millrace::connectors::tryton {
+
+result<json_value> state_or_null(plant_reader& plant, std::string_view kind, std::string_view id) {
+  auto state = plant.state(kind, id);
+  if (!state && state.error().code == "actor.unknown") return json_value();
+  return state;
+}
+
+result<plant_lot> read_plant_lot(plant_reader& plant, const std::string& id) {
+  const auto json = state_or_null(plant, "batch", id);
+  if (!json) return json.error();
+  plant_lot lot{id, json->text("material"), json->text("erp_id")};
+  const bool anonymous =
+      !lot.material.empty() && (id == lot.material || id.starts_with(lot.material + '~'));
+  if (lot.number.empty() && !anonymous) lot.number = id;
+  if (lot.material.empty()) return lot;
+  const auto& model = schema_model::built_in();
+  const auto table = json_to_table(model, model.kind("batch")->state, json->dump());
+  if (!table) return table.error();
+  const auto state = unpack_table<batch::StateT>(*table);
+  lot.expires = state.expires;
+  lot.held_whole = actors::held_whole(state);
+  for (const auto type : batch::EnumValuesStockType()) {
+    const auto quantity = actors::reconciliations::stock_as_seen(state, System::erp, type, {});
+    lot.total += quantity;
+    if (type == batch::StockType::blocked)
+      lot.blocked = quantity;
+    else if (type != batch::StockType::unrestricted && quantity.is_positive())
+      lot.other_types[batch::EnumNameStockType(type)] = quantity;
+  }
+  return lot;
+}
+
+result<plant_lot> match_plant_lot(plant_reader& plant, const std::string& number,
+                                  const std::string& material) {
+  if (number.empty()) return read_plant_lot(plant, material);
+  auto lot = read_plant_lot(plant, number);
+  if (!lot || lot->material == material) return lot;
+  const auto aliases = plant.find("batch", "erp_id", number);
+  if (!aliases) return aliases.error();
+  for (const auto& id : *aliases)
+    if (auto alias = read_plant_lot(plant, id); !alias || alias->material == material) return alias;
+  return lot->material.empty() ? lot : read_plant_lot(plant, number + '@' + material);
+}
+
+}  // namespace millrace::connectors::tryton

@@ -1,0 +1,33 @@
+// A lot as Millrace has it, reduced to what Tryton has to mirror.
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "nodes/adapters/connector.hpp"
+
+namespace millrace::connectors::tryton {
+
+struct plant_lot {
+  std::string id;
+  std::string material = {};  // empty = Millrace does not have the lot
+  std::string number = {};    // in Tryton; empty = stock without a lot
+  timestamp expires = {};
+  bool held_whole = false;
+  decimal total = {};
+  decimal blocked = {};  // held, or in blocked stock
+  /// Stock of the types that Tryton cannot tell from unrestricted stock, by type.
+  std::map<std::string, decimal> other_types = {};
+};
+
+/// Errors are temporary.
+[[nodiscard]] result<plant_lot> read_plant_lot(plant_reader& plant, const std::string& id);
+/// The lot for a Tryton lot number. Numbers are not unique there: if another material has taken the
+/// number, the id is "<number>@<material>". Stock without a number is the material's anonymous lot.
+[[nodiscard]] result<plant_lot> match_plant_lot(plant_reader& plant, const std::string& number,
+                                                const std::string& material);
+/// An actor's state, or null if the actor does not exist.
+[[nodiscard]] result<json_value> state_or_null(plant_reader& plant, std::string_view kind,
+                                               std::string_view id);
+
+}  // namespace millrace::connectors::tryton

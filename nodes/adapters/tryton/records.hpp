@@ -1,0 +1,12 @@
+// Turns the records of the change feed into commands. Does not contact Tryton.
+#pragma once
+
+#include "nodes/adapters/connector.hpp"
+
+namespace millrace::connectors::tryton {
+
+/// An error means that the plant could not be read.
+[[nodiscard]] result<mapped_record> map_record(const endpoint_context& endpoint,
+                                               std::string_view content);
+
+}  // namespace millrace::connectors::tryton

@@ -1,0 +1,229 @@
+// Transport, login and error classes of Tryton's JSON-RPC.
+#include "nodes/adapters/tryton/session.hpp"
+
+#include <ctime>
+#include <utility>
+
+#include "nodes/adapters/rest/guarded_client.hpp"
+#include "nodes/adapters/rest/rest_settings.hpp"
+#include "nodes/adapters/webhook_signature.hpp"
+#include "schemas/text.hpp"
+
+namespace millrace::connectors::tryton {
+namespace {
+
+constexpr std::size_t rows_per_request = 500;
+constexpr int rounds_per_call_max = 8;  // one for each warning or expired session
+
+std::string text_at(const json_value& value, std::string_view pointer) {
+  const auto* found = value.at(pointer);
+  return found != nullptr ? found->text() : std::string();
+}
+
+json_value words_of(std::string_view text) {
+  auto words = list();
+  for (std::size_t at = 0; at < text.size();) {
+    const auto end = std::min(text.find(' ', at), text.size());
+    words.push(text.substr(at, end - at));
+    at = end + 1;
+  }
+  return words;
+}
+
+}  // namespace
+
+session::session(endpoint_context endpoint, std::shared_ptr<guarded_client> client)
+    : endpoint_(std::move(endpoint)),
+      client_(std::move(client)),
+      database_path_('/' + percent_encode(endpoint_.settings.text("database")) + '/') {}
+
+result<session> session::open(const endpoint_context& endpoint) {
+  const auto& settings = endpoint.settings;
+  if (auto valid = check_http_url(settings.text("url")); !valid) return valid.error();
+  if (endpoint.system != System::erp)
+    return error{"config.invalid", "A tryton endpoint must have the system erp."};
+  if (settings.has("moves_from") && to_date(settings.text("moves_from")).is_null())
+    return error{"config.invalid", "moves_from must be a date such as 2026-12-24."};
+  for (const auto& entry : settings.list("units"))
+    if (const auto at = entry.find('=');
+        at == std::string::npos || !is_unit_code(entry.substr(at + 1)))
+      return error{"config.invalid",
+                   "units: '" + entry + "' is not SYMBOL=CODE with a UN/ECE code."};
+  auto client = guarded_client::open(http_transport_of(settings, endpoint.allow_loopback));
+  if (!client) return client.error();
+  return session(endpoint, *std::move(client));
+}
+
+void session::begin() {
+  // After a failure the server may have been upgraded or its configuration corrected.
+  const bool stale = site_.warehouse == 0 || (failure_ && failure_->what != fault::not_yet);
+  failure_.reset();
+  if (authorization_.empty()) log_in();
+  if (stale) resolve_site();
+}
+
+void session::fail(fault what, std::string detail) {
+  if (ok()) failure_ = failure{what, std::move(detail)};
+}
+
+std::optional<std::string> session::take_rejection() {
+  if (ok() || failure_->what != fault::rejected) return std::nullopt;
+  return std::exchange(failure_, std::nullopt)->detail;
+}
+
+json_value session::post(const std::string& path, const std::string& method,
+                         const json_value& params) {
+  if (!ok()) return {};
+  http_request request{"POST",
+                       join_url(endpoint_.settings.text("url"), path),
+                       {{"Content-Type", "application/json"}},
+                       dict({{"id", 1}, {"method", method}, {"params", params}}).dump(),
+                       endpoint_.settings.integer("timeout_ms")};
+  const bool in_session = method.starts_with("model.");
+  if (in_session) request.headers.emplace_back("Authorization", authorization_);
+  const auto response = client_->send(request);
+  const auto status = "Tryton returned HTTP " + std::to_string(response.status) + " for " + method;
+  if (response.status == 0) {
+    fail(fault::unreachable, "No response from Tryton: " + response.failure);
+  } else if (response.status == 401 && in_session) {
+    authorization_.clear();
+  } else if (response.status >= 500) {
+    fail(response.status == 500 ? fault::server : fault::unreachable, status + '.');
+  } else if (!response.ok()) {
+    fail(fault::setup, status + ". Check url, database, username and password.");
+  } else if (auto body = json_value::parse(response.body);
+             body && (body->has("result") || body->has("error"))) {
+    const auto date = curl_getdate(response.header("date").c_str(), nullptr);
+    server_time_ =
+        timestamp::from_micros((date > 0 ? date : std::time(nullptr)) * timestamp::scale_us);
+    return *std::move(body);
+  } else {
+    fail(fault::unreachable, "The response to " + method + " is not complete JSON-RPC.");
+  }
+  return {};
+}
+
+void session::log_in() {
+  const auto name = endpoint_.settings.text("username");
+  const auto response = post(database_path_, "common.db.login",
+                             list(name, dict({{"password", endpoint_.settings.text("password")}})));
+  const auto key = text_at(response, "/result/1");
+  if (key.empty())
+    return fail(fault::setup,
+                "Tryton did not log in " + name + ": " + text_at(response, "/error/0"));
+  site_.user = response.at("/result/0")->integer();
+  authorization_ = "Session " + encode_base64(name + ':' + std::to_string(site_.user) + ':' + key);
+}
+
+void session::resolve_site() {
+  site_.version = post("/", "common.server.version", list()).text("result");
+  site_.unit_field = site_.version.starts_with("6.") ? "uom" : "unit";
+  const auto user = one("res.user", list(is("id", site_.user)), "company company.currency",
+                        "such user", fault::setup);
+  site_.company = id_of(user, "company");
+  site_.currency = id_of(user, "company.currency");
+  if (site_.company == 0) fail(fault::setup, "The Tryton user has no current company.");
+  const auto code = endpoint_.settings.text("warehouse");
+  const auto warehouse = one("stock.location", list(is("type", "warehouse"), is("code", code)),
+                             "storage_location storage_location.code input_location "
+                             "output_location production_output_location lost_found_location",
+                             "warehouse with the code " + code, fault::setup);
+  site_.storage = id_of(warehouse, "storage_location");
+  site_.storage_code = field(warehouse, "storage_location.code").text();
+  site_.output = field(warehouse, "production_output_location").integer(site_.storage);
+  site_.lost_found = id_of(warehouse, "lost_found_location");
+  const auto hold = endpoint_.settings.text("hold_location");
+  const auto in_use = list(site_.storage, site_.output, id_of(warehouse, "input_location"),
+                           id_of(warehouse, "output_location"));
+  site_.hold = id_of(one(
+      "stock.location",
+      list(is("type", "storage"), is("code", hold), is("parent", id_of(warehouse)),
+           list("id", "not in", in_use)),
+      "id", "separate storage location with the code " + hold + " directly under warehouse " + code,
+      fault::setup));
+  site_.warehouse = ok() ? id_of(warehouse) : 0;
+  if (const auto why = take_rejection()) fail(fault::setup, *why);
+}
+
+void session::fail_with(const json_value& reported) {
+  const auto type = text_at(reported, "/0");
+  if (type == "UserError")
+    fail(fault::rejected, "Tryton: " + text_at(reported, "/1/0"));
+  else if (type == "ConcurrencyException" || type == "database is locked")
+    fail(fault::not_yet, "The request collided with another transaction in Tryton.");
+  else
+    fail(fault::server, "Tryton failed: " + type);
+}
+
+json_value session::call(std::string_view method, json_value params, json_value context) {
+  if (site_.company != 0) context.set("company", site_.company);
+  context.set("language", "en");  // unit symbols are translated
+  if (!context.has("active_test")) context.set("active_test", false);
+  params.push(std::move(context));
+  for (int round = 0; round < rounds_per_call_max && ok(); ++round) {
+    if (authorization_.empty()) log_in();
+    const auto response = post(database_path_, "model." + std::string(method), params);
+    if (response.has("result")) return field(response, "result");
+    if (text_at(response, "/error/0") == "UserWarning" && method != "res.user.warning.create")
+      create("res.user.warning", dict({{"user", site_.user},
+                                       {"name", text_at(response, "/error/1/0")},
+                                       {"always", true}}));
+    else if (!response.is_null())
+      fail_with(field(response, "error"));
+  }
+  fail(fault::server,
+       "Tryton keeps asking for a login or a confirmation for " + std::string(method) + '.');
+  return {};
+}
+
+rows session::page(std::string_view model, const json_value& domain, std::string_view fields,
+                   std::size_t limit, const json_value& context) {
+  const auto found =
+      call(std::string(model) + ".search_read",
+           list(domain, 0, limit, list(list("id", "ASC")), words_of(fields)), context);
+  if (!found.is_array()) fail(fault::unreachable, "Tryton did not return a list of records.");
+  return found.items();
+}
+
+rows session::all(std::string_view model, const json_value& domain, std::string_view fields,
+                  const json_value& context) {
+  rows found;
+  for (;;) {
+    const auto after = list("id", ">", found.empty() ? 0 : id_of(found.back()));
+    const auto next = page(model, list(domain, after), fields, rows_per_request, context);
+    found.insert(found.end(), next.begin(), next.end());
+    if (next.size() < rows_per_request) return found;
+  }
+}
+
+json_value session::one(std::string_view model, const json_value& domain, std::string_view fields,
+                        const std::string& what, fault otherwise) {
+  auto found = page(model, domain, fields, 2);
+  // An archived record may share its code with an active one.
+  if (found.size() > 1) found = page(model, domain, fields, 2, dict({{"active_test", true}}));
+  if (found.size() == 1) return std::move(found.front());
+  fail(otherwise, (found.empty() ? "Tryton has no " : "Tryton has more than one ") + what + '.');
+  return {};
+}
+
+std::int64_t session::create(std::string_view model, const json_value& values) {
+  const auto ids = call(std::string(model) + ".create", list(list(values)));
+  if (!ids.items().empty()) return ids.items().front().integer();
+  fail(fault::unreachable, "Tryton did not return the new record.");
+  return 0;
+}
+
+std::string session::transition(std::string_view model, std::int64_t id, std::string_view step) {
+  call(std::string(model) + '.' + std::string(step), list(list(id)));
+  return one(model, list(is("id", id)), "state", reference_to(model, id), fault::not_yet)
+      .text("state");
+}
+
+decimal session::quantity(const json_value& row, std::string_view name) {
+  const auto value = from_float(field(row, name));
+  if (!value)
+    fail(fault::rejected, "Tryton's quantity '" + row.text(name) + "' does not fit six decimals.");
+  return value.value_or(decimal());
+}
+
+}  // namespace millrace::connectors::tryton
