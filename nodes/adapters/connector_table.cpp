@@ -3,11 +3,14 @@
 #include <algorithm>
 
 #include "nodes/adapters/connector.hpp"
+#include "nodes/adapters/tryton/tryton_connector.hpp"
 
 namespace millrace::connectors {
 
 std::span<const connector> all_connectors() {
-  static const std::vector<connector> table = {};
+  static const std::vector<connector> table = {
+      tryton_connector(),
+  };
   return table;
 }
 
