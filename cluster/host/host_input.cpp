@@ -194,7 +194,12 @@ bool plant_host::answer_from_window(const request& r, hash128 id, std::uint64_t 
     return true;
   }
   window_hit hit;
-  if (!window_.find(id, hit)) {
+  bool known = window_.find(id, hit);
+  if (!known) {  // release 0.1 kept the quotes of a quoted Idempotency-Key
+    id = command_key(r.from.name, options_.plant, '"' + r.key + '"');
+    known = window_.find(id, hit);
+  }
+  if (!known) {
     if (!window_.expired(r.key, now)) return false;
     refuse_request(r, sink, "command.expired", "the key was made before what the plant remembers");
     return true;

@@ -821,6 +821,13 @@ BOOST_AUTO_TEST_CASE(a_command_beyond_its_limit_is_refused_before_it_is_decided)
   BOOST_TEST(w->replies.at(w->submit(std::move(fits))).code.empty());
 }
 
+BOOST_AUTO_TEST_CASE(a_key_that_was_stored_with_its_quotes_still_replays) {
+  auto w = host_harness::make();
+  w->submit(w->make_request("1", command::add, 1, {}, "\"k-1\""));
+  BOOST_TEST(w->replies.at(w->submit(w->make_request("1", command::add, 1, {}, "k-1"))).replayed);
+  BOOST_TEST(w->value("1") == 1);
+}
+
 BOOST_AUTO_TEST_CASE(callers_who_wait_for_one_pending_command_are_bounded) {
   auto w = host_harness::make();
   w->send("2", command::add, 5);
