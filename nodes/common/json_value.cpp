@@ -5,6 +5,7 @@
 #include <charconv>
 #include <optional>
 
+#include "schemas/byte_order_mark.hpp"
 #include "schemas/json.hpp"
 #include "schemas/simdjson.hpp"
 
@@ -142,7 +143,9 @@ json_value json_value::make_object(
 }
 
 result<json_value> json_value::parse(std::string_view text, std::size_t depth_max) {
-  simdjson::padded_string padded(text);
+  const auto content = skip_byte_order_mark(text);
+  if (!content) return content.error();
+  simdjson::padded_string padded(*content);
   thread_local simdjson::ondemand::parser usual;  // keeps its buffers, some times what it has read
   simdjson::ondemand::parser large;
   auto& parser = text.size() > kept_bytes_max ? large : usual;

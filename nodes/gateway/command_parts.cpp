@@ -5,6 +5,7 @@
 
 #include "nodes/common/json_value.hpp"
 #include "nodes/common/utf8.hpp"
+#include "schemas/byte_order_mark.hpp"
 
 namespace millrace::gateway {
 namespace {
@@ -23,6 +24,9 @@ std::string_view process_in(std::string_view events) {
 
 /// Makes the table of a command from JSON text; an empty body is {}.
 result<bytes> table_of(const core& g, const table_model& command, std::string_view body) {
+  const auto content = skip_byte_order_mark(body);
+  if (!content) return content.error();
+  body = *content;
   if (!is_utf8(body)) return error{"request.not_utf8", "the body is not UTF-8"};
   return json_to_table(g.model, command, body.empty() ? std::string_view("{}") : body);
 }
