@@ -57,12 +57,13 @@ struct decided {
   bool spoilt = false;  // an event could not be evolved: the state is worth nothing any more
 };
 
-inline constexpr std::size_t state_bytes_max = 256 * 1024;
 /// Kinds with a schema may hold a plan of thousands of lines. What grows with use goes into rows.
 inline constexpr std::size_t schema_state_bytes_max = 8 * 1024 * 1024;
 
 class kind {
  public:
+  static constexpr std::size_t default_state_limit = 256 * 1024;
+
   virtual ~kind() = default;
   [[nodiscard]] virtual const kind_model& model() const = 0;
   [[nodiscard]] virtual std::unique_ptr<state_object> create() const = 0;
@@ -83,7 +84,7 @@ class kind {
   virtual void index_values(const state_object& state, std::vector<std::string>& out) const = 0;
   [[nodiscard]] virtual bool handles_discards() const { return false; }
   /// A decision that grows the saved state beyond this many bytes fails with entry.too_large.
-  [[nodiscard]] virtual std::size_t state_limit() const { return state_bytes_max; }
+  [[nodiscard]] virtual std::size_t state_limit() const { return default_state_limit; }
 };
 
 /// All kinds of a program, by name. Immutable once built.

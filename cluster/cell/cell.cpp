@@ -6,8 +6,10 @@
 #include <charconv>
 #include <utility>
 
+#include "cluster/approval.hpp"
 #include "cluster/base/check.hpp"
 #include "cluster/cell/cell_parts.hpp"
+#include "cluster/lookups.hpp"
 
 namespace millrace {
 
@@ -255,8 +257,13 @@ actor_view cell::view() const {
 }
 
 std::shared_ptr<const reference_state> cell::reference() const {
-  return std::make_shared<reference_state>(*kind_, save(), sequence_,
-                                           extras_ ? extras_->shared_rows : nullptr);
+  auto out = std::make_shared<reference_state>(*kind_, save(), sequence_,
+                                               extras_ ? extras_->shared_rows : nullptr);
+  if (!extras_) return out;
+  const auto oldest = std::ranges::find_if(
+      extras_->parked, [](const auto& f) { return f.second.code != approval_needed; });
+  if (oldest != extras_->parked.end()) out->oldest_parked = pack_table(oldest->second);
+  return out;
 }
 
 std::shared_ptr<const actor_image> cell::image() {
@@ -412,6 +419,8 @@ std::optional<bytes> cell::seen::look_up_row_raw(std::string_view kind, std::str
                                                  std::string_view table, std::string_view key) {
   const auto* other = refer_to(kind, id);
   if (!other) return std::nullopt;
+  if (table == oldest_parked_table)
+    return other->oldest_parked.empty() ? std::nullopt : std::optional(other->oldest_parked);
   if (other->rows())
     if (const auto recent = other->rows()->find(overlay_key(table, key), other->sequence()))
       return *recent ? std::optional(**recent) : std::nullopt;

@@ -103,6 +103,8 @@ class reference_state {
   /// Child rows that the store may not have yet; may be null.
   [[nodiscard]] const recent_rows* rows() const { return rows_.get(); }
 
+  bytes oldest_parked;  // engine::Parked, or empty; set before the state is shared
+
  private:
   const kind* kind_;
   std::uint64_t sequence_;
@@ -187,6 +189,7 @@ class environment {
 /// Limits of one actor.
 inline constexpr std::size_t command_bytes_max = 2 * 1024 * 1024;   // body of one command
 inline constexpr std::size_t decision_bytes_max = 5 * 1024 * 1024;  // its record
+inline constexpr std::size_t state_bytes_max = kind::default_state_limit;
 // Beyond these, a client keeps its fact. Other actors cannot, so they get twice the room.
 inline constexpr std::size_t cell_parked_max = 50'000;
 inline constexpr std::size_t cell_parked_bytes_max = 24 * 1024 * 1024;

@@ -238,7 +238,9 @@ proposal cell::run::go() {
     if (before_[i] != after[i])
       out_.what.indexes.push_back({static_cast<std::uint16_t>(i), before_[i], after[i]});
   if (!out_.what.indexes.empty()) c_.note_index_base(before_);
-  if (changed_ && c_.kind_->model().referenced) out_.what.reference = c_.reference();
+  const bool visible = changed_ || unparked_ || !out_.what.parked.empty();
+  if (visible && c_.sequence_ > 0 && c_.kind_->model().referenced)
+    out_.what.reference = c_.reference();
   c_.flight_ = std::make_unique<flight>();
   c_.flight_->records = static_cast<std::uint32_t>(out_.records.size());
   c_.flight_->timers = std::move(timers_);

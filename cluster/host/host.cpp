@@ -158,6 +158,7 @@ void plant_host::on_passivated(slot_number slot, bool gone, timestamp now) {
     return;
   }
   if (s.pending.empty() && !s.dirty && s.evolving == 0 && s.waiting == 0) {
+    if (s.what->model().referenced) port_->unpublish(s.local);
     release_slot(slot);
     return;
   }

@@ -108,6 +108,8 @@ class host_port {
   /// Publish (kinds with model().referenced) what others may look up from now on. Null: it cannot
   /// be known until it is published again (the shell does, when the actor is loaded).
   virtual void publish(const std::string& local, std::shared_ptr<const reference_state> state) = 0;
+  /// The actor has left memory: the store has all that was published of it.
+  virtual void unpublish(const std::string& /*local*/) {}
 
   // ---- the log ----
   virtual void propose(shared_bytes entry, term_number term) = 0;  // proposer::propose

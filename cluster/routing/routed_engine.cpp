@@ -57,6 +57,11 @@ routed_engine::routed_engine(node_engine& local, routed_options options)
   local_.bulk().take(bulk_tag::requests, arrived);
   local_.bulk().take(bulk_tag::replies, arrived);
   thread_ = std::thread([this] { run(); });
+  local_.list_placed_plants_with([this] {
+    std::vector<std::string> names;
+    for (const auto& [plant, place] : keeper_->plants()) names.push_back(plant);
+    return names;
+  });
   keeper_->start();
   failovers_->start();
 }
@@ -69,6 +74,7 @@ void routed_engine::stop() {
     const std::scoped_lock lock(mutex_);
     router_.end();
   }
+  local_.list_placed_plants_with({});
   keeper_->stop();
   failovers_->stop();
   local_.bulk().take(bulk_tag::requests, {});

@@ -145,6 +145,7 @@ result<node_engine::shell_ptr> node_engine::open_plant(const std::string& plant,
                            kinds_,   out_,   options_.rules, *mail_,    marks_.get()};
     services.levels = levels_.get();
     services.turns = &turns_;
+    services.plants = [this] { return all_plant_names(); };
     if (snapshots_)
       services.behind = [this](const std::string& name, node_number member) {
         snapshots_->call(

@@ -164,6 +164,8 @@ class node_engine final : public engine_api, public entry_source {
   [[nodiscard]] std::pair<node_number, term_number> leadership(std::string_view plant) const;
   /// Of the plants that are here, in order.
   [[nodiscard]] std::vector<std::string> plant_names() const;
+  /// How decisions learn of plants on other nodes. Called on any thread; empty removes it.
+  void list_placed_plants_with(std::function<std::vector<std::string>()> list);
   /// Somebody knows better who leads a plant that is not here.
   void learn_leader(std::string_view plant, node_number node);
   /// Whether requests for the plant can be decided here now.
@@ -247,6 +249,7 @@ class node_engine final : public engine_api, public entry_source {
   [[nodiscard]] result<void> adopt_snapshots();
   [[nodiscard]] loop_options loop_settings() const;
   [[nodiscard]] std::vector<node_number> members_of(std::string_view plant) const;
+  [[nodiscard]] std::string all_plant_names();  // as plants_rule gives them
   void end(bool clean);
   void add_members(std::vector<plant_status>& to, loop_core& core) const;
   [[nodiscard]] std::string chain_head(const plant_shell& s, journal_index at) const;
@@ -293,6 +296,8 @@ class node_engine final : public engine_api, public entry_source {
   std::unique_ptr<caf::actor_system> actors_;
   mutable std::shared_mutex plants_mutex_;
   std::unique_ptr<sealed_branches> branches_;
+  std::mutex placed_mutex_;
+  std::function<std::vector<std::string>()> list_placed_;
   std::mutex superseded_mutex_;
   std::map<std::string, log_position> superseded_;  // plants, and the last entry in common
   std::mutex opening_mutex_;                        // one plant is created at a time

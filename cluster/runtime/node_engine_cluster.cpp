@@ -102,6 +102,21 @@ std::pair<node_number, term_number> node_engine::leadership(std::string_view pla
   return {status.leader, status.term};
 }
 
+void node_engine::list_placed_plants_with(std::function<std::vector<std::string>()> list) {
+  const std::scoped_lock lock(placed_mutex_);
+  list_placed_ = std::move(list);
+}
+
+std::string node_engine::all_plant_names() {
+  auto names = plant_names();
+  if (const std::scoped_lock lock(placed_mutex_); list_placed_)
+    for (auto& name : list_placed_()) names.push_back(std::move(name));
+  std::string out;
+  for (const auto& name : std::set(names.begin(), names.end()))
+    if (name != system_plant) out += name + ' ';
+  return out;
+}
+
 std::vector<std::string> node_engine::plant_names() const {
   std::vector<std::string> out;
   for (const auto& s : all()) out.push_back(s->plant());

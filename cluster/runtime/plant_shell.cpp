@@ -85,6 +85,7 @@ plant_shell::plant_shell(node_services services, host_options options, system_se
       journal_(services_.journal),
       way_(services_.turns),
       memory_max_(options_.resident_bytes_max) {
+  world_.list_plants_with(services_.plants);
   world_.when_damaged(
       [this](const std::string& local) { post([local](plant_shell& s) { s.restore(local); }); });
   core_ = make_core();

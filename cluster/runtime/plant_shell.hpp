@@ -56,7 +56,8 @@ struct node_services {
   std::function<void(const std::string& plant, std::uint32_t generation, journal_index index,
                      std::uint64_t tables)>
       marked = {};
-  right_of_way* turns = nullptr;  // null: plants have their turns as they come
+  right_of_way* turns = nullptr;             // null: plants have their turns as they come
+  std::function<std::string()> plants = {};  // the value of plants_rule
 };
 
 /// A group's journal whose number is known only once the group is open.
@@ -245,6 +246,7 @@ class plant_shell final : public group_listener,
   void rest(slot_number slot) override;
   void passivate(slot_number slot) override;
   void publish(const std::string& local, std::shared_ptr<const reference_state> state) override;
+  void unpublish(const std::string& local) override { world_.evict(local); }
   [[nodiscard]] bool allows(feature what) const override { return world_.has_feature(what); }
   void propose(shared_bytes entry, term_number term) override;
   void checkpointed(journal_index index) override;

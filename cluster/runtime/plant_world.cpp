@@ -4,16 +4,24 @@
 
 #include <mutex>
 
+#include "cluster/approval.hpp"
+#include "cluster/lookups.hpp"
 #include "cluster/state/state_tables.hpp"
+#include "schemas/fields.hpp"
 
 namespace millrace {
 
 namespace {
 constexpr std::size_t absent_max = 4'096;  // then they are forgotten: anybody may ask for anything
-}
+constexpr std::size_t read_states_max = 8'192;  // read from the store and kept
+
+/// The host reads the endpoints on its own thread, from memory.
+bool stays_in_memory(std::string_view local) { return local.starts_with("endpoint_set/"); }
+}  // namespace
 
 std::string plant_world::rule(std::string_view name, std::string_view fallback) const {
   if (levels_ != nullptr && name == level_rule) return std::to_string(levels_->in_force());
+  if (plants_ && name == plants_rule) return plants_();
   const auto found = rules_.find(name);
   return found == rules_.end() ? std::string(fallback) : found->second;
 }
@@ -34,16 +42,19 @@ result<std::shared_ptr<const reference_state>> plant_world::look_up(std::string_
   }
   const auto* k = kinds_.find(kind_name);
   if (!k) return found_state();
+  const auto evictions = evictions_.load();
   auto made = read(*k, local);
   if (!made && damaged_) damaged_(local);
   if (!made) return made;
   const std::unique_lock lock(mutex_);
+  if (evictions != evictions_) return made;  // a newer state may have come and gone
   if (!*made) {
     if (references_.contains(local)) return made;  // it has come into being meanwhile
     if (absent_.size() >= absent_max) absent_.clear();
     absent_.insert(std::move(local));
     return made;
   }
+  note_read(local, *made);
   const auto& kept = references_.try_emplace(std::move(local), std::move(*made)).first->second;
   if (kept) return kept;
   return error{"state.damaged", std::string(kind_name) + '/' + std::string(id)};
@@ -64,7 +75,33 @@ result<std::shared_ptr<const reference_state>> plant_world::read(const kind& k,
   if (table->sequence() == 0 || !table->state()) return found_state();
   auto state = k.load({table->state()->data(), table->state()->size()});
   if (!state) return error{"state.damaged", local};
-  return found_state(std::make_shared<reference_state>(k, std::move(state), table->sequence()));
+  auto out = std::make_shared<reference_state>(k, std::move(state), table->sequence());
+  if (table->parked())
+    for (const auto* fact : *table->parked())
+      if (out->oldest_parked.empty() && text(fact->code()) != approval_needed)
+        out->oldest_parked = pack_table(*std::unique_ptr<engine::ParkedT>(fact->UnPack()));
+  return found_state(std::move(out));
+}
+
+/// Drops the oldest state that was read, unless a newer one has been published. Under the lock.
+void plant_world::note_read(const std::string& local,
+                            const std::shared_ptr<const reference_state>& state) {
+  if (stays_in_memory(local)) return;
+  read_.emplace_back(local, state);
+  if (read_.size() <= read_states_max) return;
+  const auto oldest = references_.find(read_.front().first);
+  if (oldest != references_.end() && oldest->second &&
+      oldest->second == read_.front().second.lock())
+    references_.erase(oldest);
+  read_.pop_front();
+}
+
+void plant_world::evict(const std::string& local) {
+  if (stays_in_memory(local)) return;
+  const std::unique_lock lock(mutex_);
+  ++evictions_;
+  if (const auto it = references_.find(local); it != references_.end() && it->second)
+    references_.erase(it);
 }
 
 result<std::optional<bytes>> plant_world::read_row(std::string_view actor, std::string_view table,

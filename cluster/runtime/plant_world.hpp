@@ -4,6 +4,7 @@
 #pragma once
 
 #include <atomic>
+#include <deque>
 #include <functional>
 #include <map>
 #include <shared_mutex>
@@ -74,10 +75,15 @@ class plant_world final : public environment {
   void clear();
   /// There is no such actor, after all.
   void forget(const std::string& local);
+  /// Frees a state that the store has; the next look_up reads it from there.
+  void evict(const std::string& local);
+  /// Gives the value of plants_rule. Before the first decision.
+  void list_plants_with(std::function<std::string()> list) { plants_ = std::move(list); }
 
  private:
   [[nodiscard]] result<std::shared_ptr<const reference_state>> read(const kind& k,
                                                                     const std::string& local);
+  void note_read(const std::string& local, const std::shared_ptr<const reference_state>& state);
 
   std::string plant_;
   const std::atomic<std::uint32_t>& generation_;  // as the plant's log says
@@ -91,6 +97,9 @@ class plant_world final : public environment {
   std::shared_mutex mutex_;
   std::unordered_map<std::string, std::shared_ptr<const reference_state>> references_;
   std::unordered_set<std::string> absent_;  // looked for in vain, since they have no row
+  std::deque<std::pair<std::string, std::weak_ptr<const reference_state>>> read_;  // oldest first
+  std::atomic<std::uint64_t> evictions_{0};
+  std::function<std::string()> plants_;
 };
 
 }  // namespace millrace

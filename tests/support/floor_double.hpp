@@ -18,6 +18,7 @@
 
 #include "actors/registry.hpp"
 #include "cluster/kind.hpp"
+#include "cluster/lookups.hpp"
 #include "schemas/json.hpp"
 #include "tests/support/memory_actor.hpp"
 
@@ -272,7 +273,10 @@ class floor_double {
                                          std::string_view table, std::string_view key) override {
       const auto found =
           floor_.actors_.find({std::string(plant_), std::string(kind) + '/' + std::string(id)});
-      return found == floor_.actors_.end() ? std::nullopt : find_in(found->second.rows, table, key);
+      if (found == floor_.actors_.end()) return std::nullopt;
+      const auto& facts = found->second.parked;
+      if (table == oldest_parked_table && !facts.empty()) return pack_table(facts.front().fact);
+      return find_in(found->second.rows, table, key);
     }
     const void* look_up_raw(std::string_view kind, std::string_view id) override {
       const auto found =
@@ -514,7 +518,8 @@ class floor_double {
 
   void file(const spot& from, const engine::EffectUnion& e, hash128 root) {
     if (const auto* d = e.AsDelivery()) {
-      outbox.push_back({d->system, from.first, from.second, d->key, d->tag, d->type, d->body});
+      if (d->type != 0)
+        outbox.push_back({d->system, from.first, from.second, d->key, d->tag, d->type, d->body});
     } else if (const auto* sent = e.AsMessage()) {
       message m;
       m.plant = sent->plant.empty() ? from.first : sent->plant;

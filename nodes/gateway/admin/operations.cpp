@@ -276,6 +276,10 @@ void post_exception(core& g, const call_ptr& c, const std::string& id, const std
     const auto [kind_name, actor] = split_local(x.actor);
     const auto* kind = g.model.kind(kind_name);
     const auto* command = kind == nullptr ? nullptr : kind->command(x.command);
+    table_model failed_input;  // an answer or timer has no command, and nothing to correct
+    failed_input.internal = true;
+    if (kind != nullptr && x.command.empty() && !approve && op != request::exception_op::correct)
+      command = &failed_input;
     if (command == nullptr)
       return c->fail({"command.unknown", "the exception's command is not known"});
     request r;
@@ -287,7 +291,7 @@ void post_exception(core& g, const call_ptr& c, const std::string& id, const std
     r.command = command->member;
     r.exception = x.id;
     r.op = op;
-    r.body = x.body;
+    if (!x.command.empty()) r.body = x.body;
     if (op == request::exception_op::correct) {
       auto body = corrected(g, x, *command, c->request().body);
       if (!body) return c->fail(body.error());
