@@ -9,8 +9,11 @@
 #include "actors/common/waiters.hpp"
 #include "actors/masterdata/supplier_parts.hpp"
 #include "actors/policy/keep_owned.hpp"
+#include "cluster/feature_level.hpp"
+#include "cluster/lookups.hpp"
 #include "schemas/masterdata/master_data_sync_kind.hpp"
 #include "schemas/quality/supplier_containment_kind.hpp"
+#include "schemas/text.hpp"
 
 namespace millrace::actors {
 
@@ -113,19 +116,27 @@ made block(step& s, const sp::BlockT& c) {
   return set_status(s, sp::Status::blocked, c.reason, c.person);
 }
 
+void trim_names(auto& event) {
+  for (auto* names : {&event.supplier_lots, &event.materials})
+    for (auto& name : *names) name = std::string(trim_blanks(name));
+}
+
 bool same(const sp::QualityEventRowT& row, const sp::ReportQualityEventT& c) {
   return row.severity == c.severity && row.supplier_lots == c.supplier_lots &&
          row.materials == c.materials && row.reason == c.reason && row.contain == c.contain;
 }
 
-made report_quality_event(step& s, const sp::ReportQualityEventT& c) {
+made report_quality_event(step& s, sp::ReportQualityEventT c) {
   if (auto no = not_master(s)) return std::move(*no);
-  if (const auto row = s.ctx.row<sp::QualityEventRowT>("quality_events", c.event)) {
+  trim_names(c);
+  if (auto row = s.ctx.row<sp::QualityEventRowT>("quality_events", c.event)) {
+    trim_names(*row);
     if (same(*row, c)) return s.done();
     return made::refuse(sp::Refusal::event_differs,
                         "Event " + c.event + " was reported with other content.");
   }
-  if (c.contain && s.next.containments.size() >= containments_max)
+  if (c.contain && s.next.containments.size() >= containments_max &&
+      !in_force(s.ctx, feature::plant_data))
     return made::park(sp::Refusal::too_many, "At most " + std::to_string(containments_max) +
                                                  " containments are open at once: end one.");
   sp::QualityEventReportedT event;
@@ -160,6 +171,10 @@ made report_quality_event(step& s, const sp::ReportQualityEventT& c) {
   start.sender = sender_of(s.ctx);
   start.alert = c.alert;
   start.plants = s.next.plants;
+  if (in_force(s.ctx, feature::plant_data))
+    for (const auto& plant : cluster_plants(s.ctx))
+      if (plant != enterprise_plant && std::ranges::count(start.plants, plant) == 0)
+        start.unchecked.push_back(plant);
   s.d.tell<millrace::supplier_containment::schema>(c.event, start, Lane::hold);
   return s.done();
 }
@@ -201,6 +216,21 @@ made join(step& s, const sp::RegisterT& c) {
     joined.plant = c.plant;
     s.d.tell<millrace::supplier_containment::schema>(one.containment, joined, Lane::hold);
   }
+  return s.done();
+}
+
+/// The question first passes through the plant's own hold lane, behind every receipt that a lot has
+/// acknowledged. It is a command, not a continuation, because the copy may not exist.
+made check_receipts(step& s, const sp::CheckReceiptsT& c) {
+  if (s.ctx.from().from_plant != s.ctx.plant()) {
+    s.d.tell<sp::schema>(s.ctx.id(), c, Lane::hold);
+    return s.done();
+  }
+  millrace::supplier_containment::PlantJoinedT reply;
+  reply.plant = s.ctx.plant();
+  reply.no_receipts = s.next.receipts == 0;
+  s.d.tell<millrace::supplier_containment::schema>(c.containment, reply, Lane::hold,
+                                                   enterprise_plant);
   return s.done();
 }
 
@@ -273,6 +303,8 @@ decision<supplier::schema> supplier::decide(const schema::state& state,
       return suppliers::containment_ended(s, *command.AsContainmentEnded());
     case Command::AwaitChange:
       return suppliers::await_change(s, *command.AsAwaitChange());
+    case Command::CheckReceipts:
+      return suppliers::check_receipts(s, *command.AsCheckReceipts());
     case Command::Describe:
       return suppliers::describe(s, *command.AsDescribe());
   }

@@ -4,9 +4,12 @@
 #include <algorithm>
 #include <set>
 
+#include "actors/common/paging.hpp"
 #include "actors/masterdata/supplier_parts.hpp"
+#include "cluster/feature_level.hpp"
 #include "schemas/inventory/batch_kind.hpp"
 #include "schemas/quality/supplier_containment_kind.hpp"
+#include "schemas/text.hpp"
 
 namespace millrace::actors::suppliers {
 
@@ -65,6 +68,7 @@ void tell_process(step& s, const std::string& containment) {
   report.failed = undo ? static_cast<std::uint32_t>(c->failures.size()) : c->failed;
   report.failures = c->failures;
   report.undo = undo;
+  report.follow_hold = !undo && c->held != 0 && in_force(s.ctx, feature::plant_data);
   s.d.tell<process::schema>(containment, report, Lane::hold, enterprise_plant);
   sp::ProcessToldT told;
   told.containment = containment;
@@ -101,15 +105,16 @@ void ask_lift(step& s, const sp::ContainmentT& c, const std::string& batch) {
 }
 
 /// One stretch of the walk: asks what has to be asked, and itself to go on where it stopped.
-void scan(step& s, const std::string& containment, position from) {
+void scan(step& s, const std::string& containment, position from, bool await_receipts = false) {
   const sp::ContainmentT c = *find_containment(s.next, containment);
   sp::BatchesAskedT event;
   event.containment = containment;
   event.lift = c.lifting;
   std::set<std::string> seen;
   std::size_t looked = 0;
-  const auto stopped = walk(s, c, from, [&](const sp::ReceiptRowT& receipt) {
-    if (++looked > looked_max || event.batches.size() >= asked_max) return false;
+  const auto page = std::min(asked_max, page_size(s.ctx));
+  auto stopped = walk(s, c, from, [&](const sp::ReceiptRowT& receipt) {
+    if (++looked > looked_max || event.batches.size() >= page) return false;
     if (!seen.insert(receipt.batch).second) return true;
     const auto row = s.ctx.row<sp::ContainedBatchRowT>("contained_batches",
                                                        batch_key(containment, receipt.batch));
@@ -119,6 +124,8 @@ void scan(step& s, const std::string& containment, position from) {
     if (wanted) event.batches.push_back(receipt.batch);
     return true;
   });
+  // An empty last stretch queues behind the receipts that lots have acknowledged already.
+  if (!stopped && await_receipts) stopped = position{UINT32_MAX, 0};
   event.ends = !stopped;
   for (const auto& batch : event.batches) c.lifting ? ask_lift(s, c, batch) : ask_hold(s, c, batch);
   s.emit(std::move(event));
@@ -221,6 +228,21 @@ void ask_systems(step& s, const std::string& containment) {
   }
 }
 
+/// Earlier versions stored a supplier lot with the blanks around it.
+std::vector<std::string> with_padded_spellings(context& ctx, std::vector<std::string> names) {
+  if (names.empty()) return names;
+  const std::set<std::string, std::less<>> wanted(names.begin(), names.end());
+  auto stems = wanted;
+  stems.emplace();
+  for (const auto& stem : stems)
+    for (const char blank : std::string_view(" \t\r\n\xc2\xe2\xe3\xef"))  // first bytes in UTF-8
+      for (const auto& row : ctx.scan_rows("supplier_lots", lot_key(stem + blank), {}, SIZE_MAX))
+        if (const auto name = row.first.substr(1);
+            wanted.contains(trim_blanks(name)) && !wanted.contains(name))
+          names.push_back(name);
+  return names;
+}
+
 }  // namespace
 
 made contain(step& s, const sp::ContainT& c) {
@@ -233,7 +255,7 @@ made contain(step& s, const sp::ContainT& c) {
     sp::ContainmentOpenedT event;
     event.containment = std::make_unique<sp::ContainmentT>();
     event.containment->containment = c.containment;
-    event.containment->supplier_lots = c.supplier_lots;
+    event.containment->supplier_lots = with_padded_spellings(s.ctx, c.supplier_lots);
     event.containment->materials = c.materials;
     event.containment->reason = c.reason;
     event.containment->severity = c.severity;
@@ -241,7 +263,7 @@ made contain(step& s, const sp::ContainT& c) {
     event.containment->scanning = true;
     s.emit(std::move(event));
   }
-  scan(s, c.containment, {});
+  scan(s, c.containment, {}, c.await_receipts);
   ask_systems(s, c.containment);
   return s.done();
 }

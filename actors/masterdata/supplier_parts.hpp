@@ -35,6 +35,6 @@ using step = draft<sp::schema, apply>;
 /// What has just been received is held by every open containment that it falls under.
 void contain_receipt(step& s, const sp::LotReceivedT& c);
 
-inline constexpr std::size_t containments_max = 20;  // open at once
+inline constexpr std::size_t containments_max = 20;  // open at once, below feature::plant_data
 
 }  // namespace millrace::actors::suppliers

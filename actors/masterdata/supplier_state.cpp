@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "actors/masterdata/supplier_parts.hpp"
+#include "schemas/text.hpp"
 
 namespace millrace::actors {
 
@@ -234,7 +235,7 @@ result<void> supplier::evolve(schema::state& state, const schema::event& event, 
 bool concerns(const millrace::supplier::ContainmentT& containment, std::string_view supplier_lot,
               std::string_view material) {
   const auto in = [](const std::vector<std::string>& all, std::string_view one) {
-    return all.empty() || std::ranges::find(all, one) != all.end();
+    return all.empty() || std::ranges::find(all, trim_blanks(one), trim_blanks) != all.end();
   };
   return !containment.lifting && in(containment.supplier_lots, supplier_lot) &&
          in(containment.materials, material);

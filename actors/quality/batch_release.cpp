@@ -6,7 +6,6 @@
 
 #include "actors/common/by_whom.hpp"
 #include "actors/inventory/batch.hpp"
-#include "actors/production/batch_run.hpp"
 #include "actors/quality/batch_release_parts.hpp"
 
 namespace millrace::actors {
@@ -126,19 +125,11 @@ made cancel(const rel::StateT& state, const rel::CancelT& c, context& ctx) {
   return std::move(work).done();
 }
 
-/// Of several runs of the order, the one that made this batch.
-std::string chosen_run(const std::vector<std::string_view>& found, context& ctx) {
-  for (const auto id : found)
-    if (const auto* run = ctx.look_up<batch_run>(id))
-      if (std::ranges::any_of(run->outputs, [&](const auto& l) { return l.batch == ctx.id(); }))
-        return std::string(id);
-  return found.size() == 1 ? std::string(found.front()) : std::string();
-}
-
 /// Which search of this round that answer is to; empty when to none.
 std::string_view searched(const rel::StateT& state, std::string_view tag) {
+  if (tag.ends_with(later_page)) tag.remove_suffix(1);
   const auto round = '/' + std::to_string(state.round);
-  for (const std::string_view what : {lots_own, orders_own})
+  for (const std::string_view what : {"run", lots_own, orders_own})
     if (tag == std::string(what) + round) return what;
   return {};
 }
@@ -227,7 +218,7 @@ result<void> apply(rel::StateT& state, const rel::schema::event& event, timestam
       return {};
     case Event::Found: {
       const auto& e = *event.AsFound();
-      std::erase(state.searching, e.what);
+      if (!e.more) std::erase(state.searching, e.what);
       if (e.what == "run") state.run = e.ids.empty() ? std::string() : e.ids.front();
       if (e.what == lots_own || e.what == orders_own)
         for (const auto& id : e.ids)
@@ -303,13 +294,7 @@ decision<batch_release::schema> batch_release::on_answer(const schema::state& st
                                                          const answer& a, context& ctx) {
   using namespace release_of_batch;
   draft work(state, ctx);
-  if (a.tag == "run/" + std::to_string(state.round)) {
-    if (state.status != rel::Status::gathering) return {};
-    auto narrowed = a;
-    const auto run = chosen_run(a.found, ctx);
-    narrowed.found.assign(run.empty() ? 0 : 1, run);
-    on_found(work, "run", narrowed);
-  } else if (const auto what = searched(state, a.tag); !what.empty()) {
+  if (const auto what = searched(state, a.tag); !what.empty()) {
     if (state.status != rel::Status::gathering) return {};
     on_found(work, what, a);
   } else {
@@ -324,6 +309,11 @@ decision<batch_release::schema> batch_release::on_answer(const schema::state& st
 decision<batch_release::schema> batch_release::on_timer(const schema::state& state,
                                                         std::string_view name, context& ctx) {
   using namespace release_of_batch;
+  if (name == search_timer && state.status == rel::Status::gathering) {
+    draft work(state, ctx);
+    begin_round(work);
+    return std::move(work).done();
+  }
   if (name != recheck_timer) return {};
   return recheck(state, "timer", ctx);
 }

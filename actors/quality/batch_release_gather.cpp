@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "actors/common/paging.hpp"
 #include "actors/common/print_of.hpp"
 #include "actors/inventory/batch.hpp"
 #include "actors/policy/rules.hpp"
@@ -11,12 +12,14 @@
 #include "actors/quality/batch_release_parts.hpp"
 #include "actors/quality/inspection.hpp"
 #include "actors/quality/nonconformance.hpp"
+#include "cluster/feature_level.hpp"
+#include "cluster/lookups.hpp"
 
 namespace millrace::actors::release_of_batch {
 
 namespace {
 
-constexpr std::uint32_t nonconformances_max = 100;
+constexpr std::int64_t search_again_ms = 10'000;
 constexpr std::int64_t recheck_ms = 300'000;  // the fallback when nobody tells of a change
 
 /// Looks an actor up and notes what it was like.
@@ -76,12 +79,35 @@ bool is_open(const millrace::nonconformance::StateT& state) {
   return state.status != Status::closed && state.status != Status::cancelled;
 }
 
-void look_for_nonconformances(draft& work, rel::GatheringBegunT& event, const char* what,
-                              std::string field, const std::string& value, std::uint32_t round) {
-  if (value.empty()) return;
-  event.searching.emplace_back(what);
-  work.d.find("nonconformance", {{std::move(field), value}},
-              std::string(what) + '/' + std::to_string(round), nonconformances_max);
+void search(draft& work, std::string_view what, std::uint32_t round, std::string_view after = {}) {
+  auto tag = std::string(what) + '/' + std::to_string(round);
+  if (!after.empty()) tag += later_page;
+  std::pair<std::string, std::string> filter("order", work.state.order);
+  if (what == lots_own) filter = {"batch", std::string(work.ctx.id())};
+  const auto limit = in_force(work.ctx, feature::plant_data) ? page_size(work.ctx) : 1'000;
+  work.d.find_page(what == "run" ? "batch_run" : "nonconformance", {filter}, tag, after, limit);
+}
+
+/// Of the order's runs on this page, the one that made this batch, or the order's only one.
+std::vector<std::string> chosen_run(const answer& a, context& ctx) {
+  for (const auto id : a.found)
+    if (const auto* run = ctx.look_up<batch_run>(id))
+      if (std::ranges::any_of(run->outputs, [&](const auto& l) { return l.batch == ctx.id(); }))
+        return {std::string(id)};
+  if (a.found.size() != 1 || a.tag.ends_with(later_page)) return {};
+  return {std::string(a.found.front())};
+}
+
+/// A parked deviation or result is in no state yet, but it was reported.
+template <class Kind>
+void wait_for_parked(rel::VerdictsT& out, context& ctx, const std::string& id) {
+  const auto fact = oldest_parked<typename Kind::schema>(ctx, id);
+  if (!fact) return;
+  auto& finding = out.findings.emplace_back();
+  finding.what = "exception";
+  finding.subject = std::string(Kind::schema::name) + '/' + id;
+  finding.verdict = rel::Verdict::wait;
+  finding.reason = "Exception " + fact->exception + " is open: " + fact->code + '.';
 }
 
 void conclude(draft& work) {
@@ -147,6 +173,9 @@ rel::VerdictsT verdicts_now(const rel::StateT& state, context& ctx) {
       e.inspections.emplace_back(lot.inspection, inspected);
     }
     out.findings = judge(e, policy);
+    if (e.run != nullptr) wait_for_parked<batch_run>(out, ctx, e.run_id);
+    for (const auto& last : last_lots(*e.batch))
+      wait_for_parked<inspection>(out, ctx, last.inspection);
   }
   out.decision = decision_of(out.findings);
   const bool final =
@@ -158,21 +187,27 @@ rel::VerdictsT verdicts_now(const rel::StateT& state, context& ctx) {
 void begin_round(draft& work) {
   const auto round = work.state.round + 1;
   rel::GatheringBegunT event;
-  const bool look_for_run = !work.state.run_named && !work.state.order.empty();
-  if (look_for_run) {
-    event.searching.emplace_back("run");
-    work.d.find("batch_run", {{"order", work.state.order}}, "run/" + std::to_string(round), 10);
-  }
-  look_for_nonconformances(work, event, lots_own, "batch", std::string(work.ctx.id()), round);
-  look_for_nonconformances(work, event, orders_own, "order", work.state.order, round);
+  const bool has_order = !work.state.order.empty();
+  if (has_order && !work.state.run_named) event.searching.emplace_back("run");
+  event.searching.emplace_back(lots_own);
+  if (has_order) event.searching.emplace_back(orders_own);
+  for (const auto& what : event.searching) search(work, what, round);
   work.emit(std::move(event));
-  conclude(work);
 }
 
 void on_found(draft& work, std::string_view what, const answer& a) {
+  if (!a.granted() || (a.truncated && !in_force(work.ctx, feature::plant_data))) {
+    work.d.timer(search_timer, work.ctx.now().plus_ms(search_again_ms));
+    return;
+  }
   rel::FoundT event;
   event.what = what;
-  for (const auto id : a.found) event.ids.emplace_back(id);
+  if (what == "run")
+    event.ids = chosen_run(a, work.ctx);
+  else
+    event.ids.assign(a.found.begin(), a.found.end());
+  event.more = a.truncated && (what != "run" || event.ids.empty());
+  if (event.more) search(work, what, work.state.round, a.found.back());
   work.emit(std::move(event));
   conclude(work);
 }

@@ -39,6 +39,8 @@ struct draft {
 };
 
 inline constexpr std::string_view recheck_timer = "recheck";
+inline constexpr std::string_view search_timer = "search";  // repeats a search that failed
+inline constexpr char later_page = '+';  // ends the tag of a search after its first page
 /// What is searched beside the run: nonconformances about the lot, and about its order.
 inline constexpr const char* lots_own = "nonconformance";
 inline constexpr const char* orders_own = "order_nonconformance";

@@ -37,6 +37,9 @@ void judge_batch(const batch_evidence& e, findings& out) {
     if (hold.hold != e.own_hold && !is_lot(*e.batch, hold.hold))
       add(out, "hold", "hold/" + hold.hold, Verdict::wait,
           "Hold " + hold.hold + " is open: " + hold.reason);
+  if (const auto& more = e.batch->more_holds;
+      more && more->count > (more->first == e.own_hold ? 1u : 0u))
+    add(out, "hold", subject, Verdict::wait, std::to_string(more->count) + " more holds are open.");
 }
 
 void judge_genealogy(const batch_evidence& e, findings& out) {

@@ -17,7 +17,7 @@ using ca::Refusal;
 using ca::Status;
 
 constexpr std::size_t actions_max = 100;
-constexpr std::size_t links_max = 100;
+constexpr std::size_t links_max = 10'000;
 constexpr std::string_view opening = "open\x1f";  // of the tags of what an opening has asked
 constexpr std::string_view check_timer = "check";
 constexpr std::string_view action_timer = "action~";
@@ -238,7 +238,8 @@ made link_nonconformance(step& s, const ca::LinkNonconformanceT& c) {
   if (linked(s.next, c.nonconformance))
     return made::refuse(Refusal::linked, "It is linked to " + c.nonconformance + " already.");
   if (s.next.nonconformances.size() >= links_max)
-    return made::refuse(Refusal::too_many, "Too many nonconformances.");
+    return made::refuse(Refusal::too_many,
+                        "At most " + std::to_string(links_max) + " nonconformances can be linked.");
   ca::LinkAskedT event;
   event.nonconformance = c.nonconformance;
   s.emit(std::move(event));

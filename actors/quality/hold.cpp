@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "actors/policy/rules.hpp"
+#include "actors/quality/containment_report.hpp"
 #include "actors/quality/hold_step.hpp"
 
 namespace millrace::actors {
@@ -93,6 +94,7 @@ made settle(step& s) {
     s.emit(std::move(event));
     s.d.cancel_timer("enforce");
   }
+  report_to_containment(s.d, s.ctx, s.before, s.next);
   return std::move(s.d);
 }
 
@@ -174,6 +176,10 @@ made start(step& s, const process::StartT& c) {
 }
 
 made extend(step& s, const process::ExtendT& c) {
+  if (c.query != 0) {
+    report_to_containment(s.d, s.ctx, s.before, s.next, c.query);
+    return std::move(s.d);
+  }
   const auto plant = sender_plant(s.ctx);
   process::ExtendedT event;
   event.batch = c.batch;

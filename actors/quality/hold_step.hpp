@@ -17,6 +17,7 @@ using made = decision<process::schema>;
 /// A decision in the making: `next` is the state with what has been emitted so far.
 struct step {
   context& ctx;
+  const process::StateT& before;
   process::StateT next;
   made d;
   drafted_rows lots;
@@ -25,7 +26,7 @@ struct step {
   std::uint64_t tokens = 0;  // of the report under decision, as far as this process counts them
 
   step(context& c, const process::StateT& state)
-      : ctx(c), next(state), lots(c), was_enforced(is_enforced(state.status)) {
+      : ctx(c), before(state), next(state), lots(c), was_enforced(is_enforced(state.status)) {
     take_over(next, lots);
   }
   template <class EventT>

@@ -10,6 +10,8 @@
 #include "actors/policy/rules.hpp"
 #include "actors/quality/batch_release.hpp"
 #include "actors/quality/inspection_parts.hpp"
+#include "cluster/base/uuid.hpp"
+#include "cluster/feature_level.hpp"
 
 namespace millrace::actors {
 
@@ -23,7 +25,6 @@ using lots::Refusal;
 using lots::Status;
 using lots::Verdict;
 
-constexpr std::size_t results_max = 1000;
 constexpr std::string_view ask_start = "start", ask_usage = "usage", ask_cancel = "cancel",
                            ask_hold = "hold";
 
@@ -39,6 +40,9 @@ made create(const lots::StateT& state, const lots::CreateT& c, context& ctx) {
   if (state.pending) return made::refuse(Refusal::busy, "The lot waits for its batch.");
   if (exists(state))
     return made::refuse(Refusal::exists, "Inspection " + std::string(ctx.id()) + " exists.");
+  if (c.quantity && !in_force(ctx, feature::plant_data))
+    return made::refuse_with("request.invalid",
+                             "A quantity needs feature level 3. Finish the upgrade first.");
   made d;
   lots::RequestedT event;
   event.batch = c.batch;
@@ -55,6 +59,8 @@ made create(const lots::StateT& state, const lots::CreateT& c, context& ctx) {
   lot::StartInspectionT start;
   start.inspection = ctx.id();
   start.retest_of = c.retest_of;
+  if (c.quantity) start.quantity = std::make_unique<decimal>(*c.quantity);
+  start.unit = c.unit;
   d.ask<lot::schema>(c.batch, start, ask_start, Lane::release);
   return std::move(d.wait());
 }
@@ -93,17 +99,26 @@ made release(const lots::StateT& state, const lots::ReleaseT& c, context& ctx) {
   return d;
 }
 
+bool was_released(const std::string& batch_id, const std::string& hold, context& ctx) {
+  const auto* known = ctx.look_up<batch>(batch_id);
+  return known && std::ranges::count(known->holds, hold, &lot::HoldEntryT::hold) == 0 &&
+         ctx.look_up_row<lot::schema, lot::HoldRowT>(batch_id, "holds", hold);
+}
+
 /// A hold as soon as a result fails, where the rule wants it; the usage
-/// decision then finds it in place.
+/// decision then finds it in place. A failure that an acceptance did not see always holds.
 void hold_on_failure(made& d, const lots::StateT& state, const lots::ResultT& r, context& ctx) {
   if (r.verdict != Verdict::fail) return;
   const auto rule = rule_of(ctx, "inspection.hold_on_failed_result");
   const bool required = std::ranges::any_of(state.characteristics, [&](const auto& one) {
     return one.name == r.characteristic && !one.optional;
   });
-  if (rule != "yes" && (rule != "required" || !required)) return;
+  const bool unseen = state.decision == lot::Decision::accept;
+  if (!unseen && rule != "yes" && (rule != "required" || !required)) return;
   lot::PlaceHoldT hold;
   hold.hold = ctx.id();
+  if (unseen && was_released(state.batch, hold.hold, ctx))  // a lot takes a hold id only once
+    hold.hold = "late~" + to_hex(ctx.command_id());
   hold.type = lot::HoldType::quality;
   hold.reason = "result of " + r.characteristic + " failed";
   hold.source = "inspection/" + std::string(ctx.id());
@@ -123,14 +138,50 @@ void wake_release(made& d, const lots::StateT& state, context& ctx) {
   d.tell<millrace::batch_release::schema>(state.batch, recheck, Lane::release);
 }
 
+lots::ResultT result_of(const lots::StateT& state, const lots::RecordResultT& c, context& ctx) {
+  lots::ResultT out;
+  out.characteristic = c.characteristic;
+  if (c.value) out.value = std::make_unique<decimal>(*c.value);
+  out.unit = c.unit;
+  if (const auto* limits = find(state, c.characteristic))
+    out.verdict = verdict_of(*limits, c.value.get());
+  if (out.verdict == Verdict::none) out.verdict = c.verdict;
+  out.sample = c.sample;
+  out.serial = c.serial;
+  out.text = c.text;
+  out.instrument = c.instrument;
+  out.at = c.occurred_at.given() ? c.occurred_at : ctx.now();
+  out.by = who_of(ctx);
+  out.person = c.person;
+  out.result = c.result;
+  return out;
+}
+
+std::optional<lots::ResultT> recorded_result(const lots::StateT& state, const std::string& id,
+                                             context& ctx) {
+  const auto by_id = id.empty() ? std::nullopt : ctx.row<lots::ResultRowT>("results", id);
+  if (!by_id) return std::nullopt;
+  if (const auto more = ctx.row<lots::MoreResultRowT>("more_results", by_id->row))
+    return *more->result;
+  const auto it = std::ranges::find(state.results, id, &lots::ResultT::result);
+  return it == state.results.end() ? std::nullopt : std::optional(*it);
+}
+
+/// A repeat must agree in everything that was measured. Who resends it, and when, may differ.
+made repeated(const lots::ResultT& first, lots::ResultT again) {
+  again.at = first.at;
+  again.by = first.by;
+  again.person = first.person;
+  if (pack_table(again) == pack_table(first)) return {};
+  return made::refuse(Refusal::result_differs,
+                      "Result " + first.result + " was recorded for " + first.characteristic +
+                          (first.value ? " with value " + first.value->to_string() : "") +
+                          ", and this report differs. Send a new measurement under a new id.");
+}
+
 made record_result(const lots::StateT& state, const lots::RecordResultT& c, context& ctx) {
-  if (!c.result.empty()) {
-    if (const auto row = ctx.row<lots::ResultRowT>("results", c.result)) {
-      if (row->characteristic == c.characteristic) return {};  // the same result again
-      return made::refuse(Refusal::result_differs,
-                          "Result " + c.result + " was for " + row->characteristic + '.');
-    }
-  }
+  auto result = std::make_unique<lots::ResultT>(result_of(state, c, ctx));
+  if (const auto first = recorded_result(state, c.result, ctx)) return repeated(*first, *result);
   const auto* characteristic = find(state, c.characteristic);
   if (characteristic && !c.unit.empty() && c.unit != characteristic->unit)
     return made::refuse(Refusal::unit_mismatch,
@@ -139,7 +190,12 @@ made record_result(const lots::StateT& state, const lots::RecordResultT& c, cont
                             '.');
   if (!c.value && c.text.empty() && c.verdict == Verdict::none)
     return made::refuse(Refusal::value_missing, "A result is a value, a text or a verdict.");
-  if (const auto why = not_testing(state)) return made::park(why->first, why->second);
+  if (const auto why = not_testing(state)) {
+    auto d = made::park(why->first, why->second);
+    if (state.decision == lot::Decision::accept && ctx.parked_as() != d.code)
+      hold_on_failure(d, state, *result, ctx);
+    return d;
+  }
   if (!characteristic)
     return made::park(Refusal::characteristic_unknown,
                       "The plan has no characteristic " + c.characteristic + '.');
@@ -150,22 +206,8 @@ made record_result(const lots::StateT& state, const lots::RecordResultT& c, cont
   if (measured && c.unit.empty() && !characteristic->unit.empty())
     return made::refuse(Refusal::unit_mismatch,
                         "The value needs its unit, " + characteristic->unit + '.');
-  if (state.results.size() >= results_max)
+  if (state.results.size() >= inspections::results_in_state && !in_force(ctx, feature::plant_data))
     return made::park(Refusal::results_full, "The lot has its most results.");
-  auto result = std::make_unique<lots::ResultT>();
-  result->characteristic = c.characteristic;
-  if (c.value) result->value = std::make_unique<decimal>(*c.value);
-  result->unit = c.unit;
-  result->verdict = verdict_of(*characteristic, c.value.get());
-  if (result->verdict == Verdict::none) result->verdict = c.verdict;
-  result->sample = c.sample;
-  result->serial = c.serial;
-  result->text = c.text;
-  result->instrument = c.instrument;
-  result->at = c.occurred_at.given() ? c.occurred_at : ctx.now();
-  result->by = who_of(ctx);
-  result->person = c.person;
-  result->result = c.result;
   made d;
   hold_on_failure(d, state, *result, ctx);
   wake_release(d, state, ctx);
@@ -180,6 +222,16 @@ made decide_usage(const lots::StateT& state, const lots::DecideUsageT& c, contex
   if (const auto why = not_testing(state)) return made::refuse(why->first, why->second);
   if (c.decision == lot::Decision::undecided)
     return made::refuse_with("request.invalid", "A decision is accept, reject or conditional.");
+  const bool frees =
+      c.decision != lot::Decision::reject ||
+      std::ranges::count(c.quantities, lot::StockType::unrestricted, &lot::QuantityT::stock) != 0;
+  if (const auto waiting = ctx.parked<lots::schema, lots::RecordResultT>(1);
+      frees && !waiting.empty())
+    return made::refuse(Refusal::results_parked,
+                        "Reported results are parked: " +
+                            std::to_string(ctx.parked_count<lots::schema, lots::RecordResultT>()) +
+                            ", the oldest as " + waiting.front().exception + " (" +
+                            waiting.front().code + "). Correct or discard them first.");
   if (c.decision == lot::Decision::accept) {
     for (const auto& one : state.characteristics) {
       if (one.results == 0 && !one.optional)
@@ -338,6 +390,13 @@ decision<inspection::schema> inspection::on_answer(const schema::state& state, c
   if (a.tag == ask_usage) return decided(state, a, ctx);
   if (a.tag == inspections::ask_sample) return inspections::drawn(state, a);
   return {};  // a hold that is there already is as good as one that was placed
+}
+
+decision<inspection::schema> inspection::on_discarded(const schema::state& state,
+                                                      const schema::command&, context& ctx) {
+  made d;
+  wake_release(d, state, ctx);
+  return d;
 }
 
 }  // namespace millrace::actors

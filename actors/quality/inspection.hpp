@@ -16,6 +16,9 @@ struct inspection {
                                  context& ctx);
   static result<void> evolve(schema::state& state, const schema::event& event, evolution& evo);
   static decision<schema> on_answer(const schema::state& state, const answer& a, context& ctx);
+  /// A release that waited for the discarded result looks again.
+  static decision<schema> on_discarded(const schema::state& state, const schema::command& command,
+                                       context& ctx);
 };
 
 /// Verdict of a value against limits; none when there is nothing to compare.

@@ -1,7 +1,8 @@
 // How an inspection lot's state follows from its events.
 #include <algorithm>
 
-#include "actors/quality/inspection.hpp"
+#include "actors/common/row_keys.hpp"
+#include "actors/quality/inspection_parts.hpp"
 
 namespace millrace::actors {
 
@@ -49,8 +50,22 @@ void requested(lots::StateT& state, const lots::RequestedT& e, timestamp at) {
   wait_for_batch(state, "create", e.command);
 }
 
+void store_result(lots::StateT& state, const lots::ResultT& result, evolution& evo) {
+  lots::ResultRowT by_id;
+  by_id.characteristic = result.characteristic;
+  by_id.at = result.at;
+  if (state.results.size() < inspections::results_in_state) {
+    state.results.push_back(result);
+  } else {
+    lots::MoreResultRowT row;
+    row.result = std::make_unique<lots::ResultT>(result);
+    by_id.row = result.serial + '\x1f' + number_key(++state.more_results);
+    evo.put_row("more_results", by_id.row, row);
+  }
+  if (!result.result.empty()) evo.put_row("results", result.result, by_id);
+}
+
 void recorded(lots::StateT& state, const lots::ResultT& result) {
-  state.results.push_back(result);
   for (auto& one : state.characteristics) {
     if (one.name != result.characteristic) continue;
     ++one.results;
@@ -80,7 +95,7 @@ void usage_requested(lots::StateT& state, const lots::UsageRequestedT& e) {
       e.concession ? std::make_unique<millrace::batch::ConcessionT>(*e.concession) : nullptr;
 }
 
-void evolve_samples(lots::StateT& state, const lots::EventUnion& event, timestamp at) {
+void evolve_samples(lots::StateT& state, const lots::EventUnion& event, evolution& evo) {
   state.pending.reset();
   state.drawing.reset();
   if (const auto* e = event.AsSampleRequested()) {
@@ -88,8 +103,13 @@ void evolve_samples(lots::StateT& state, const lots::EventUnion& event, timestam
     state.drawing = std::make_unique<lots::SampleT>(*e->sample);
   }
   if (const auto* e = event.AsSampleDrawn()) {
-    state.samples.push_back(*e->sample);
-    state.samples.back().at = at;
+    lots::MoreSampleRowT row;
+    row.sample = std::make_unique<lots::SampleT>(*e->sample);
+    row.sample->at = evo.stamp();
+    if (state.samples.size() < inspections::samples_in_state)
+      return state.samples.push_back(*row.sample);
+    ++state.more_samples;
+    evo.put_row("more_samples", row.sample->sample, row);
   }
 }
 
@@ -123,16 +143,10 @@ result<void> inspection::evolve(schema::state& state, const schema::event& event
       state.sample_size = e.sample_size;
       return {};
     }
-    case lots::Event::ResultRecorded: {
-      const auto& r = *event.AsResultRecorded()->result;
-      recorded(state, r);
-      if (r.result.empty()) return {};
-      lots::ResultRowT row;
-      row.characteristic = r.characteristic;
-      row.at = r.at;
-      evo.put_row("results", r.result, row);
+    case lots::Event::ResultRecorded:
+      store_result(state, *event.AsResultRecorded()->result, evo);
+      recorded(state, *event.AsResultRecorded()->result);
       return {};
-    }
     case lots::Event::UsageRequested:
       usage_requested(state, *event.AsUsageRequested());
       return {};
@@ -151,7 +165,7 @@ result<void> inspection::evolve(schema::state& state, const schema::event& event
     case lots::Event::SampleRequested:
     case lots::Event::SampleRefused:
     case lots::Event::SampleDrawn:
-      evolve_samples(state, event, evo.stamp());
+      evolve_samples(state, event, evo);
       return {};
     case lots::Event::Cancelled:
       state.status = Status::cancelled;

@@ -14,6 +14,10 @@ using made = decision<millrace::inspection::schema>;
 
 inline constexpr std::string_view ask_sample = "sample";
 
+// Further results and samples are child rows. Evolve depends on these numbers: never change them.
+inline constexpr std::size_t results_in_state = 1000;
+inline constexpr std::size_t samples_in_state = 200;
+
 /// Why a lot that is not being tested takes nothing; nullopt when it does.
 [[nodiscard]] std::optional<std::pair<millrace::inspection::Refusal, std::string>> not_testing(
     const millrace::inspection::StateT& state);

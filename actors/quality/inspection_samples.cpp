@@ -1,7 +1,10 @@
 // Samples of an inspection lot: asked of the batch, which alone decides on its stock.
+#include <algorithm>
+
 #include "actors/common/draft.hpp"
 #include "actors/inventory/batch.hpp"
 #include "actors/quality/inspection_parts.hpp"
+#include "cluster/feature_level.hpp"
 
 namespace millrace::actors::inspections {
 
@@ -9,12 +12,6 @@ namespace lots = millrace::inspection;
 namespace lot = millrace::batch;
 using lots::Refusal;
 using lots::Status;
-
-namespace {
-
-constexpr std::size_t samples_max = 200;
-
-}  // namespace
 
 std::optional<std::pair<Refusal, std::string>> not_testing(const lots::StateT& state) {
   switch (state.status) {
@@ -34,10 +31,10 @@ std::optional<std::pair<Refusal, std::string>> not_testing(const lots::StateT& s
 made draw_sample(const lots::StateT& state, const lots::DrawSampleT& c, context& ctx) {
   if (state.pending) return made::refuse(Refusal::busy, "The lot waits for its batch.");
   if (const auto why = not_testing(state)) return made::refuse(why->first, why->second);
-  for (const auto& one : state.samples)
-    if (one.sample == c.sample)
-      return made::refuse(Refusal::sample_exists, "Sample " + c.sample + " was drawn before.");
-  if (state.samples.size() >= samples_max)
+  if (std::ranges::count(state.samples, c.sample, &lots::SampleT::sample) != 0 ||
+      ctx.has_row("more_samples", c.sample))
+    return made::refuse(Refusal::sample_exists, "Sample " + c.sample + " was drawn before.");
+  if (state.samples.size() >= samples_in_state && !in_force(ctx, feature::plant_data))
     return made::refuse(Refusal::results_full, "The lot has its most samples.");
   lots::SampleRequestedT event;
   event.sample = std::make_unique<lots::SampleT>();

@@ -2,17 +2,19 @@
 #include "actors/quality/nonconformance.hpp"
 
 #include <algorithm>
+#include <set>
 
 #include "actors/quality/nonconformance_parts.hpp"
 #include "schemas/quality/capa_kind.hpp"
+#include "schemas/text.hpp"
 
 namespace millrace::actors {
 
 namespace nonconformances {
 namespace {
 
-constexpr std::size_t affected_max = 200;
-constexpr std::size_t capas_max = 50;
+constexpr std::size_t affected_max = 2'000;
+constexpr std::size_t capas_max = 1'000;
 
 std::string joined(const std::vector<std::string>& all) {
   std::string out;
@@ -41,16 +43,16 @@ void notify(step& s) {
 }
 
 std::optional<made> hold_lots(step& s, const std::vector<nc::LotT>& lots) {
-  if (s.next.affected.size() + lots.size() > affected_max)
-    return made::refuse(nc::Refusal::too_many,
-                        "At most " + std::to_string(affected_max) + " lots are concerned.");
-  for (std::size_t i = 0; i < lots.size(); ++i) {
-    const auto* known = find_affected(s.next, lots[i].batch);
-    const bool again = known != nullptr && known->hold != nc::HoldState::failed;
-    const bool twice = std::any_of(lots.begin(), lots.begin() + static_cast<std::ptrdiff_t>(i),
-                                   [&](const auto& one) { return one.batch == lots[i].batch; });
-    if (again || twice)
-      return made::refuse(nc::Refusal::lot_twice, "Lot " + lots[i].batch + " is named twice.");
+  auto total = s.next.affected.size();
+  std::set<std::string_view> named;
+  for (const auto& one : lots) {
+    const auto* known = find_affected(s.next, one.batch);
+    if (!named.insert(one.batch).second || (known && known->hold != nc::HoldState::failed))
+      return made::refuse(nc::Refusal::lot_twice, "Lot " + one.batch + " is named twice.");
+    if (!known && ++total > affected_max)
+      return made::refuse(nc::Refusal::too_many,
+                          "A nonconformance covers at most " + std::to_string(affected_max) +
+                              " lots. None of these was held: raise another one for them.");
   }
   for (const auto& one : lots) {
     nc::AffectedT affected;
@@ -73,10 +75,10 @@ made raise(step& s, const nc::RaiseT& c) {
   event.description = c.description;
   event.severity = c.severity;
   event.defect_code = c.defect_code;
-  event.order = c.order;
+  event.order = trim_blanks(c.order);
   event.operation = c.operation;
-  event.supplier = c.supplier;
-  event.supplier_lot = c.supplier_lot;
+  event.supplier = trim_blanks(c.supplier);
+  event.supplier_lot = trim_blanks(c.supplier_lot);
   event.work_center = c.work_center;
   event.customer = c.customer;
   event.material = c.material;
@@ -188,7 +190,8 @@ made link_capa(step& s, const nc::LinkCapaT& c) {
   if (std::ranges::find(s.next.capas, c.capa) != s.next.capas.end())
     return made::refuse(nc::Refusal::capa_linked, "It is linked to " + c.capa + " already.");
   if (s.next.capas.size() >= capas_max)
-    return made::refuse(nc::Refusal::too_many, "Too many corrective actions.");
+    return made::refuse(nc::Refusal::too_many, "At most " + std::to_string(capas_max) +
+                                                   " corrective actions can be linked.");
   nc::CapaAskedT event;
   event.capa = c.capa;
   s.emit(std::move(event));
@@ -290,6 +293,13 @@ decision<nonconformance::schema> nonconformance::on_answer(const schema::state& 
   const auto batch = rest.substr(second + 1);
   return what == "hold" ? nonconformances::hold_answered(s, batch, a)
                         : nonconformances::release_answered(s, batch, a);
+}
+
+decision<nonconformance::schema> nonconformance::on_continue(const schema::state& state,
+                                                             const continuation&, context& ctx) {
+  nonconformances::step s{ctx, state, {}};
+  nonconformances::start_ready(s);
+  return s.done();
 }
 
 }  // namespace millrace::actors

@@ -15,6 +15,9 @@ struct nonconformance {
                                  context& ctx);
   static result<void> evolve(schema::state& state, const schema::event& event, evolution& evo);
   static decision<schema> on_answer(const schema::state& state, const answer& a, context& ctx);
+  /// Starts the next page of tasks.
+  static decision<schema> on_continue(const schema::state& state, const continuation& c,
+                                      context& ctx);
 };
 
 }  // namespace millrace::actors

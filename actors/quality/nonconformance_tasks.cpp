@@ -3,9 +3,12 @@
 // outside, is completed by the system or person that did it.
 #include <algorithm>
 #include <charconv>
+#include <map>
 
+#include "actors/common/paging.hpp"
 #include "actors/inventory/stock.hpp"
 #include "actors/quality/nonconformance_parts.hpp"
+#include "cluster/feature_level.hpp"
 #include "schemas/inventory/batch_kind.hpp"
 #include "schemas/production/order_kind.hpp"
 
@@ -103,13 +106,22 @@ std::vector<nc::TaskT> tasks_of(step& s) {
   return out;
 }
 
-/// Everything that comes before the task in its lot is done.
-bool ready(const nc::StateT& state, const nc::TaskT& task) {
-  return std::ranges::all_of(state.tasks, [&](const auto& other) {
-    const bool before =
-        task.kind >= TaskKind::release_hold && other.kind < task.kind && other.batch == task.batch;
-    return !before || other.status == TaskStatus::done;
-  });
+/// For each lot, the earliest kind of task that is not done.
+using task_stages = std::map<std::string, TaskKind>;
+
+task_stages stages_of(const nc::StateT& state) {
+  task_stages out;
+  for (const auto& task : state.tasks) {
+    if (task.status == TaskStatus::done) continue;
+    auto& stage = out.try_emplace(task.batch, task.kind).first->second;
+    stage = std::min(stage, task.kind);
+  }
+  return out;
+}
+
+/// Everything that comes before the task in its lot is done. The task itself must not be.
+bool ready(const task_stages& stages, const nc::TaskT& task) {
+  return task.kind < TaskKind::release_hold || stages.at(task.batch) == task.kind;
 }
 
 void mark_asked(step& s, std::uint32_t task, const std::string& reference = {}) {
@@ -224,9 +236,16 @@ void start(step& s, const nc::TaskT& task) {
 }  // namespace
 
 void start_ready(step& s) {
-  const auto tasks = s.next.tasks;
-  for (const auto& task : tasks)
-    if (task.status == TaskStatus::open && ready(s.next, task)) start(s, task);
+  const auto stages = stages_of(s.next);
+  const auto page = in_force(s.ctx, feature::plant_data) ? page_size(s.ctx) : SIZE_MAX;
+  for (const auto& task : s.next.tasks) {
+    if (task.status != TaskStatus::open || !ready(stages, task)) continue;
+    if (s.d.effects.size() >= page) {
+      s.d.continue_with("tasks");
+      return;
+    }
+    start(s, nc::TaskT(task));
+  }
 }
 
 made execute(step& s) {
@@ -247,7 +266,7 @@ made complete_task(step& s, const nc::CompleteTaskT& c) {
   // What a lot is asked it does itself; a rework order is asked too, and somebody has to finish it.
   const bool with_lot = task->kind == TaskKind::release_hold ||
                         (task->status == TaskStatus::asked && task->kind != TaskKind::rework);
-  if (task->status == TaskStatus::done || with_lot || !ready(s.next, *task))
+  if (task->status == TaskStatus::done || with_lot || !ready(stages_of(s.next), *task))
     return made::refuse(
         nc::Refusal::task_not_ready,
         "Task " + std::to_string(c.task) +

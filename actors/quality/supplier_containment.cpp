@@ -7,7 +7,9 @@
 #include "actors/common/acted_before.hpp"
 #include "actors/common/draft.hpp"
 #include "actors/policy/rules.hpp"
+#include "cluster/feature_level.hpp"
 #include "schemas/masterdata/supplier_kind.hpp"
+#include "schemas/quality/hold_kind.hpp"
 
 namespace millrace::actors {
 
@@ -129,6 +131,7 @@ void contain_at(step& s, const std::string& plant) {
   out.reason = s.next.reason;
   out.severity = s.next.severity;
   out.placed_by = s.next.raised_by;
+  out.await_receipts = in_force(s.ctx, feature::plant_data);
   s.d.tell<sp::schema>(s.next.supplier, out, Lane::hold, plant);
 }
 
@@ -140,7 +143,17 @@ void lift_at(step& s, const std::string& plant) {
   s.d.tell<sp::schema>(s.next.supplier, out, Lane::hold, plant);
 }
 
+bool hold_short_of(const pr::StepT& one, pr::HoldProgress goal) {
+  return one.hold != pr::HoldProgress::none && one.hold < goal;
+}
+bool holds_are(const pr::StateT& state, pr::HoldProgress goal) {
+  return std::ranges::none_of(state.steps,
+                              [&](const auto& one) { return hold_short_of(one, goal); });
+}
+
 bool ended(const pr::StateT& state, bool batches_only) {
+  const auto goal = batches_only ? pr::HoldProgress::contained : pr::HoldProgress::enforced;
+  if (!state.unchecked.empty() || !holds_are(state, goal)) return false;
   return std::ranges::all_of(state.steps, [&](const auto& one) {
     return (batches_only && one.step != pr::StepKind::batches) || one.status == StepStatus::done ||
            one.status == StepStatus::undone;
@@ -153,6 +166,8 @@ bool failed(const pr::StateT& state) {
 }
 /// A plant that has joined since has still to follow: it says more than is true.
 bool is_outdated(const pr::StateT& state) {
+  if (state.status == pr::Status::enforced && !holds_are(state, pr::HoldProgress::enforced))
+    return true;
   const bool says_so =
       state.status == pr::Status::contained || state.status == pr::Status::enforced;
   return says_so && !ended(state, true);
@@ -198,6 +213,14 @@ void ask_plant(step& s, const std::string& plant) {
   contain_at(s, plant);
 }
 
+/// A plant's registration with the supplier may still be on its way.
+void check_plants(step& s) {
+  sp::CheckReceiptsT question;
+  question.containment = s.ctx.id();
+  for (const auto& plant : s.next.unchecked)
+    s.d.tell<sp::schema>(s.next.supplier, question, Lane::hold, plant);
+}
+
 made start(step& s, const pr::StartT& c) {
   pr::RequestedT event;
   event.supplier = c.supplier;
@@ -208,8 +231,10 @@ made start(step& s, const pr::StartT& c) {
   event.raised_by = c.raised_by;
   event.sender = c.sender;
   event.alerted = c.alert;
+  event.unchecked = c.unchecked;
   s.emit(std::move(event));
   for (const auto& plant : c.plants) ask_plant(s, plant);
+  check_plants(s);
   alert(s, false);
   arm(s, "reach", "containment.reach_timeout_s");
   arm(s, "acknowledge", "containment.acknowledge_timeout_s");
@@ -221,10 +246,16 @@ bool over(const pr::StateT& state) {
 }
 
 made plant_joined(step& s, const pr::PlantJoinedT& c) {
-  const auto known = plants_of(s.next);
-  if (over(s.next) || std::ranges::find(known, c.plant) != known.end()) return s.done();
-  ask_plant(s, c.plant);
-  arm(s, "reach", "containment.reach_timeout_s");
+  if (over(s.next)) return s.done();
+  if (std::ranges::count(s.next.unchecked, c.plant) != 0) {
+    pr::PlantCheckedT event;
+    event.plant = c.plant;
+    s.emit(std::move(event));
+  }
+  if (!c.no_receipts && std::ranges::count(plants_of(s.next), c.plant) == 0) {
+    ask_plant(s, c.plant);
+    arm(s, "reach", "containment.reach_timeout_s");
+  }
   return settle(s);
 }
 
@@ -235,7 +266,32 @@ made end_step(step& s, pr::StepEndedT event) {
   return settle(s);
 }
 
+void note_hold(step& s, const std::string& plant, pr::HoldProgress progress) {
+  pr::HoldProgressedT event;
+  event.plant = plant;
+  event.hold = progress;
+  s.emit(std::move(event));
+}
+
+/// Until the hold has answered the latest query, its reports may not cover all batches.
+made hold_reported(step& s, const pr::BatchesReportedT& c) {
+  const auto current = std::ranges::any_of(s.next.steps, [&](const auto& one) {
+    return one.plant == c.plant && one.hold != pr::HoldProgress::none &&
+           (one.hold != pr::HoldProgress::asked || one.batches == c.held);
+  });
+  if (!current) return s.done();
+  note_hold(s, c.plant, c.hold);
+  return settle(s);
+}
+
 made batches_reported(step& s, const pr::BatchesReportedT& c) {
+  if (c.hold != pr::HoldProgress::none) return hold_reported(s, c);
+  if (c.follow_hold && !over(s.next)) {
+    note_hold(s, c.plant, pr::HoldProgress::asked);
+    millrace::hold::ExtendT question;
+    question.query = c.held;
+    s.d.tell<millrace::hold::schema>(s.ctx.id(), question, Lane::hold, c.plant);
+  }
   pr::StepEndedT event;
   event.step = pr::StepKind::batches;
   event.plant = c.plant;
@@ -277,12 +333,14 @@ made retry(step& s) {
   if (ended(s.next, false))
     return made::refuse(pr::Refusal::nothing_to_retry, "Every step is done.");
   const bool undo = over(s.next);
+  check_plants(s);
   for (const auto& plant : plants_of(s.next)) {
     bool open = false;
     for (const auto kind : plant_steps)
       for (const auto& one : s.next.steps)
-        if (one.step == kind && one.plant == plant && one.status != StepStatus::done &&
-            one.status != StepStatus::undone) {
+        if (one.step == kind && one.plant == plant &&
+            ((one.status != StepStatus::done && one.status != StepStatus::undone) ||
+             hold_short_of(one, pr::HoldProgress::enforced))) {
           mark_asked(s, kind, plant, undo);
           open = true;
           break;

@@ -27,6 +27,7 @@ void step_asked(pr::StateT& state, const pr::StepAskedT& e, timestamp at) {
   step.asked_at = at;
   step.done_at = {};
   step.reason.clear();
+  step.hold = pr::HoldProgress::none;
   ++step.attempts;
 }
 
@@ -61,6 +62,7 @@ void requested(pr::StateT& state, const pr::RequestedT& e, timestamp at) {
   state.raised_by = e.raised_by;
   state.sender = e.sender;
   state.alerted = e.alerted;
+  state.unchecked = e.unchecked;
   state.asked_at = at;
   state.status = pr::Status::placing;
 }
@@ -69,7 +71,10 @@ void requested(pr::StateT& state, const pr::RequestedT& e, timestamp at) {
 
 std::vector<std::string> waits_for(const pr::StateT& state) {
   std::vector<std::string> out;
+  for (const auto& plant : state.unchecked) out.push_back(plant + ": receipts: not answered yet");
   for (const auto& step : state.steps) {
+    if (step.hold != pr::HoldProgress::none && step.hold != pr::HoldProgress::enforced)
+      out.push_back(step.plant + ": hold: not enforced yet");
     if (step.status == StepStatus::done || step.status == StepStatus::undone) continue;
     std::string line = step.plant.empty() ? std::string() : step.plant + ": ";
     line +=
@@ -128,7 +133,15 @@ void take(pr::StateT& state, const pr::EventUnion& event, timestamp at) {
       return;
     case pr::Event::TimerSet:
       return timer_set(state, *event.AsTimerSet());
+    case pr::Event::PlantChecked:
+      std::erase(state.unchecked, event.AsPlantChecked()->plant);
+      return;
+    case pr::Event::HoldProgressed:
+      step_of(state, pr::StepKind::batches, event.AsHoldProgressed()->plant).hold =
+          event.AsHoldProgressed()->hold;
+      return;
     case pr::Event::WithdrawalRequested:
+      state.unchecked.clear();
       state.status = pr::Status::withdrawing;
       state.withdrawn_by = event.AsWithdrawalRequested()->by;
       state.withdraw_reason = event.AsWithdrawalRequested()->reason;

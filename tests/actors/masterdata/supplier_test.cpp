@@ -163,6 +163,7 @@ BOOST_AUTO_TEST_CASE(an_event_that_contains_nothing_is_kept_alone) {
 
 BOOST_AUTO_TEST_CASE(more_containments_than_can_be_open_wait) {
   auto g = master();
+  g.rule("feature_level", "2");
   for (int n = 0; n < 20; ++n) {
     auto event = quality_event();
     event.event = "SQE-" + std::to_string(100 + n);

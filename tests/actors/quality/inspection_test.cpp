@@ -387,6 +387,7 @@ BOOST_AUTO_TEST_CASE(a_chain_of_retests_names_its_predecessor_each_time) {
 
 BOOST_AUTO_TEST_CASE(a_lot_that_is_full_of_results_parks_what_more_is_measured) {
   auto g = created();
+  g.rule("feature_level", "2");
   for (int n = 0; n < 1000; ++n) g.when(measured("10"), System::qms).then_accepted();
   g.when(measured("10"), System::qms)
       .then_parked("inspection.results_full")

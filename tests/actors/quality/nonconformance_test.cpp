@@ -169,7 +169,7 @@ BOOST_AUTO_TEST_CASE(a_lot_that_cannot_be_held_is_named_and_asked_again_or_conta
 BOOST_AUTO_TEST_CASE(lots_named_twice_or_too_many_are_refused) {
   fresh().when(raise({{"A", 1}, {"A", 2}}), System::mes).then_refused("nonconformance.lot_twice");
   std::vector<std::pair<std::string, std::int64_t>> many;
-  for (int n = 0; n < 201; ++n) many.emplace_back("L-" + std::to_string(n), 1);
+  for (int n = 0; n < 2'001; ++n) many.emplace_back("L-" + std::to_string(n), 1);
   fresh().when(raise(many), System::mes).then_refused("nonconformance.too_many");
 }
 
