@@ -1,23 +1,7 @@
 // Plant-specific mappings: how a canonical message becomes one outer system's request, as data.
 // A plant's dialect (field names, unit codes, number ranges, paths) changes without a change of the
 // program.
-//
-// A mapping file is a JSON object:
-//   {"mapping":"erp-hamburg", "version":3, "description":"...",
-//    "constants":{"plant":"1000"}, "tables":{"units":{"EA":"ST"}},
-//    "deliveries":{"<delivery type>"|"*":{"method":"POST", "path":"/api/{/data/order}",
-//    "body":<template>, "document":"/number"}}}
-// Pointers (RFC 6901) read the envelope
-// {id,type,plant,actor,key,correlation,causation,timestamp,data}; inside "$each" a pointer that
-// begins with '@' reads the item. Path segments and "$text" substitute {pointer}; in paths
-// percent-encoded. A template is any JSON; an object with one of these keys stands for a value:
-//   {"$from":pointer, "or":pointer, "table":name, "keep":true, "default":json, "optional":true,
-//   "pad":12, "number":true}
-//   {"$const":name}   {"$text":"{/data/order}-{@/item}"}   {"$each":pointer, "do":template}
-// "or" is read where the message has nothing at the first pointer; "optional" leaves the member out
-// where it has neither (or its code in the table is null); "table" without a match is an error, but
-// with "keep" the value stays and with "default" that is taken; "pad" adds leading zeros to a
-// number of digits; "number" writes a decimal string as a JSON number.
+// docs/reference/mappings.md has the grammar.
 #pragma once
 
 #include <cstdint>
@@ -31,13 +15,38 @@
 
 namespace millrace {
 
+/// A read-only request that finds out whether a delivery has been booked.
+struct lookup_request {
+  std::string method;  // empty = the mapping has no lookup
+  std::string path;
+  std::string body;
+  std::string document_pointer;
+};
+
+/// How to read the response to a mapped request.
+struct response_rules {
+  bool needs_document = false;             // a 2xx without the document is not an acknowledgement
+  bool waits_after_202 = false;            // 202 means accepted but not booked
+  std::string error_pointer = {};          // where a 2xx reports a rejection
+  std::vector<std::string> retry_on = {};  // a rejection containing one of these is temporary
+};
+
+/// Values that templates can read besides the message.
+struct mapping_context {
+  std::string plant;
+  std::string time_zone;  // empty = UTC
+  std::string reference;  // see attempt::reference; empty = the envelope's id
+};
+
 /// One request in an outer system's own form.
 struct mapped_request {
   std::string method;
-  std::string path;  // begins with '/', appended to the endpoint's URL
+  std::string path;  // appended to the endpoint's URL; may be empty or have a query
   std::string body;  // JSON
   std::string
       document_pointer;  // where the answer holds the outer system's number; empty = nowhere
+  response_rules response = {};
+  lookup_request lookup = {};
 };
 
 /// Immutable once loaded; safe to share between threads.
@@ -54,6 +63,12 @@ class mapping {
   /// mapping.not_a_list, mapping.not_a_number: this message cannot be said in the outer system's
   /// form; a retry does not help.
   [[nodiscard]] result<mapped_request> apply(const json_value& envelope) const;
+  [[nodiscard]] result<mapped_request> apply(const json_value& envelope,
+                                             mapping_context context) const;
+  /// False if no result depends on `mapping_context::time_zone`.
+  [[nodiscard]] bool needs_time_zone() const { return needs_time_zone_; }
+  /// The validated file.
+  [[nodiscard]] const json_value& file() const { return file_; }
 
   [[nodiscard]] const std::string& name() const { return name_; }
   [[nodiscard]] std::int64_t version() const { return version_; }
@@ -61,13 +76,13 @@ class mapping {
  private:
   struct delivery_rule {
     std::string type, method, path, document;
-    json_value body;
+    json_value body, lookup;
+    response_rules response;
   };
-  class checker;
-  class renderer;
   std::string name_;
   std::int64_t version_ = 0;
-  json_value constants_, tables_;
+  json_value file_;
+  bool needs_time_zone_ = false;
   std::vector<delivery_rule> rules_;
 };
 

@@ -6,6 +6,9 @@
 
 namespace millrace {
 
+/// A version or cursor in a form that sorts bytewise, also for numbers and RFC 3339 times.
+[[nodiscard]] std::string sortable_position(std::string text);
+
 /// Immutable once loaded; safe to share between threads.
 class inbound_mapping {
  public:
@@ -20,6 +23,7 @@ class inbound_mapping {
   /// A record that cannot be mapped is rejected with the reason. A CSV row is an object of strings.
   [[nodiscard]] connectors::mapped_record map(const json_value& record, std::string_view plant,
                                               std::string_view time_zone) const;
+  [[nodiscard]] const json_value& file() const { return file_; }
 
  private:
   json_value file_;

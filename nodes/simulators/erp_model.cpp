@@ -19,17 +19,21 @@ struct movement_rule {
 constexpr auto free_stock = stock_type::unrestricted;
 constexpr auto quality = stock_type::quality;
 constexpr auto blocked = stock_type::blocked;
-constexpr std::array<movement_rule, 29> movement_rules{{
-    {"101", {}, free_stock},      {"102", free_stock, {}},      {"261", free_stock, {}},
-    {"262", {}, free_stock},      {"531", {}, free_stock},      {"532", free_stock, {}},
-    {"321", quality, free_stock}, {"322", free_stock, quality}, {"350", quality, blocked},
-    {"349", blocked, quality},    {"343", blocked, free_stock}, {"344", free_stock, blocked},
-    {"551", free_stock, {}},      {"553", quality, {}},         {"555", blocked, {}},
-    {"331", quality, {}},         {"333", free_stock, {}},      {"601", free_stock, {}},
-    {"602", {}, free_stock},      {"701", {}, free_stock},      {"702", free_stock, {}},
-    {"122", blocked, {}},         {"123", {}, blocked},         {"552", {}, free_stock},
-    {"554", {}, quality},         {"556", {}, blocked},         {"332", {}, quality},
-    {"334", {}, free_stock},      {"335", blocked, {}},
+constexpr auto returned = stock_type::returns;
+constexpr std::array<movement_rule, 37> movement_rules{{
+    {"101", {}, free_stock},       {"102", free_stock, {}},      {"261", free_stock, {}},
+    {"262", {}, free_stock},       {"531", {}, free_stock},      {"532", free_stock, {}},
+    {"321", quality, free_stock},  {"322", free_stock, quality}, {"350", quality, blocked},
+    {"349", blocked, quality},     {"343", blocked, free_stock}, {"344", free_stock, blocked},
+    {"551", free_stock, {}},       {"553", quality, {}},         {"555", blocked, {}},
+    {"331", quality, {}},          {"333", free_stock, {}},      {"601", free_stock, {}},
+    {"602", {}, free_stock},       {"701", {}, free_stock},      {"702", free_stock, {}},
+    {"122", blocked, {}},          {"123", {}, blocked},         {"552", {}, free_stock},
+    {"554", {}, quality},          {"556", {}, blocked},         {"332", {}, quality},
+    {"334", {}, free_stock},       {"335", blocked, {}},         {"453", returned, free_stock},
+    {"454", free_stock, returned}, {"457", returned, quality},   {"458", quality, returned},
+    {"459", returned, blocked},    {"460", blocked, returned},   {"651", {}, returned},
+    {"652", returned, {}},
 }};
 
 std::string plain_number(std::string text) {
@@ -289,8 +293,8 @@ class erp final : public model {
       if (batch.empty() || !quantity) return refused(422, "batch and quantity are needed");
       const auto* material = materials_.find(body.text("material"));
       const bool inspected = material != nullptr && material->has("inspection");
-      stock_.receive(batch, body.text("material"), body.text("unit"),
-                     inspected ? quality : free_stock, *quantity);
+      stock_.receive(body.has("erp_id") ? body.text("erp_id") : batch, body.text("material"),
+                     body.text("unit"), inspected ? quality : free_stock, *quantity);
       const auto receipt = document("goods-receipt", body, call.now);
       out.push_back({plant, "batches/" + batch + "/receive", without(body, {"plant", "batch"}),
                      "erp-receipt-" + receipt.body.text("document")});

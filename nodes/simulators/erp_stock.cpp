@@ -8,10 +8,11 @@
 namespace millrace::simulator {
 namespace {
 
-constexpr std::array<std::pair<stock_type, std::string_view>, 3> type_names{
+constexpr std::array<std::pair<stock_type, std::string_view>, 4> type_names{
     {{stock_type::unrestricted, "unrestricted"},
      {stock_type::quality, "quality"},
-     {stock_type::blocked, "blocked"}}};
+     {stock_type::blocked, "blocked"},
+     {stock_type::returns, "returns"}}};
 
 }  // namespace
 
@@ -158,6 +159,7 @@ std::vector<json_value> erp_stock::report(const std::string& material) const {
       if (quantity.is_zero()) continue;
       const char* said = type == stock_type::unrestricted ? "unrestricted"
                          : type == stock_type::quality    ? "quality_inspection"
+                         : type == stock_type::returns    ? "returns"
                                                           : "blocked";
       auto line = json_value::make_object({{"batch", batch}, {"type", said}});
       out.push_back(line.set("quantity", quantity.to_string()));

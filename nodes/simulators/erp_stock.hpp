@@ -15,7 +15,7 @@
 namespace millrace::simulator {
 
 /// Stock types of this ERP.
-enum class stock_type { unrestricted, quality, blocked };
+enum class stock_type { unrestricted, quality, blocked, returns };
 
 struct erp_lot {
   std::string material;

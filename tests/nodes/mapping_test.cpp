@@ -116,7 +116,7 @@ BOOST_AUTO_TEST_CASE(a_wrong_mapping_is_refused_with_its_place) {
       load_error(R"({"mapping":"m","version":1,"deliveries":{"a":{"path":"/{x}","body":1}}})") ==
       "/deliveries/a/path");
   BOOST_TEST(
-      load_error(R"({"mapping":"m","version":1,"deliveries":{"a":{"path":"/x?y=1","body":1}}})") ==
+      load_error(R"({"mapping":"m","version":1,"deliveries":{"a":{"path":"/x#y","body":1}}})") ==
       "/deliveries/a/path");
   BOOST_TEST(load_error(R"({"mapping":"m","version":1,"deliveries":{"a":{"path":"/x"}}})") ==
              "/deliveries/a/body");

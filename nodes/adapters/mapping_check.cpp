@@ -1,0 +1,318 @@
+// Every finding carries the JSON pointer of the member that is wrong.
+#include "nodes/adapters/mapping_check.hpp"
+
+#include <algorithm>
+
+#include "nodes/adapters/mapping_template.hpp"
+#include "schemas/model.hpp"
+#include "schemas/time_zone.hpp"
+
+namespace millrace {
+namespace {
+
+/// Collects everything that is wrong with a mapping document.
+class mapping_checker {
+ public:
+  explicit mapping_checker(const json_value& document) : document_(document) {}
+
+  mapping_report run() {
+    only(document_, "",
+         {"mapping", "version", "description", "constants", "tables", "script", "time_zone",
+          "defaults", "deliveries", "inbound"});
+    if (document_.text("mapping").empty()) found("/mapping", "the mapping needs a name");
+    const auto* version = document_.find("version");
+    if (version == nullptr || !version->is_number() || version->integer() < 1)
+      found("/version", "must be a number from 1");
+    must_be_object_of("constants", false);
+    must_be_object_of("tables", true);
+    if (const auto* code = document_.find("script")) script("/script", *code);
+    if (document_.has("time_zone") && !is_time_zone(document_.text("time_zone")))
+      found("/time_zone", "must be an IANA time zone");
+    if (const auto* defaults = document_.find("defaults")) {
+      only(*defaults, "/defaults",
+           {"document", "document_optional", "error", "on_202", "retry_on", "lookup"});
+      response("/defaults", *defaults);
+    }
+    const auto* deliveries = document_.find("deliveries");
+    if (deliveries == nullptr ? !document_.has("inbound") : deliveries->members().empty())
+      found("/deliveries", "must be an object with at least one delivery type");
+    if (deliveries != nullptr)
+      for (const auto& [type, one] : deliveries->members()) rule("/deliveries/" + type, one);
+    const bool for_deliveries = uses_time_zone_;
+    if (const auto* section = document_.find("inbound")) inbound("/inbound", *section);
+    return {std::move(findings_), for_deliveries};
+  }
+
+ private:
+  using word_list = std::initializer_list<std::string_view>;
+
+  void must_be_object_of(const char* name, bool nested) {
+    const auto* part = document_.find(name);
+    if (part == nullptr) return;
+    const std::string at = std::string("/") + name;
+    if (!part->is_object()) return found(at, "must be an object");
+    for (const auto& [key, value] : part->members()) {
+      if (nested && !value.is_object()) found(at + '/' + key, "must be an object of codes");
+      if (!nested && (value.is_object() || value.is_array()))
+        found(at + '/' + key, "must be a plain value");
+    }
+  }
+
+  void only(const json_value& node, const std::string& at, word_list allowed) {
+    for (const auto& [key, value] : node.members())
+      if (std::find(allowed.begin(), allowed.end(), key) == allowed.end())
+        found(at + '/' + key, "unknown member");
+  }
+
+  void one_of(const json_value& node, const std::string& at, const char* name, word_list choices) {
+    if (!node.has(name) || std::ranges::find(choices, node.text(name)) != choices.end()) return;
+    std::string all;
+    for (const auto choice : choices) all.append(all.empty() ? "" : ", ").append(choice);
+    found(at + '/' + name, "must be one of " + all);
+  }
+
+  void required(const json_value& node, const std::string& at, word_list members) {
+    for (const auto name : members)
+      if (!node.has(name)) found(at + '/' + std::string(name), "is missing");
+  }
+
+  void between(const json_value& node, const std::string& at, const char* name, int low, int high) {
+    if (const auto* n = node.find(name);
+        n != nullptr && (n->integer(-1) < low || n->integer() > high))
+      found(at + '/' + name,
+            "must be between " + std::to_string(low) + " and " + std::to_string(high));
+  }
+
+  void plain_pointers(const json_value& node, const std::string& at, word_list members) {
+    for (const auto name : members)
+      if (const auto value = node.text(name); !value.empty() && !value.starts_with('/'))
+        found(at + '/' + std::string(name), "must be a JSON pointer");
+  }
+
+  void string_lists(const json_value& node, const std::string& at, word_list members) {
+    const auto filled = [](const json_value& v) { return v.is_string() && !v.text().empty(); };
+    for (const auto name : members)
+      if (const auto* list = node.find(name);
+          list != nullptr && !list->is_null() &&
+          !(list->is_array() && std::ranges::all_of(list->items(), filled)))
+        found(at + '/' + std::string(name), "must be a list of strings");
+  }
+
+  void path(const std::string& at, const json_value* node) {
+    if (node == nullptr || !node->is_string()) return found(at, "must be a string");
+    const auto value = node->text();
+    if (!value.empty() && value[0] != '/' && value[0] != '?')
+      found(at, "must be empty or begin with '/' or '?'");
+    if (!std::ranges::all_of(value,
+                             [](unsigned char c) { return c > 0x20 && c < 0x7f && c != '#'; }))
+      found(at, "must be ASCII without '#' or control characters; write a blank as %20");
+    text(at, value, false);
+  }
+
+  void response(const std::string& at, const json_value& node) {
+    plain_pointers(node, at, {"document", "error"});
+    one_of(node, at, "document_optional", {"true", "false"});
+    one_of(node, at, "on_202", {"booked", "wait"});
+    string_lists(node, at, {"retry_on"});
+    const auto* lookup = node.find("lookup");
+    if (lookup == nullptr || lookup->is_null()) return;
+    only(*lookup, at + "/lookup", {"path", "body", "document"});
+    path(at + "/lookup/path", lookup->find("path"));
+    if (!lookup->text("document").starts_with('/'))
+      found(at + "/lookup/document", "must be a JSON pointer");
+    if (const auto* query = lookup->find("body")) body(at + "/lookup/body", *query, false);
+  }
+
+  void rule(const std::string& at, const json_value& node) {
+    if (!node.is_object()) return found(at, "must be an object");
+    only(node, at,
+         {"method", "path", "body", "description", "document", "document_optional", "error",
+          "on_202", "retry_on", "lookup"});
+    one_of(node, at, "method", {"POST", "PUT", "PATCH", "DELETE"});
+    path(at + "/path", node.find("path"));
+    response(at, node);
+    if (!node.has("body")) return found(at + "/body", "is missing");
+    body(at + "/body", *node.find("body"), false);
+  }
+
+  /// The items of a list that must have some, each with its pointer.
+  std::vector<std::pair<std::string, const json_value*>> entries(const std::string& at,
+                                                                 const json_value* list) {
+    std::vector<std::pair<std::string, const json_value*>> out;
+    if (list != nullptr)
+      for (const auto& item : list->items())
+        out.emplace_back(at + '/' + std::to_string(out.size()), &item);
+    if (out.empty()) found(at, "must be a list with at least one entry");
+    return out;
+  }
+
+  void inbound(const std::string& at, const json_value& node) {
+    only(node, at, {"records", "key", "own_reference", "poll", "rules"});
+    plain_pointers(node, at, {"records", "own_reference"});
+    texts(node, at, {"key"}, false);
+    if (const auto* polling = node.find("poll")) poll(at + "/poll", *polling);
+    for (const auto& [here, one] : entries(at + "/rules", node.find("rules"))) {
+      only(*one, here, {"description", "when", "ignore", "subject", "version", "commands"});
+      condition(here + "/when", one->find("when"), false);
+      texts(*one, here, {"subject", "version"}, false);
+      if (one->has("subject") || one->has("version")) required(*one, here, {"subject", "version"});
+      if (!one->has("ignore"))
+        commands(here + "/commands", one->find("commands"), false);
+      else if (!one->find("ignore")->is_string() || one->has("commands"))
+        found(here + "/ignore", "must be a reason, in a rule without commands");
+    }
+  }
+
+  void poll(const std::string& at, const json_value& node) {
+    only(node, at,
+         {"path", "start", "cursor", "response_cursor", "overlap", "next_link", "next_path",
+          "page_size"});
+    path(at + "/path", node.find("path"));
+    if (node.has("next_path")) path(at + "/next_path", node.find("next_path"));
+    plain_pointers(node, at, {"cursor", "response_cursor", "next_link"});
+    between(node, at, "overlap", 0, 10'000'000);
+    between(node, at, "page_size", 1, 1'000'000);
+    if (node.text("path").find("{/cursor}") == std::string::npos) return;
+    if (node.text("start").empty()) found(at + "/start", "must give the first value of {/cursor}");
+    if (node.has("cursor") == node.has("response_cursor"))
+      found(at, "needs either \"cursor\" or \"response_cursor\"");
+  }
+
+  void commands(const std::string& at, const json_value* list, bool in_each) {
+    for (const auto& [here, one] : entries(at, list)) {
+      only(*one, here,
+           {"each", "when", "kind", "id", "command", "body", "duplicate_on", "wait_on",
+            "fall_back_on", "fallback", "signature_meaning", "signature_reason"});
+      required(*one, here, {"kind", "id", "command"});
+      const auto* kind = schema_model::built_in().kind(one->text("kind"));
+      const auto* command = kind != nullptr ? kind->command(one->text("command")) : nullptr;
+      if (kind == nullptr)
+        found(here + "/kind", "must be an actor kind, such as order or batch");
+      else if (command == nullptr || command->internal)
+        found(here + "/command", "is not a command of " + kind->name);
+      if (const auto* each = one->find("each")) pointer(here + "/each", *each, in_each);
+      const bool has_item = in_each || one->has("each");
+      condition(here + "/when", one->find("when"), has_item);
+      texts(*one, here, {"id", "signature_meaning", "signature_reason"}, has_item);
+      if (const auto* content = one->find("body")) body(here + "/body", *content, has_item);
+      string_lists(*one, here, {"duplicate_on", "wait_on", "fall_back_on"});
+      if (!one->has("fallback") && !one->has("fall_back_on")) continue;
+      required(*one, here, {"fall_back_on"});
+      commands(here + "/fallback", one->find("fallback"), has_item);
+    }
+  }
+
+  void condition(const std::string& at, const json_value* node, bool in_each) {
+    if (node == nullptr) return;
+    if (!node->is_object()) return found(at, "must be an object");
+    if (node->has("$lua")) return body(at, *node, in_each);
+    for (const auto& [key, value] : node->members()) {
+      pointer(at + '/' + key, key, in_each);
+      if (value.is_object()) found(at + '/' + key, "must be a value or a list of values");
+    }
+  }
+
+  /// Members that are a pattern or a template.
+  void texts(const json_value& node, const std::string& at, word_list members, bool in_each) {
+    for (const auto name : members) {
+      const auto* value = node.find(name);
+      if (value == nullptr) continue;
+      const auto here = at + '/' + std::string(name);
+      // A constant key would make every record after the first a duplicate.
+      const bool varies = name == "key" || name == "version" || value->text().starts_with('/');
+      if (!value->is_object() && varies && value->text().find('{') == std::string::npos)
+        found(here, "must read the record, as in \"{/id}\"");
+      value->is_string() ? text(here, value->text(), in_each) : body(here, *value, in_each);
+    }
+  }
+
+  void script(const std::string& at, const json_value& code) {
+    if (auto problem = mapping_script::syntax_error(code); !problem.empty())
+      found(at, std::move(problem));
+  }
+
+  void found(std::string at, std::string what) {
+    findings_.push_back({std::move(at), std::move(what)});
+  }
+
+  void pointer(const std::string& at, const json_value& value, bool in_each) {
+    if (!value.is_string() || !is_template_pointer(value.text()))
+      return found(at, "must be a JSON pointer");
+    if (!in_each && value.text().starts_with('@'))
+      found(at, "'@' has a meaning inside \"$each\" only");
+  }
+
+  void text(const std::string& at, const std::string& pattern, bool in_each) {
+    const auto parts = pattern_parts(pattern);
+    if (!parts) return found(at, "has a '{' that is not closed around a JSON pointer");
+    for (const auto& part : *parts)
+      if (part.pointer && !in_each && part.text.starts_with('@'))
+        found(at, "'@' has a meaning inside \"$each\" only");
+  }
+
+  void named(const std::string& at, const char* where, const json_value& value) {
+    const auto* names = document_.find(where);
+    if (!value.is_string() || names == nullptr || !names->has(value.text()))
+      found(at, "\"" + value.text() + "\" is not among \"" + where + "\"");
+  }
+
+  void from(const std::string& at, const json_value& node, bool in_each) {
+    only(node, at,
+         {"$from", "or", "as", "table", "keep", "default", "optional", "format", "pad",
+          "max_length", "number"});
+    one_of(
+        node, at, "as",
+        {"text", "unpadded", "boolean", "decimal", "decimal_comma", "date", "time", "end_of_day"});
+    pointer(at + "/$from", *node.find("$from"), in_each);
+    if (const auto* other = node.find("or")) pointer(at + "/or", *other, in_each);
+    if (const auto* table = node.find("table")) named(at + "/table", "tables", *table);
+  }
+
+  void options(const std::string& at, const json_value& node) {
+    uses_time_zone_ |= node.has("as") || node.has("format");
+    between(node, at, "pad", 1, 80);
+    between(node, at, "max_length", 1, 1'000'000);
+    for (const char* flag : {"optional", "number", "keep"})
+      if (const auto* value = node.find(flag); value != nullptr && !value->is_bool())
+        found(at + '/' + flag, "must be true or false");
+  }
+
+  void body(const std::string& at, const json_value& node, bool in_each) {
+    const auto what = template_directive(node);
+    if (!what.empty()) options(at, node);
+    if (what == "$lua") {
+      only(node, at, {"$lua", "format", "pad", "max_length", "number"});
+      return script(at + "/$lua", *node.find("$lua"));
+    }
+    if (what == "$from") return from(at, node, in_each);
+    if (what == "$const") {
+      only(node, at, {"$const"});
+      return named(at + "/$const", "constants", *node.find("$const"));
+    }
+    if (what == "$text") {
+      only(node, at, {"$text", "escape", "format", "pad", "max_length", "number"});
+      one_of(node, at, "escape", {"slack"});
+      return text(at + "/$text", node.text("$text"), in_each);
+    }
+    if (what == "$each") {
+      only(node, at, {"$each", "do"});
+      pointer(at + "/$each", *node.find("$each"), in_each);
+      if (!node.has("do")) return found(at + "/do", "is missing");
+      return body(at + "/do", *node.find("do"), true);
+    }
+    if (!what.empty()) return found(at + '/' + std::string(what), "unknown directive");
+    for (const auto& [key, value] : node.members()) body(at + '/' + key, value, in_each);
+    for (std::size_t i = 0; i < node.items().size(); ++i)
+      body(at + '/' + std::to_string(i), node.items()[i], in_each);
+  }
+
+  const json_value& document_;
+  std::vector<finding> findings_;
+  bool uses_time_zone_ = false;
+};
+
+}  // namespace
+
+mapping_report check_mapping(const json_value& file) { return mapping_checker(file).run(); }
+
+}  // namespace millrace

@@ -1,0 +1,316 @@
+// The first value that cannot be rendered ends a template.
+#include "nodes/adapters/mapping_template.hpp"
+
+#include <algorithm>
+#include <cctype>
+
+#include "cluster/base/sha256.hpp"
+#include "nodes/http/http_client.hpp"
+#include "nodes/tables/values.hpp"
+#include "schemas/time_zone.hpp"
+
+namespace millrace {
+namespace {
+
+// A short reference is this prefix and 60 bits of a hash: 16 characters, as SAP's fields allow.
+constexpr std::string_view short_reference_prefix = "MLRC";
+constexpr std::size_t short_reference_digits = 12;
+constexpr std::string_view base32_digits = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
+
+std::string hash_digits(std::string_view text, std::size_t count) {
+  const auto hash = sha256_hex(text);
+  std::string out;
+  for (std::size_t i = 0; i < count; ++i)
+    out += base32_digits[std::stoul(hash.substr(2 * i, 2), nullptr, 16) % base32_digits.size()];
+  return out;
+}
+
+/// `quoted`: the value stands between single quotes, where OData doubles a quote.
+std::string escaped_for_url(std::string_view text, bool quoted) {
+  // A segment of dots alone would climb up the path of the endpoint.
+  const bool only_dots = text.find_first_not_of('.') == std::string_view::npos;
+  std::string out;
+  for (const char& c : text)
+    out += only_dots ? "%2E" : quoted && c == '\'' ? "%27%27" : percent_encode({&c, 1});
+  return out;
+}
+
+std::string escaped_for_slack(std::string_view text) {
+  std::string out;
+  for (const char c : text)
+    out += c == '&' ? "&amp;" : c == '<' ? "&lt;" : c == '>' ? "&gt;" : std::string(1, c);
+  return out;
+}
+
+error nothing_at(const std::string& pointer) {
+  return {"mapping.missing", "the message has nothing at " + pointer};
+}
+
+/// The "as" option. An empty date gives null.
+result<json_value> read_as(std::string_view form, const json_value& value, std::string_view zone) {
+  const auto text = value.text();
+  if (form == "text") return json_value(text);
+  if (form == "unpadded") {
+    if (text.empty() || text.find_first_not_of("0123456789") != std::string::npos)
+      return json_value(text);
+    return json_value(text.substr(std::min(text.find_first_not_of('0'), text.size() - 1)));
+  }
+  if (form == "boolean") {
+    const auto truth = tables::read_truth(text);
+    if (!truth) return truth.error();
+    return json_value(*truth);
+  }
+  if (form.starts_with("decimal")) {
+    const auto sign = form == "decimal" ? tables::decimal_sign::point : tables::decimal_sign::comma;
+    const auto exact =
+        value.is_number() ? decimal::parse_json_number(text) : tables::read_number(text, sign);
+    if (!exact) return exact.error();
+    return json_value(exact->to_string());
+  }
+  if (form == "date")
+    if (const auto day = tables::read_date(text))
+      return day->empty() ? json_value() : json_value(*day);
+  const auto at = tables::read_time(
+      text, zone,
+      form == "end_of_day" ? tables::date_means::end_of_day : tables::date_means::start_of_day);
+  if (!at) return at.error();
+  if (!at->given()) return json_value();
+  return json_value(form == "date" ? local_date(*at, zone) : at->to_string());
+}
+
+bool flagged(const json_value& node, std::string_view flag) {
+  const auto* value = node.find(flag);
+  return value != nullptr && value->truth();
+}
+
+std::string padded(std::string text, std::size_t width) {
+  const bool digits =
+      std::all_of(text.begin(), text.end(), [](char c) { return c >= '0' && c <= '9'; });
+  if (digits && text.size() < width) text.insert(0, width - text.size(), '0');
+  return text;
+}
+
+}  // namespace
+
+bool is_template_pointer(std::string_view pointer) {
+  if (!pointer.empty() && pointer.front() == '@') pointer.remove_prefix(1);
+  return pointer.empty() || pointer.front() == '/';
+}
+
+std::optional<std::vector<pattern_part>> pattern_parts(std::string_view pattern) {
+  std::vector<pattern_part> out;
+  while (!pattern.empty()) {
+    const auto open = pattern.find('{');
+    if (open != 0) out.push_back({std::string(pattern.substr(0, open)), false});
+    if (open == std::string_view::npos) return out;
+    const auto close = pattern.find('}', open);
+    if (close == std::string_view::npos) return std::nullopt;
+    const auto pointer = pattern.substr(open + 1, close - open - 1);
+    if (pointer.empty() || !is_template_pointer(pointer)) return std::nullopt;
+    out.push_back({std::string(pointer), true});
+    pattern.remove_prefix(close + 1);
+  }
+  return out;
+}
+
+std::string_view template_directive(const json_value& node) {
+  for (const auto& [key, value] : node.members())
+    if (key.starts_with('$')) return key;
+  return {};
+}
+
+bool has_own_reference(std::string_view text) {
+  if (const auto at = text.find(short_reference_prefix); at != std::string_view::npos) {
+    const auto digits = text.substr(at + short_reference_prefix.size(), short_reference_digits);
+    if (digits.size() == short_reference_digits &&
+        digits.find_first_not_of(base32_digits) == std::string_view::npos)
+      return true;
+  }
+  // msg_<plant>_<generation>_<number>
+  const auto start = text.find("msg_");
+  if (start == std::string_view::npos) return false;
+  for (auto at = text.find('_', start + 5); at != std::string_view::npos;
+       at = text.find('_', at + 1)) {
+    const auto end = text.find_first_not_of("0123456789", at + 1);
+    if (end > at + 1 && end < text.size() - 1 && text[end] == '_' &&
+        std::isdigit(static_cast<unsigned char>(text[end + 1])) != 0)
+      return true;
+  }
+  return false;
+}
+
+template_renderer::template_renderer(const json_value& file, const json_value& message,
+                                     mapping_context context, bool empty_is_absent)
+    : file_(file),
+      message_(message),
+      context_(std::move(context)),
+      empty_is_absent_(empty_is_absent) {
+  if (file.has("time_zone")) context_.time_zone = file.text("time_zone");
+  if (context_.time_zone.empty()) context_.time_zone = "UTC";
+}
+
+const json_value& template_renderer::context_values() {
+  if (!context_values_.is_null()) return context_values_;
+  context_values_.set("plant", context_.plant);
+  if (context_.reference.empty()) return context_values_;
+  return context_values_.set("reference", context_.reference)
+      .set("short_reference", std::string(short_reference_prefix) +
+                                  hash_digits(context_.reference, short_reference_digits));
+}
+
+const json_value* template_renderer::look(std::string_view pointer, const json_value* item) {
+  constexpr std::string_view context_prefix = "/millrace/";
+  if (pointer.starts_with('@')) return item != nullptr ? item->at(pointer.substr(1)) : nullptr;
+  if (pointer.starts_with(context_prefix))
+    return context_values().find(pointer.substr(context_prefix.size()));
+  return message_.at(pointer);
+}
+
+result<std::string> template_renderer::text(const std::string& pattern, const json_value* item,
+                                            escaping how) {
+  std::string out;
+  for (const auto& part : pattern_parts(pattern).value_or(std::vector<pattern_part>())) {
+    if (!part.pointer) {
+      out += part.text;
+      continue;
+    }
+    const auto* value = look(part.text, item);
+    if (value == nullptr || value->text().empty()) return nothing_at(part.text);
+    if (how == escaping::url)
+      out += escaped_for_url(value->text(), std::ranges::count(out, '\'') % 2 == 1);
+    else
+      out += how == escaping::slack ? escaped_for_slack(value->text()) : value->text();
+  }
+  return out;
+}
+
+template_renderer::rendered template_renderer::body(const json_value& node,
+                                                    const json_value* item) {
+  const auto what = template_directive(node);
+  if (what == "$from") return from(node, item);
+  if (what == "$const") return std::optional(*file_.find("constants")->find(node.text("$const")));
+  if (what == "$text") {
+    auto out =
+        text(node.text("$text"), item, node.has("escape") ? escaping::slack : escaping::none);
+    if (!out) return std::move(out).error();
+    return shaped(node, *std::move(out), "$text");
+  }
+  if (what == "$lua") return scripted(node, item);
+  if (what == "$each") return each(node, item);
+  if (node.is_object()) return object(node, item);
+  if (node.is_array()) return array(node, item);
+  return std::optional(node);
+}
+
+template_renderer::rendered template_renderer::from(const json_value& node,
+                                                    const json_value* item) {
+  const auto pointer = node.text("$from");
+  const auto is_blank = [](const json_value* v) {
+    return v == nullptr || v->is_null() || (v->is_string() && v->text().empty());
+  };
+  const auto* found = look(pointer, item);
+  if (is_blank(found) && node.has("or")) found = look(node.text("or"), item);
+  const auto* table = node.has("table") ? file_.find("tables")->find(node.text("table")) : nullptr;
+  const bool drops_blank = (empty_is_absent_ || node.has("as") || node.has("format")) &&
+                           (table == nullptr || !table->has(""));
+  json_value value = found == nullptr || (drops_blank && is_blank(found)) ? json_value() : *found;
+  if (!value.is_null() && node.has("as")) {
+    if (value.is_object() || value.is_array())
+      return error{"mapping.bad_value", pointer + " is not a single value"};
+    auto read = read_as(node.text("as"), value, context_.time_zone);
+    if (!read) return error{"mapping.bad_value", pointer + ": " + read.error().detail};
+    value = *std::move(read);
+  }
+  const auto* fallback = node.find("default");
+  if (value.is_null()) {
+    if (fallback != nullptr) return std::optional(*fallback);
+    if (flagged(node, "optional")) return std::optional<json_value>();
+    return nothing_at(pointer);
+  }
+  if (table != nullptr) {
+    const auto* code = table->find(value.text());
+    if (code == nullptr && flagged(node, "keep")) code = &value;
+    if (code == nullptr) code = fallback;
+    if (code == nullptr)
+      return error{"mapping.no_code", "\"" + value.text() + "\" at " + pointer +
+                                          " is not in table \"" + node.text("table") + "\""};
+    if (code->is_null() && flagged(node, "optional")) return std::optional<json_value>();
+    value = json_value(*code);
+  }
+  return shaped(node, std::move(value), pointer);
+}
+
+template_renderer::rendered template_renderer::scripted(const json_value& node,
+                                                        const json_value* item) {
+  if (!script_) script_.emplace(file_, message_, context_values());
+  auto value = script_->run(*node.find("$lua"), item);
+  if (!value) return std::move(value).error();
+  if (value->is_null()) return std::optional<json_value>();
+  return shaped(node, *std::move(value), "$lua");
+}
+
+/// Applies the options that "$from", "$text" and "$lua" share.
+template_renderer::rendered template_renderer::shaped(const json_value& node, json_value value,
+                                                      const std::string& origin) const {
+  const auto bad = [&](const char* code, const std::string& why) {
+    return error{code, "\"" + value.text() + "\" at " + origin + ' ' + why};
+  };
+  if (node.has("format")) {
+    const auto at = tables::read_time(value.text(), context_.time_zone);
+    if (!at || !at->given()) return bad("mapping.bad_value", "is not a date or time");
+    value = format_local(*at, context_.time_zone, node.text("format"));
+  }
+  if (const auto* pad = node.find("pad"))
+    value = padded(value.text(), static_cast<std::size_t>(pad->integer()));
+  if (const auto* limit = node.find("max_length");
+      limit != nullptr && std::ranges::count_if(value.text(), [](char c) {
+                            return (c & 0xC0) != 0x80;
+                          }) > limit->integer())
+    return bad("mapping.bad_value", "is longer than " + limit->text() + " characters");
+  if (flagged(node, "number")) {
+    const auto exact = decimal::parse(value.text());
+    if (!exact) return bad("mapping.not_a_number", "is not a number");
+    value = json_value::number{exact->to_string()};
+  }
+  return std::optional(std::move(value));
+}
+
+template_renderer::rendered template_renderer::each(const json_value& node,
+                                                    const json_value* item) {
+  const auto pointer = node.text("$each");
+  const auto* list = look(pointer, item);
+  json_value out = json_value::make_array();
+  if (list == nullptr || list->is_null()) return std::optional(std::move(out));
+  if (!list->is_array())
+    return error{"mapping.not_a_list", "what is at " + pointer + " is not a list"};
+  for (const auto& entry : list->items()) {
+    auto part = body(*node.find("do"), &entry);
+    if (!part) return part;
+    if (*part) out.push(**std::move(part));
+  }
+  return std::optional(std::move(out));
+}
+
+template_renderer::rendered template_renderer::object(const json_value& node,
+                                                      const json_value* item) {
+  json_value out = json_value::make_object();
+  for (const auto& [key, value] : node.members()) {
+    auto part = body(value, item);
+    if (!part) return part;
+    if (*part) out.set(key, **std::move(part));
+  }
+  return std::optional(std::move(out));
+}
+
+template_renderer::rendered template_renderer::array(const json_value& node,
+                                                     const json_value* item) {
+  json_value out = json_value::make_array();
+  for (const auto& value : node.items()) {
+    auto part = body(value, item);
+    if (!part) return part;
+    if (*part) out.push(**std::move(part));
+  }
+  return std::optional(std::move(out));
+}
+
+}  // namespace millrace
