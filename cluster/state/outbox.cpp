@@ -275,9 +275,12 @@ attempt outbox::begin(System system, endpoint& e, std::uint64_t number, item& i,
   i.in_doubt |=
       !i.retried_at.given() && generations_.of_delivery(number) != generations_.last().generation;
   a.may_repeat = i.in_doubt;
-  const auto age_ms = (now.micros() - std::max(i.unknown_at, took_over_).micros()) / 1000;
-  if (i.in_doubt)
-    a.repeat_age_ms = static_cast<std::uint32_t>(std::clamp<std::int64_t>(age_ms, 0, UINT32_MAX));
+  if (!i.in_doubt) return a;
+  // The largest age stands for an operator's retry, which waits for nothing.
+  const auto since = std::max(i.unknown_at, took_over_);
+  const auto age_ms =
+      std::clamp<std::int64_t>((now.micros() - since.micros()) / 1000, 0, INT32_MAX);
+  a.repeat_age_ms = i.retried_at > since ? UINT32_MAX : static_cast<std::uint32_t>(age_ms);
   return a;
 }
 

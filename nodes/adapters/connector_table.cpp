@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "nodes/adapters/connector.hpp"
+#include "nodes/adapters/rest/rest_connector.hpp"
 #include "nodes/adapters/tryton/tryton_connector.hpp"
 
 namespace millrace::connectors {
@@ -10,6 +11,7 @@ namespace millrace::connectors {
 std::span<const connector> all_connectors() {
   static const std::vector<connector> table = {
       tryton_connector(),
+      rest_connector(),
   };
   return table;
 }

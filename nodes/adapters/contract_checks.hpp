@@ -12,6 +12,9 @@ struct test_lot {
   std::string material;
 };
 
+/// The delivery of a hold on that lot, under a reference that has never been used.
+[[nodiscard]] attempt test_hold(const endpoint_context& context, const test_lot& lot);
+
 /// Blocks. Without `allow_writes` nothing is delivered and the writing checks are skipped.
 [[nodiscard]] std::vector<check_result> run_contract_checks(const connector& protocol,
                                                             const endpoint_context& context,

@@ -28,16 +28,20 @@ std::optional<std::string> from_base64(std::string_view text) {
   return out;
 }
 
+std::string hmac_sha256(std::string_view key, std::string_view content) {
+  std::array<unsigned char, EVP_MAX_MD_SIZE> mac{};
+  unsigned int size = 0;
+  HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()),
+       reinterpret_cast<const unsigned char*>(content.data()), content.size(), mac.data(), &size);
+  return {reinterpret_cast<const char*>(mac.data()), size};
+}
+
 std::string signature(std::string_view key, std::string_view id, std::string_view timestamp,
                       std::string_view body) {
   std::string content;
   content.reserve(id.size() + timestamp.size() + body.size() + 2);
   content.append(id).append(1, '.').append(timestamp).append(1, '.').append(body);
-  std::array<unsigned char, EVP_MAX_MD_SIZE> mac{};
-  unsigned int size = 0;
-  HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()),
-       reinterpret_cast<const unsigned char*>(content.data()), content.size(), mac.data(), &size);
-  return "v1," + encode_base64({reinterpret_cast<const char*>(mac.data()), size});
+  return "v1," + encode_base64(hmac_sha256(key, content));
 }
 
 }  // namespace
@@ -49,6 +53,21 @@ std::string encode_base64(std::string_view raw) {
                                    static_cast<int>(raw.size()));
   out.resize(static_cast<std::size_t>(size));
   return out;
+}
+
+bool verify_body_hmac(std::string_view key, std::string_view given, std::string_view body) {
+  if (constexpr std::string_view prefix = "sha256="; given.starts_with(prefix))
+    given.remove_prefix(prefix.size());
+  const auto expected = hmac_sha256(key, body);
+  std::string raw;
+  if (given.size() != 2 * expected.size())
+    raw = from_base64(given).value_or("");
+  else
+    for (const char* at = given.data(); at != given.data() + given.size(); at += 2)
+      if (unsigned char byte = 0; std::from_chars(at, at + 2, byte, 16).ptr == at + 2)
+        raw += static_cast<char>(byte);
+  return !key.empty() && raw.size() == expected.size() &&
+         CRYPTO_memcmp(raw.data(), expected.data(), raw.size()) == 0;
 }
 
 result<webhook_secrets> webhook_secrets::parse(const std::vector<std::string>& texts) {

@@ -31,6 +31,10 @@ class webhook_secrets {
   std::vector<std::string> keys_;  // raw bytes
 };
 
+/// True when `given` is the HMAC-SHA256 of `body` in hex or base64, with or without "sha256=".
+[[nodiscard]] bool verify_body_hmac(std::string_view key, std::string_view given,
+                                    std::string_view body);
+
 [[nodiscard]] std::string encode_base64(std::string_view raw);
 
 inline constexpr std::int64_t webhook_tolerance_s = 300;

@@ -8,6 +8,7 @@
 #include "nodes/cli/cluster_command.hpp"
 #include "nodes/cli/demo_command.hpp"
 #include "nodes/cli/journal_command.hpp"
+#include "nodes/cli/mapping_command.hpp"
 #include "nodes/cli/node_command.hpp"
 #include "nodes/cli/plant_command.hpp"
 #include "nodes/cli/region_command.hpp"
@@ -32,6 +33,7 @@ int main(int argc, char** argv) {
   millrace::cli::add_demo_command(app, exit_code);
   millrace::cli::add_cluster_command(app, exit_code);
   millrace::cli::add_plant_command(app, exit_code);
+  millrace::cli::add_mapping_command(app, exit_code);
   millrace::cli::add_region_command(app, exit_code);
   millrace::cli::add_journal_command(app, exit_code);
   millrace::cli::add_audit_command(app, exit_code);

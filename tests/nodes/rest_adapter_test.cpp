@@ -119,10 +119,9 @@ BOOST_FIXTURE_TEST_CASE(answers_become_verdicts, fixture) {
   };
   for (const int status : {200, 201, 202, 204})
     BOOST_TEST(with(status).what == verdict::acknowledged, status);
-  for (const int status : {302, 408, 425, 429, 500, 502, 503, 504})
+  for (const int status : {302, 401, 403, 404, 408, 423, 425, 429, 500, 502, 503, 504})
     BOOST_TEST(with(status).what == verdict::retry, status);
-  for (const int status : {400, 401, 403, 404, 409, 422})
-    BOOST_TEST(with(status).what == verdict::dead, status);
+  for (const int status : {400, 409, 422}) BOOST_TEST(with(status).what == verdict::dead, status);
   // Only what may come of the message itself counts towards its last attempt.
   for (const int status : {500, 501}) BOOST_TEST(with(status).answered, status);
   for (const int status : {302, 408, 425, 429, 502, 503, 504})
@@ -284,8 +283,8 @@ BOOST_AUTO_TEST_CASE(wrong_endpoints_are_refused_at_the_start) {
   const auto start = [](rest_endpoint e) {
     return rest_adapter::start(schema_model::built_in(), {std::move(e)});
   };
-  for (const std::string url : {"", "ftp://host/", "file:///etc/passwd", "host:80",
-                                "http://u:p@host/", "http://host/?a=1", "http://host/#f"}) {
+  for (const std::string url :
+       {"", "ftp://host/", "file:///etc/passwd", "host:80", "http://u:p@host/", "http://host/#f"}) {
     rest_endpoint e;
     e.system = System::erp;
     e.url = url;

@@ -207,3 +207,38 @@ BOOST_AUTO_TEST_CASE(the_simulated_erp_acts_once_on_each_message_of_a_batch) {
   }
   for (std::size_t i = 0; i < 100; ++i) BOOST_TEST(documents[i] == documents[i + 100]);
 }
+
+BOOST_FIXTURE_TEST_CASE(a_partial_answer_is_continued_at_its_link, batching) {
+  system->then(
+      http::response{200, {}, R"({"responses":[{"id":"a","status":200}],"@nextLink":"more?t=1"})"});
+  system->then(http::response{200, {}, R"({"responses":[{"id":"b","status":429,
+      "headers":{"retry-after":"Fri, 01 Jan 2100 00:00:00 GMT"}}]})"});
+  for (const auto* id : {"a", "b", "c"}) send(id);
+  BOOST_TEST(results[0].get().what == verdict::acknowledged);
+  BOOST_TEST(results[1].get().retry_after_ms == 3'600'000u);
+  BOOST_TEST(results[2].get().unknown);
+  BOOST_TEST(system->seen().at(1).target == "/base/more?t=1");
+}
+
+BOOST_FIXTURE_TEST_CASE(a_request_is_not_resent_when_a_reused_connection_closes, batching) {
+  BOOST_TEST(outcome_of(*adapter, hold_attempt()).what == verdict::acknowledged);
+  system->then([](http::exchange& e) { e.drop(); });
+  BOOST_TEST(outcome_of(*adapter, hold_attempt()).unknown);
+  BOOST_TEST(system->seen().size() == 2u);
+}
+
+BOOST_AUTO_TEST_CASE(only_an_empty_lookup_allows_a_resend) {
+  mapped_request request;
+  request.lookup.document_pointer = "/items/0/number";
+  const auto read = [&](long status, const char* body) {
+    return verdict_of_lookup({status, "", body}, request);
+  };
+  BOOST_TEST(read(200, R"({"items":[{"number":7}]})").value().document == "7");
+  BOOST_TEST(!read(200, R"({"items":[],"count":0})"));
+  BOOST_TEST(!read(404, ""));
+  for (const auto* unclear :
+       {"<html>", R"({"items":[{"no":7}]})", R"({"value":[]})", R"({"items":[],"error":"busy"})"})
+    BOOST_TEST(read(200, unclear).value().what == verdict::retry, unclear);
+  for (const long status : {0, 400, 401, 410, 500})
+    BOOST_TEST(read(status, "{}").value().what == verdict::retry, status);
+}

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "nodes/adapters/address_guard.hpp"
+#include "nodes/adapters/rest/guarded_client.hpp"
 #include "nodes/adapters/rest/rest_adapter.hpp"
 #include "nodes/adapters/webhook_signature.hpp"
 
@@ -17,6 +18,8 @@ struct checked_endpoint {
   webhook_secrets secrets;
   address_guard guard;
   std::size_t host = 0;  // the first endpoint that leads to the same one
+  std::shared_ptr<guarded_client> client = {};
+  bool has_lookups = false;
 };
 
 /// Errors: config.invalid (URL, secret, network, header, endpoint given twice).

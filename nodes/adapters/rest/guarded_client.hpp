@@ -46,6 +46,7 @@ class guarded_client {
   [[nodiscard]] http_outcome send(const http_request& request);
   /// Aborts running requests within about a second, and fails all later ones.
   void cancel() { cancelled_ = true; }
+  [[nodiscard]] const address_guard& guard() const { return guard_; }
 
   /// The headers to send with every request; nothing if `log_in` has to be called first.
   [[nodiscard]] std::optional<http_headers> credentials() const;

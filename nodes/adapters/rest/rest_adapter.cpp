@@ -4,18 +4,22 @@
 #include <algorithm>
 #include <chrono>
 #include <deque>
+#include <list>
+#include <map>
 #include <mutex>
 #include <thread>
 #include <unordered_map>
 
 #include "nodes/adapters/rest/rest_transfer.hpp"
 #include "nodes/http/curl_loop.hpp"
+#include "schemas/time_zone.hpp"
 
 namespace millrace {
 namespace {
 
 constexpr std::chrono::milliseconds wait_max{1'000};
 constexpr std::size_t batch_bytes_max = 1 << 19;  // the message that goes beyond it is the last
+constexpr std::chrono::seconds time_zone_lifetime{10};
 
 using clock = std::chrono::steady_clock;
 
@@ -69,7 +73,12 @@ class curl_rest_adapter final : public rest_adapter {
   result<mapped_request> preview(const attempt& a) const override {
     const auto* at = find(a.plant, a.system);
     if (at == nullptr) return no_endpoint(a);
-    return request_of(model_, a, *at->map);
+    return request_of(model_, a, *at->map, time_zone_of(a.plant));
+  }
+
+  delivery_limits limits(std::string_view plant, System system) const override {
+    const auto* at = find(plant, system);
+    return at != nullptr ? at->settings.limits : delivery_limits{};
   }
 
   void stop() override {
@@ -89,6 +98,44 @@ class curl_rest_adapter final : public rest_adapter {
     std::deque<outgoing> holds, others;
   };
 
+  /// Messages wait here while their plant's time zone is read.
+  struct time_zone_request {
+    clock::time_point valid_until;
+    std::vector<outgoing> waiting;
+  };
+
+  /// Runs `work` on a thread of its own, then `then` with its result on the adapter's thread. The
+  /// number of threads is bounded by the connections per host and the number of plants.
+  void offload(auto work, auto then) {
+    const auto slot = blocked_.emplace(blocked_.end());
+    *slot = std::jthread([this, slot, work, then] {
+      const auto outcome = work();
+      const std::lock_guard lock(mutex_);
+      completions_.emplace_back([this, slot, then, outcome] {
+        blocked_.erase(slot);
+        then(outcome);
+      });
+      loop_.wake();
+    });
+  }
+
+  std::string time_zone_of(const std::string& plant) const {
+    const std::lock_guard lock(mutex_);
+    const auto found = time_zones_.find(plant);
+    return found != time_zones_.end() ? found->second : std::string();
+  }
+
+  void take_time_zone(const std::string& plant, const result<std::string>& zone) {
+    auto& asked = time_zone_requests_[plant];
+    if (zone) {
+      asked.valid_until = clock::now() + time_zone_lifetime;
+      const std::lock_guard lock(mutex_);
+      time_zones_[plant] = is_time_zone(*zone) ? *zone : "UTC";
+    }
+    for (auto& m : std::exchange(asked.waiting, {}))
+      zone ? take(std::move(m)) : m.end(to_try_again(text_of(zone.error()), false));
+  }
+
   const checked_endpoint* find(std::string_view plant, System system) const {
     const checked_endpoint* any = nullptr;
     for (const auto& e : endpoints_) {
@@ -102,12 +149,15 @@ class curl_rest_adapter final : public rest_adapter {
   void run() {
     for (;;) {
       std::deque<outgoing> fresh;
+      std::vector<std::function<void()>> completed;
       bool stopping = false;
       {
         const std::lock_guard lock(mutex_);
         fresh.swap(arrived_);
+        completed.swap(completions_);
         stopping = stopping_;
       }
+      for (const auto& then : completed) then();
       for (auto& a : fresh) take(std::move(a));
       if (stopping) return end_all();
       auto wait = wait_max;
@@ -119,6 +169,15 @@ class curl_rest_adapter final : public rest_adapter {
   void take(outgoing m) {
     m.at = find(m.what.plant, m.what.system);
     if (m.at == nullptr) return m.end(to_try_again(text_of(no_endpoint(m.what))));
+    if (m.at->map->needs_time_zone() && options_.time_zone) {
+      const auto plant = m.what.plant;
+      if (auto& asked = time_zone_requests_[plant]; clock::now() >= asked.valid_until) {
+        asked.waiting.push_back(std::move(m));
+        if (asked.waiting.size() > 1) return;
+        return offload([this, plant] { return options_.time_zone(plant); },
+                       [this, plant](const auto& zone) { take_time_zone(plant, zone); });
+      }
+    }
     auto& h = hosts_[m.at->host];
     (m.what.lane == Lane::hold ? h.holds : h.others).push_back(std::move(m));
   }
@@ -137,7 +196,8 @@ class curl_rest_adapter final : public rest_adapter {
 
   /// What has failed in company does, and a hold waits for nobody.
   [[nodiscard]] static bool goes_alone(const outgoing& m) {
-    return m.what.attempt > 1 || m.what.lane == Lane::hold;
+    return m.what.attempt > 1 || m.what.lane == Lane::hold ||
+           (m.what.may_repeat && m.at->has_lookups);
   }
 
   /// How many may go in its request.
@@ -184,19 +244,29 @@ class curl_rest_adapter final : public rest_adapter {
       m.end(to_try_again("all connections to the system are busy", false));
       return false;
     }
-    auto request = request_of(model_, m.what, *m.at->map);
-    if (request) {
+    attempt_result stopped;
+    stopped.what = attempt_result::verdict::dead;
+    stopped.unknown = m.what.may_repeat;
+    if (auto request = request_of(model_, m.what, *m.at->map, time_zone_of(m.what.plant))) {
       m.request = *std::move(request);
-      return true;
+      const bool retried_by_operator = m.what.repeat_age_ms == UINT32_MAX;
+      if (!m.what.may_repeat || retried_by_operator || !m.stops_when_unknown()) return true;
+      stopped.detail = "it may have been sent before, and on_unknown is stop";
+    } else {
+      // A message that cannot be said in the system's form stays so.
+      stopped.detail = text_of(request.error());
     }
-    // A message that cannot be said in the system's form stays so.
-    m.end({attempt_result::verdict::dead, {}, text_of(request.error()), 0});
+    m.end(std::move(stopped));
     return false;
   }
 
   void begin(std::vector<outgoing> messages, host& h) {
     if (messages.empty()) return;
     auto t = std::make_unique<rest_transfer>(std::move(messages));
+    if (t->needs_blocking()) {
+      ++h.under_way;
+      return finish_blocking(std::move(t));
+    }
     curl_easy easy = take_handle();
     t->prepare(easy.get(), options_);
     CURL* const raw = easy.get();
@@ -217,20 +287,34 @@ class curl_rest_adapter final : public rest_adapter {
 
   void end(CURL* easy, CURLcode how) {
     auto node = under_way_.extract(easy);
-    auto& t = *node.mapped().what;
-    const auto& at = t.at();
-    --hosts_[at.host].under_way;
-    const auto sent = t.messages().size();
-    together_.at(&at).learn(sent, t.end(easy, how), clock::now());
+    auto& t = node.mapped().what;
+    const auto outcome = t->end(easy, how);
     curl_easy_reset(easy);
     free_.push_back(std::move(node.mapped().handle));
+    outcome == batch_end::unfinished ? finish_blocking(std::move(t)) : release(*t, outcome);
+  }
+
+  void finish_blocking(std::shared_ptr<rest_transfer> t) {
+    offload([this, t] { return t->run_blocking(options_); },
+            [this, t](batch_end how) { release(*t, how); });
+  }
+
+  void release(const rest_transfer& t, batch_end how) {
+    --hosts_[t.at().host].under_way;
+    together_.at(&t.at()).learn(t.messages().size(), how, clock::now());
   }
 
   void end_all() {
     const auto give_back = [](const outgoing& m) { m.done(to_try_again("the node is stopping")); };
+    for (const auto& e : endpoints_) e.client->cancel();
+    blocked_.clear();
+    for (const auto& [plant, asked] : time_zone_requests_)
+      std::ranges::for_each(asked.waiting, give_back);
+    auto interrupted = to_try_again("the node is stopping");
+    interrupted.unknown = true;
     for (auto& [easy, running] : under_way_) {
       loop_.remove(easy);
-      std::ranges::for_each(running.what->messages(), give_back);
+      for (const auto& m : running.what->messages()) m.done(interrupted);
     }
     under_way_.clear();
     for (auto& h : hosts_)
@@ -248,13 +332,17 @@ class curl_rest_adapter final : public rest_adapter {
   const schema_model& model_;
   const std::vector<checked_endpoint> endpoints_;
   rest_options options_;
-  std::mutex mutex_;  // guards arrived_ and stopping_
+  mutable std::mutex mutex_;  // guards the next four
+  std::vector<std::function<void()>> completions_;
+  std::map<std::string, std::string> time_zones_;
   std::deque<outgoing> arrived_;
   bool stopping_ = false;
   std::vector<host> hosts_;  // by endpoint::host; the thread's own, as is what follows
   std::unordered_map<const checked_endpoint*, batch_size> together_;
   std::unordered_map<CURL*, running_transfer> under_way_;
   std::vector<curl_easy> free_;
+  std::map<std::string, time_zone_request> time_zone_requests_;
+  std::list<std::jthread> blocked_;
   curl_loop loop_;
   std::thread thread_;
 };

@@ -1,7 +1,10 @@
 #include "nodes/adapters/rest/rest_batch.hpp"
 
+#include <curl/curl.h>
+
 #include <algorithm>
 #include <cctype>
+#include <ctime>
 
 #include "schemas/json_text.hpp"
 
@@ -29,13 +32,16 @@ rest_answer answer_of(const json_value& part) {
   if (const auto* body = part.find("body"))
     out.body = body->is_string() ? body->text() : body->dump();
   out.replayed = header_of(part, "idempotent-replayed") == "true";
-  out.retry_after_s = json_value(header_of(part, "retry-after")).integer();
+  if (const auto wait = header_of(part, "retry-after"); !wait.empty()) {
+    const auto until_date = curl_getdate(wait.c_str(), nullptr) - std::time(nullptr);
+    out.retry_after_s = json_value(wait).integer(std::max<std::int64_t>(until_date, 0));
+  }
   return out;
 }
 
 bool concerns_all(long status) {
-  return status == 0 || status == 408 || status == 410 || status == 425 || status == 429 ||
-         (status >= 500 && status != 501);
+  return status == 0 || status == 401 || status == 403 || status == 407 || status == 408 ||
+         status == 410 || status == 425 || status == 429 || (status >= 500 && status != 501);
 }
 
 }  // namespace
@@ -45,7 +51,8 @@ std::string batch_body(const std::vector<batch_part>& parts) {
   out.open('{').key("requests").open('[');
   for (const auto& p : parts) {
     out.open('{').pair("id", p.id).pair("method", p.request->method);
-    out.pair("url", std::string_view(p.request->path).substr(1));
+    out.pair("url",
+             std::string_view(p.request->path).substr(p.request->path.starts_with('/') ? 1 : 0));
     out.key("headers").open('{').pair("content-type", "application/json");
     for (const auto& [name, value] : p.headers) out.pair(name, value);
     out.close('}');
@@ -64,6 +71,7 @@ batch_answer read_batch(const rest_answer& whole, const std::vector<std::string_
   rest_answer none;
   none.failure = "the answer to the batch does not name this message";
   batch_answer out{batch_end::heard, std::vector<rest_answer>(ids.size(), none)};
+  out.next_link = parsed->text(parsed->has("@nextLink") ? "@nextLink" : "@odata.nextLink");
   for (std::size_t at = 0; const auto& part : list->items()) {
     // Almost always in the order of the question.
     const auto id = part.text("id");

@@ -29,14 +29,16 @@ struct batch_part {
 
 /// What became of a request that may have been a batch.
 enum class batch_end : std::uint8_t {
-  heard,    // each message has an answer of its own
-  failed,   // the system was busy or out of order, or there was no answer: that concerns all
-  refused,  // it takes no batches, or none like this one: that says nothing of the messages
+  heard,       // each message has an answer of its own
+  failed,      // the system was busy or out of order, or there was no answer: that concerns all
+  refused,     // it takes no batches, or none like this one: that says nothing of the messages
+  unfinished,  // further requests are needed: see rest_transfer::run_blocking
 };
 
 struct batch_answer {
   batch_end how = batch_end::failed;
   std::vector<rest_answer> parts;  // as the question; empty unless heard. Status 0: not named
+  std::string next_link = {};      // where the remaining responses are
 };
 [[nodiscard]] batch_answer read_batch(const rest_answer& whole,
                                       const std::vector<std::string_view>& ids);

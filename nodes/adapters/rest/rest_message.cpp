@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "cluster/base/sha256.hpp"
+#include "nodes/adapters/rest/guarded_client.hpp"
 #include "schemas/json_text.hpp"
 
 namespace millrace {
@@ -41,7 +42,9 @@ std::string document_of(const rest_answer& answer, std::string_view pointer) {
   const auto parsed = json_value::parse(answer.body);
   if (!parsed) return {};
   const auto* found = parsed->at(pointer);
-  return found != nullptr ? shortened(found->text()) : std::string();
+  // Some systems write false for "none".
+  if (found == nullptr || (found->is_bool() && !found->truth())) return {};
+  return shortened(found->text());
 }
 
 // Some systems answer a message that they have with 409 and the document of the first time. Without
@@ -49,6 +52,58 @@ std::string document_of(const rest_answer& answer, std::string_view pointer) {
 bool has_it_already(const rest_answer& answer, std::string_view document_pointer) {
   return answer.status == 409 && answer.replayed &&
          !document_of(answer, document_pointer).empty() && reason_of(answer.body).empty();
+}
+
+/// The error at `pointer`. Null, false, 0 and empty values are no error.
+std::string reported_error(const rest_answer& answer, std::string_view pointer) {
+  if (pointer.empty()) return {};
+  const auto parsed = json_value::parse(answer.body);
+  const auto* found = parsed ? parsed->at(pointer) : nullptr;
+  if (found == nullptr) return {};
+  if (found->is_string()) return shortened(found->text());
+  const auto text = found->dump();
+  for (const char* none : {"null", "false", "0", "[]", "{}"})
+    if (text == none) return {};
+  for (const auto* source : {&text, &answer.body})
+    if (auto reason = reason_of(*source); !reason.empty() && reason != text) return reason;
+  return shortened(text);
+}
+
+/// Whether the system can report the outcome later by a command of its own.
+bool is_reported_later(const attempt& a) {
+  return a.kind == "production_confirmation" || a.kind == "stock_reconciliation";
+}
+
+void check_success(attempt_result& out, const rest_answer& answer, const response_rules& rules,
+                   const attempt& a) {
+  const auto status = "HTTP " + std::to_string(answer.status);
+  if (const auto reason = reported_error(answer, rules.error_pointer); !reason.empty()) {
+    out.what = attempt_result::verdict::dead;
+    out.detail = status + " rejected: " + reason;
+    out.unknown = !out.document.empty();  // the response contradicts itself
+  } else if (answer.status == 202 && rules.waits_after_202) {
+    out.detail = status + ": accepted, but not booked yet";
+    out.pending = is_reported_later(a);
+    if (out.pending) return;
+    out.what = attempt_result::verdict::retry;
+    out.unknown = true;
+    out.tried = false;
+  } else if (rules.needs_document && out.document.empty()) {
+    out.what = attempt_result::verdict::retry;
+    out.detail = status + " without the document that the mapping names";
+    if (const auto text = reason_of(answer.body); !text.empty()) out.detail += ": " + text;
+    out.unknown = out.answered = true;
+  }
+}
+
+}  // namespace
+
+rest_answer rest_answer_of(http_outcome outcome) {
+  const auto mark = outcome.header("idempotent-replayed");
+  return {outcome.status,          std::move(outcome.failure),
+          std::move(outcome.body), curl_strequal(mark.c_str(), "true") != 0,
+          outcome.retry_after_s,   outcome.sent,
+          outcome.login_failed};
 }
 
 result<std::string> envelope_of(const schema_model& model, const attempt& a) {
@@ -68,13 +123,16 @@ result<std::string> envelope_of(const schema_model& model, const attempt& a) {
   return out.key("data").raw(data).close('}').take();
 }
 
-}  // namespace
-
 std::string short_hash(std::string_view text, std::size_t bytes_wanted) {
   return sha256_hex(text).substr(0, 2 * bytes_wanted);
 }
 
 result<mapped_request> request_of(const schema_model& model, const attempt& a, const mapping& map) {
+  return request_of(model, a, map, {});
+}
+
+result<mapped_request> request_of(const schema_model& model, const attempt& a, const mapping& map,
+                                  std::string time_zone) {
   auto envelope = envelope_of(model, a);
   if (!envelope) return std::move(envelope).error();
   if (&map == mapping::canonical().get()) {
@@ -84,7 +142,7 @@ result<mapped_request> request_of(const schema_model& model, const attempt& a, c
   }
   const auto parsed = json_value::parse(*envelope);
   if (!parsed) return parsed.error();
-  return map.apply(*parsed);
+  return map.apply(*parsed, {a.plant, std::move(time_zone), a.reference});
 }
 
 std::string traceparent_of(const attempt& a) {
@@ -98,6 +156,8 @@ attempt_result verdict_of(const rest_answer& answer, std::string_view document_p
   const long status = answer.status;
   if (status == 0) {
     out.detail = shortened(answer.failure);
+    out.unknown = answer.sent;
+    out.endpoint_failure = answer.login_failed;
     return out;
   }
   if ((status >= 200 && status < 300) || has_it_already(answer, document_pointer)) {
@@ -109,16 +169,74 @@ attempt_result verdict_of(const rest_answer& answer, std::string_view document_p
   out.detail = "HTTP " + std::to_string(status);
   if (answer.replayed) out.detail += " again";
   if (!reason.empty()) out.detail += ": " + reason;
+  const auto wait_s = std::clamp<std::int64_t>(answer.retry_after_s, 0, retry_after_s_max);
+  out.retry_after_ms = static_cast<std::uint32_t>(wait_s * 1000);
   if (status == 410) {
     out.what = verdict::gone;
+  } else if (status == 401 || status == 403 || status == 407) {
+    out.endpoint_failure = true;
+  } else if (status == 404 && !answer.replayed) {
+    out.endpoint_failure = out.answered = true;  // the outbox finds out which is at fault
+  } else if (status == 423 || (status == 409 && wait_s > 0 && !answer.replayed)) {
+    out.tried = false;  // one locked object must not open the breaker
+    out.unknown = status == 409;
   } else if (status < 400 || status >= 500 || status == 408 || status == 425 || status == 429) {
-    out.what = verdict::retry;
-    const auto wait_s = std::clamp<std::int64_t>(answer.retry_after_s, 0, retry_after_s_max);
-    out.retry_after_ms = static_cast<std::uint32_t>(wait_s * 1000);
     out.answered = status == 500 || status == 501;
+    out.throttled = wait_s > 0 && (status == 429 || status == 503);
+    out.unknown =
+        status == 302 || status == 303 || (status >= 500 && status != 501 && status != 503);
   } else {
     out.what = verdict::dead;
   }
+  return out;
+}
+
+attempt_result verdict_of(const rest_answer& answer, const mapped_request& request,
+                          const attempt& a) {
+  using verdict = attempt_result::verdict;
+  auto out = verdict_of(answer, request.document_pointer);
+  if (out.what == verdict::acknowledged) check_success(out, answer, request.response, a);
+  if (out.what != verdict::dead || answer.replayed) return out;
+  const bool temporary = std::ranges::any_of(request.response.retry_on, [&](const auto& text) {
+    return out.detail.find(text) != std::string::npos ||
+           answer.body.find(text) != std::string::npos;
+  });
+  // The rejection of a repeat may mean "booked already", and a 409 "still being booked".
+  if (!temporary) out.unknown |= a.may_repeat;
+  if (temporary || (answer.status == 409 && a.may_repeat)) {
+    out.what = verdict::retry;
+    out.tried = false;
+    out.answered = !temporary;
+  }
+  return out;
+}
+
+std::optional<attempt_result> verdict_of_lookup(const rest_answer& answer,
+                                                const mapped_request& request) {
+  if (answer.status == 404 || answer.status == 204) return std::nullopt;
+  const std::string_view pointer = request.lookup.document_pointer;
+  auto out = verdict_of(answer, pointer);
+  if (out.what == attempt_result::verdict::acknowledged) {
+    const auto& error_pointer = request.response.error_pointer;
+    out.detail = reported_error(answer, error_pointer.empty() ? "/error" : error_pointer);
+    if (out.detail.empty() && !out.document.empty()) return out;
+    // Absence must be explicit: the pointer leads to or through an empty value. A misspelt pointer
+    // would otherwise cause a second booking.
+    if (const auto body = json_value::parse(answer.body); body && out.detail.empty()) {
+      auto reached = pointer;
+      while (body->at(reached) == nullptr) reached = reached.substr(0, reached.rfind('/'));
+      const auto& last = *body->at(reached);
+      if (last.items().empty() && last.members().empty() &&
+          (last.text().empty() || last.text() == "false"))
+        return std::nullopt;
+    }
+    if (out.detail.empty())
+      out.detail = "the response is not empty but has no document at " + std::string(pointer);
+  }
+  out.answered |= out.what != attempt_result::verdict::retry;
+  out.what = attempt_result::verdict::retry;
+  out.unknown = false;  // a lookup books nothing
+  out.detail = "lookup failed: " + out.detail;
   return out;
 }
 

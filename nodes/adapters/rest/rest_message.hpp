@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -11,12 +12,19 @@
 
 namespace millrace {
 
+struct http_outcome;
+
+/// The canonical JSON of a delivery. Error: mapping.unknown_type.
+[[nodiscard]] result<std::string> envelope_of(const schema_model& model, const attempt& a);
+
 /// What an attempt sends by a mapping, which reads the envelope {id, type, plant, actor, key,
 /// correlation, causation, timestamp, data}: data is the delivery's table as canonical JSON.
 /// Errors: mapping.unknown_type when the attempt names no delivery of the schemas, or its body is
 /// damaged; those of mapping::apply.
 [[nodiscard]] result<mapped_request> request_of(const schema_model& model, const attempt& a,
                                                 const mapping& map);
+[[nodiscard]] result<mapped_request> request_of(const schema_model& model, const attempt& a,
+                                                const mapping& map, std::string time_zone);
 
 /// The first bytes of the SHA-256 of a text, as lower-case hexadecimal digits.
 [[nodiscard]] std::string short_hash(std::string_view text, std::size_t bytes_wanted);
@@ -31,16 +39,24 @@ struct rest_answer {
   std::string body;       // cut at the size limit
   bool replayed = false;  // Idempotent-Replayed: true
   std::int64_t retry_after_s = 0;
+  bool sent = true;  // without a status: the request may have arrived
+  bool login_failed = false;
 };
+[[nodiscard]] rest_answer rest_answer_of(http_outcome outcome);
 
-/// 2xx: acknowledged with the document at `document_pointer` of the answer. 409 with the mark of a
-/// replay: likewise, if it has that document and gives no reason; else it repeats a refusal. 410:
-/// gone. No answer, 3xx, 408, 425, 429 and 5xx: retry, not before Retry-After; 500 and 501 count
-/// towards the limit of attempts, since they may come of the message itself. Other 4xx: dead with
-/// the answer's reason. The outbox reads in it whether the message was refused for certain: 422, or
-/// an answer that is repeated ("HTTP 409 again: why").
+/// The result by HTTP status; docs/operations/deliveries.md has the table. The outbox reads in the
+/// detail whether the message was refused for certain: "HTTP 422", "HTTP 409 again" for a replayed
+/// response, or "HTTP 200 rejected".
 [[nodiscard]] attempt_result verdict_of(const rest_answer& answer,
                                         std::string_view document_pointer);
+
+/// The same, refined by the mapping's response rules and by whether the attempt may be a repeat.
+[[nodiscard]] attempt_result verdict_of(const rest_answer& answer, const mapped_request& request,
+                                        const attempt& a);
+/// Reads the response to `request.lookup`: acknowledged if the booking exists, nothing if it does
+/// not, and retry if the response does not tell.
+[[nodiscard]] std::optional<attempt_result> verdict_of_lookup(const rest_answer& answer,
+                                                              const mapped_request& request);
 
 inline constexpr std::int64_t retry_after_s_max = 3600;
 inline constexpr std::size_t detail_bytes_max = 500;

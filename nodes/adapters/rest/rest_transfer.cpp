@@ -1,20 +1,46 @@
-// The checks of addresses hook into the connection itself, so a name cannot change in between.
+// A single request runs on the event loop. Tokens, lookups and batch links take several, and block.
 #include "nodes/adapters/rest/rest_transfer.hpp"
 
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
-#include <cctype>
 #include <set>
+#include <thread>
 
 namespace millrace {
 namespace {
+
+constexpr std::uint32_t hold_settle_ms_max = 5'000;  // unless the endpoint sets settle_ms
+constexpr std::chrono::milliseconds link_poll_interval{500};
+
+std::string idempotency_key_of(const outgoing& m) {
+  return m.at->settings.quote_idempotency_key ? json_value(m.what.id).dump() : m.what.id;
+}
+
+/// Standard Webhooks separates the signed parts with full stops, so the id must have none.
+std::string webhook_id_of(std::string id) {
+  for (auto at = id.find('.'); at != std::string::npos; at = id.find('.')) id.replace(at, 1, "%2E");
+  return id;
+}
+
+std::uint32_t settle_ms_of(const outgoing& m) {
+  if (m.at->settings.settle_ms > 0) return m.at->settings.settle_ms;
+  return std::min(m.what.timeout_ms, m.what.lane == Lane::hold ? hold_settle_ms_max : UINT32_MAX);
+}
+
+attempt_result postponed(std::string why) {
+  attempt_result out;
+  out.detail = std::move(why);
+  out.tried = false;
+  return out;
+}
 
 mapped_request batch_of(const std::vector<outgoing>& messages) {
   std::vector<batch_part> parts;
   for (const auto& m : messages) {
     auto& p = parts.emplace_back(batch_part{m.what.id, &m.request, {}});
-    p.headers = {{"idempotency-key", m.what.id}, {"traceparent", traceparent_of(m.what)}};
+    p.headers = {{"idempotency-key", idempotency_key_of(m)},
+                 {"traceparent", traceparent_of(m.what)}};
     if (!m.what.correlation.empty()) p.headers.emplace_back("correlation-id", m.what.correlation);
   }
   return {"POST", std::string(batch_path), batch_body(parts), {}};
@@ -22,7 +48,19 @@ mapped_request batch_of(const std::vector<outgoing>& messages) {
 
 }  // namespace
 
+http_request lookup_http_request(std::string_view url, const lookup_request& lookup,
+                                 long timeout_ms) {
+  http_headers headers{{"Accept", "application/json"}, {"Cache-Control", "no-cache"}};
+  if (!lookup.body.empty()) headers.emplace_back("Content-Type", "application/json");
+  return {lookup.method, join_url(url, lookup.path), std::move(headers), lookup.body, timeout_ms};
+}
+
+bool outgoing::stops_when_unknown() const {
+  return !at->settings.resend_unknown && request.lookup.method.empty() && what.lane != Lane::hold;
+}
+
 void outgoing::end(attempt_result r) const {
+  if (r.unknown && stops_when_unknown()) r.what = attempt_result::verdict::dead;
   if (r.what != attempt_result::verdict::acknowledged)
     spdlog::warn(
         "delivery plant={} system={} id={} attempt={} verdict={} correlation={} detail=\"{}\"",
@@ -38,144 +76,136 @@ void outgoing::end(attempt_result r) const {
   done(std::move(r));
 }
 
-rest_transfer::rest_transfer(std::vector<outgoing> messages) : messages_(std::move(messages)) {
-  if (messages_.size() > 1) batch_ = batch_of(messages_);
-}
+rest_transfer::rest_transfer(std::vector<outgoing> messages)
+    : messages_(std::move(messages)), credentials_(at().client->credentials()) {}
 
-const mapped_request& rest_transfer::sent() const {
-  return messages_.size() > 1 ? batch_ : messages_.front().request;
-}
-
-std::size_t rest_transfer::take_body(char* data, std::size_t size, std::size_t count, void* self) {
-  auto& t = *static_cast<rest_transfer*>(self);
-  const std::size_t more = size * count;
-  if (t.answer_.body.size() + more > t.answer_bytes_max_) return 0;  // ends the transfer
-  t.answer_.body.append(data, more);
-  return more;
-}
-
-std::size_t rest_transfer::take_header(char* data, std::size_t size, std::size_t count,
-                                       void* self) {
-  auto& t = *static_cast<rest_transfer*>(self);
-  std::string line(data, size * count);
-  std::transform(line.begin(), line.end(), line.begin(),
-                 [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  if (line.starts_with("idempotent-replayed:") && line.find("true") != std::string::npos)
-    t.answer_.replayed = true;
-  return size * count;
-}
-
-curl_socket_t rest_transfer::open_checked(void* self, curlsocktype purpose,
-                                          curl_sockaddr* address) {
-  auto& t = *static_cast<rest_transfer*>(self);
-  if (purpose != CURLSOCKTYPE_IPCXN || !t.at().guard.permits(&address->addr)) {
-    t.refused_ = "the address is in a range that this endpoint may not reach";
-    return CURL_SOCKET_BAD;
+http_request rest_transfer::request(std::int64_t now_s) const {
+  const auto& first = messages_.front();
+  const bool batch = messages_.size() > 1;
+  auto sent = batch ? batch_of(messages_) : first.request;
+  // The same batch again has the same id, another one another.
+  const auto id = batch ? "batch_" + short_hash(sent.body, 16) : webhook_id_of(first.what.id);
+  http_headers headers{{"Content-Type", "application/json"},
+                       {"webhook-id", id},
+                       {"webhook-timestamp", std::to_string(now_s)}};
+  if (!at().secrets.empty())
+    headers.emplace_back("webhook-signature", at().secrets.sign(id, now_s, sent.body));
+  if (batch) {
+    headers.emplace_back("Prefer", "continue-on-error");
+  } else {
+    headers.emplace_back("Idempotency-Key", idempotency_key_of(first));
+    if (!first.what.correlation.empty())
+      headers.emplace_back("Correlation-Id", first.what.correlation);
+    headers.emplace_back("traceparent", traceparent_of(first.what));
   }
-  return ::socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
-}
-
-// A kept connection may have been opened for an endpoint with other permissions: checked again
-// before each request.
-int rest_transfer::check_reused(void* self, char* address, char*, int, int) {
-  auto& t = *static_cast<rest_transfer*>(self);
-  if (t.at().guard.permits(address)) return CURL_PREREQFUNC_OK;
-  t.refused_ =
-      "the address " + std::string(address) + " is in a range that this endpoint may not reach";
-  return CURL_PREREQFUNC_ABORT;
+  return {sent.method, join_url(at().settings.url, sent.path), std::move(headers),
+          std::move(sent.body), first.what.timeout_ms};
 }
 
 void rest_transfer::prepare(CURL* easy, const rest_options& options) {
-  add_headers(options.unix_seconds());
-  answer_bytes_max_ = options.answer_bytes_max * messages_.size();
-  const auto& to = at().settings;
-  const auto timeout_ms = static_cast<long>(messages_.front().what.timeout_ms);
-  const auto url = to.url + sent().path;
-  curl_easy_setopt(easy, CURLOPT_URL, url.c_str());
-  curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
-  curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, CURL_HTTP_VERSION_1_1);
-  curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, sent().method.c_str());
-  curl_easy_setopt(easy, CURLOPT_POSTFIELDS, sent().body.data());
-  curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(sent().body.size()));
-  curl_easy_setopt(easy, CURLOPT_HTTPHEADER, headers_.get());
-  curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, timeout_ms);
-  curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, std::min(options.connect_ms_max, timeout_ms));
-  curl_easy_setopt(easy, CURLOPT_FOLLOWLOCATION, 0L);
-  curl_easy_setopt(easy, CURLOPT_PROXY, "");
-  curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
-  curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, take_body);
-  curl_easy_setopt(easy, CURLOPT_WRITEDATA, this);
-  curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, take_header);
-  curl_easy_setopt(easy, CURLOPT_HEADERDATA, this);
-  curl_easy_setopt(easy, CURLOPT_OPENSOCKETFUNCTION, open_checked);
-  curl_easy_setopt(easy, CURLOPT_OPENSOCKETDATA, this);
-  curl_easy_setopt(easy, CURLOPT_PREREQFUNCTION, check_reused);
-  curl_easy_setopt(easy, CURLOPT_PREREQDATA, this);
-  curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, error_text_);
-  if (!to.ca_file.empty()) curl_easy_setopt(easy, CURLOPT_CAINFO, to.ca_file.c_str());
+  auto out = request(options.unix_seconds());
+  if (credentials_)
+    out.headers.insert(out.headers.end(), credentials_->begin(), credentials_->end());
+  transfer_.emplace(easy, *at().client, std::move(out),
+                    options.answer_bytes_max * messages_.size());
+  curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, options.connect_ms_max);
 }
 
-void rest_transfer::add_header(const std::string& name, const std::string& value) {
-  std::string line = name + ": " + value;
-  std::replace_if(
-      line.begin(), line.end(), [](unsigned char c) { return c < 0x20 || c == 0x7f; }, '_');
-  headers_.reset(curl_slist_append(headers_.release(), line.c_str()));
+batch_end rest_transfer::end(CURL*, CURLcode how) {
+  auto outcome = transfer_->finish(how);
+  if (credentials_ && at().client->expire(outcome, *credentials_)) return batch_end::unfinished;
+  take(std::move(outcome));
+  return batch_.next_link.empty() ? finish() : batch_end::unfinished;
 }
 
-void rest_transfer::add_headers(std::int64_t now_s) {
-  const auto& first = messages_.front().what;
-  const bool batch = messages_.size() > 1;
-  // The same batch again has the same id, another one another.
-  const auto id = batch ? "batch_" + short_hash(batch_.body, 16) : first.id;
-  add_header("Content-Type", "application/json");
-  add_header("User-Agent", "millrace");
-  headers_.reset(curl_slist_append(headers_.release(), "Expect:"));  // never wait for 100 Continue
-  add_header("webhook-id", id);
-  add_header("webhook-timestamp", std::to_string(now_s));
-  if (!at().secrets.empty())
-    add_header("webhook-signature", at().secrets.sign(id, now_s, sent().body));
-  if (batch) {
-    add_header("Prefer", "continue-on-error");
-  } else {
-    add_header("Idempotency-Key", id);
-    if (!first.correlation.empty()) add_header("Correlation-Id", first.correlation);
-    add_header("traceparent", traceparent_of(first));
+// Every retry is looked up, since a gateway may answer 503 for a request that it has passed on.
+bool rest_transfer::needs_lookup() const {
+  const auto& m = messages_.front();
+  return !m.request.lookup.method.empty() && (m.what.may_repeat || m.what.attempt > 1);
+}
+
+bool rest_transfer::needs_blocking() const { return !credentials_ || needs_lookup(); }
+
+long rest_transfer::remaining_ms() const {
+  const auto& m = messages_.front();
+  return m.what.timeout_ms * 19L / 10 -
+         (std::chrono::steady_clock::now() - m.since) / std::chrono::milliseconds(1);
+}
+
+std::optional<attempt_result> rest_transfer::look_up() {
+  auto& m = messages_.front();
+  auto outcome = at().client->send(
+      lookup_http_request(at().settings.url, m.request.lookup, m.what.timeout_ms));
+  if (auto known = verdict_of_lookup(rest_answer_of(std::move(outcome)), m.request)) return known;
+  if (m.what.may_repeat && m.what.repeat_age_ms < settle_ms_of(m))
+    return postponed("not booked so far; waiting in case the earlier request is still running");
+  m.what.may_repeat = false;
+  return std::nullopt;
+}
+
+batch_end rest_transfer::run_blocking(const rest_options& options) {
+  if (batch_.next_link.empty()) {
+    auto early = needs_lookup() ? look_up() : std::nullopt;
+    if (!early && remaining_ms() < messages_.front().what.timeout_ms)
+      early = postponed("too little time was left for the request; consider raising timeout_ms");
+    if (early) {
+      for (const auto& m : messages_) m.end(*early);
+      return batch_end::heard;
+    }
+    take(at().client->send(request(options.unix_seconds())));
   }
-  for (const auto& [name, value] : at().settings.headers) add_header(name, value);
+  follow_links();
+  return finish();
 }
 
-void rest_transfer::take_end(CURL* easy, CURLcode how) {
-  curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &answer_.status);
-  curl_off_t retry_after = 0;
-  curl_easy_getinfo(easy, CURLINFO_RETRY_AFTER, &retry_after);
-  answer_.retry_after_s = retry_after;
-  // An answer that grew too long still has its status: what was acted upon must not be sent again.
-  const bool cut = how == CURLE_WRITE_ERROR && answer_.status != 0;
-  if (how == CURLE_OK || cut) return;
-  answer_.status = 0;
-  answer_.failure = !refused_.empty()        ? refused_
-                    : error_text_[0] != '\0' ? error_text_
-                                             : curl_easy_strerror(how);
+batch_answer rest_transfer::parts_of(const rest_answer& answer) const {
+  std::vector<std::string_view> ids;
+  for (const auto& m : messages_) ids.push_back(m.what.id);
+  return read_batch(answer, ids);
 }
 
-batch_end rest_transfer::end(CURL* easy, CURLcode how) {
-  take_end(easy, how);
+void rest_transfer::take(http_outcome outcome) {
+  answer_ = rest_answer_of(std::move(outcome));
+  if (messages_.size() > 1) batch_ = parts_of(answer_);
+}
+
+// Messages that are still without a response at the end have an unknown outcome.
+void rest_transfer::follow_links() {
+  std::optional url = join_url(at().settings.url, batch_path);
+  while (!batch_.next_link.empty() && (url = resolve_link(*url, batch_.next_link))) {
+    auto outcome = at().client->send({"GET", *url, {}, {}, remaining_ms()});
+    bool progress = false;
+    if (outcome.status == 202) {
+      batch_.next_link = outcome.header("location").empty() ? *url : outcome.header("location");
+    } else {
+      auto more = parts_of(rest_answer_of(std::move(outcome)));
+      batch_.next_link = more.next_link;
+      for (std::size_t i = 0; i < more.parts.size(); ++i) {
+        if (more.parts[i].status == 0 || batch_.parts[i].status != 0) continue;
+        batch_.parts[i] = std::move(more.parts[i]);
+        progress = true;
+      }
+    }
+    if (!progress && !batch_.next_link.empty()) std::this_thread::sleep_for(link_poll_interval);
+  }
+}
+
+batch_end rest_transfer::finish() {
   if (messages_.size() == 1) {
-    const auto verdict = verdict_of(answer_, messages_[0].request.document_pointer);
+    const auto verdict = verdict_of(answer_, messages_[0].request, messages_[0].what);
     messages_[0].end(verdict);
     return verdict.what == attempt_result::verdict::retry ? batch_end::failed : batch_end::heard;
   }
-  std::vector<std::string_view> ids;
-  for (const auto& m : messages_) ids.push_back(m.what.id);
-  const auto answer = read_batch(answer_, ids);
+  const auto& answer = batch_;
   std::set<std::string_view> plants;
   for (std::size_t i = 0; i < messages_.size(); ++i) {
     attempt_result r;
     if (answer.how == batch_end::heard) {
-      r = verdict_of(answer.parts[i], messages_[i].request.document_pointer);
-      r.tried = answer.parts[i].status != 0;  // not named by a system that answers: it is well
+      r = verdict_of(answer.parts[i], messages_[i].request, messages_[i].what);
+      r.tried &= answer.parts[i].status != 0;  // not named by a system that answers: it is well
     } else if (answer.how == batch_end::refused) {
       r.detail = "HTTP " + std::to_string(answer_.status) + ": no answer to a batch";
+      r.unknown = answer_.status < 300;
       r.tried = false;
     } else {
       // One request has failed for each plant, whatever went with it, and no message in particular.

@@ -12,6 +12,9 @@
 
 namespace millrace {
 
+[[nodiscard]] http_request lookup_http_request(std::string_view url, const lookup_request& lookup,
+                                               long timeout_ms);
+
 /// A message on its way to `at`, which outlives it.
 struct outgoing {
   attempt what;
@@ -20,6 +23,8 @@ struct outgoing {
   const checked_endpoint* at = nullptr;
   mapped_request request = {};
 
+  /// True if the endpoint forbids resending this message while its outcome is unknown.
+  [[nodiscard]] bool stops_when_unknown() const;
   /// Hands the verdict over; what was not acknowledged leaves a line in the log.
   void end(attempt_result r) const;
 };
@@ -36,26 +41,30 @@ class rest_transfer {
   [[nodiscard]] const std::vector<outgoing>& messages() const { return messages_; }
   /// Tells a fresh handle all of the request.
   void prepare(CURL* easy, const rest_options& options);
-  /// Gives each message its verdict.
+  /// Gives each message its verdict, unless the result is `unfinished`.
   batch_end end(CURL* easy, CURLcode how);
+  /// True when a token or a lookup is needed first: call `run_blocking` instead of `prepare`.
+  [[nodiscard]] bool needs_blocking() const;
+  /// Makes all remaining requests on the calling thread and gives each message its verdict.
+  batch_end run_blocking(const rest_options& options);
 
  private:
-  static std::size_t take_body(char* data, std::size_t size, std::size_t count, void* self);
-  static std::size_t take_header(char* data, std::size_t size, std::size_t count, void* self);
-  static curl_socket_t open_checked(void* self, curlsocktype purpose, curl_sockaddr* address);
-  static int check_reused(void* self, char* address, char*, int, int);
-  void add_headers(std::int64_t now_s);
-  void take_end(CURL* easy, CURLcode how);
-  void add_header(const std::string& name, const std::string& value);
-  [[nodiscard]] const mapped_request& sent() const;
+  [[nodiscard]] http_request request(std::int64_t now_s) const;
+  [[nodiscard]] bool needs_lookup() const;
+  /// A verdict if the message must not be sent now.
+  [[nodiscard]] std::optional<attempt_result> look_up();
+  /// Until shortly before the outbox abandons the attempt.
+  [[nodiscard]] long remaining_ms() const;
+  [[nodiscard]] batch_answer parts_of(const rest_answer& answer) const;
+  void take(http_outcome outcome);
+  void follow_links();
+  batch_end finish();
 
   std::vector<outgoing> messages_;
-  mapped_request batch_;  // of all messages, when there are several
-  curl_list headers_;
+  std::optional<http_headers> credentials_;
+  std::optional<guarded_transfer> transfer_;
   rest_answer answer_;
-  std::size_t answer_bytes_max_ = 0;
-  std::string refused_;  // address that the guard refused
-  char error_text_[CURL_ERROR_SIZE] = {};
+  batch_answer batch_;  // when there are several messages
 };
 
 }  // namespace millrace

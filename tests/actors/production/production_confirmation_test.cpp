@@ -260,3 +260,35 @@ BOOST_AUTO_TEST_CASE(every_status_of_a_transaction_by_every_command_and_delivery
       {"retried", ends(engine::DeliveryEnd::retried), cells("=")}};
   t.check(EnumValuesCommand());
 }
+
+BOOST_AUTO_TEST_CASE(a_long_backlog_lives_in_rows_and_drains_whole) {
+  constexpr std::size_t count = 700;
+  given<subject> g;
+  g.id("1");
+  for (std::size_t n = 1; n <= count; ++n) {
+    auto receipt = post(ReportKind::production, ("P-" + std::to_string(n)).c_str());
+    receipt.posting->after_final = true;
+    g.when_from("order/1", receipt);
+  }
+  std::size_t sent_count = 0;
+  for (std::optional next = SendWaitingT(); next; next = g.sent<subject, SendWaitingT>())
+    sent_count += g.when_from("order/1", *next).last().events.size();
+  BOOST_CHECK_EQUAL(sent_count, count);
+  auto report = word(PostingStatus::refused);
+  report.kind = ReportKind::production;
+  report.report = "P-650";
+  g.when(report, System::erp).then_state([](const StateT& s) {
+    BOOST_CHECK_EQUAL(s.open.size(), 100u);
+    BOOST_CHECK_EQUAL(s.unlisted, 600u);
+    BOOST_CHECK(s.backlog == Backlog::refused);
+  });
+  for (std::size_t n = 0; n < count; ++n)  // each once, out of order
+    g.when_delivered(std::to_string(n * 11 % count + 1), System::erp);
+  g.then_state([](const StateT& s) {
+    BOOST_CHECK_EQUAL(s.posted, 700u);
+    BOOST_CHECK(s.backlog == Backlog::none);
+  });
+  report.status = PostingStatus::posted;
+  report.report = "P-1";
+  g.when(report, System::erp).then_nothing();  // a repeat, however late
+}

@@ -509,3 +509,51 @@ BOOST_FIXTURE_TEST_CASE(holds_go_first_and_are_not_kept_by_attempts_of_others, f
   finish(give(under_way.front(), verdict_kind::acknowledged));
   BOOST_TEST(numbers(poll()).size() == 1u);
 }
+
+BOOST_FIXTURE_TEST_CASE(a_new_leader_doubts_only_the_first_delivery_of_a_key, fixture) {
+  file("A"), file("A"), file("A");
+  BOOST_TEST(!poll().at(0).may_repeat);
+  box->restart();
+  const auto again = poll().at(0);
+  BOOST_TEST(again.may_repeat);
+  BOOST_TEST(again.repeat_age_ms == 0u);
+  finish(give(again, verdict_kind::acknowledged));
+  const auto next = poll().at(0);
+  BOOST_TEST(!next.may_repeat);
+  finish(give(next, verdict_kind::acknowledged));
+  generations all;
+  all.found({2, 200, 4});
+  box->name_by(all);
+  BOOST_TEST(poll().at(0).may_repeat);  // but a new generation doubts all
+}
+
+BOOST_FIXTURE_TEST_CASE(an_unknown_outcome_outlasts_an_outage_a_restart_and_an_edit, fixture) {
+  file("A");
+  const auto first = poll().at(0);
+  pass(120 * second);
+  box->expire(now, lost);
+  pass(limits.outage_us_max);
+  const auto ended = give(poll().at(0), verdict_kind::retry, false);
+  BOOST_TEST(ended.at(0).unknown);
+  finish(ended);
+  store();
+  begin();
+  BOOST_REQUIRE(box->load(1, rows.at(1)));
+  const bytes edited{1};
+  BOOST_TEST(box->end(1, engine::DeliveryEnd::edited, {}, {}, &edited, now, 300));
+  const auto again = poll().at(0);
+  BOOST_TEST(again.may_repeat);
+  BOOST_TEST(again.id != first.id);
+  BOOST_TEST(again.reference == first.id);
+}
+
+BOOST_FIXTURE_TEST_CASE(a_correction_adds_no_second_delivery_to_one_under_way, fixture) {
+  file("A");
+  auto corrected = *journal.at(1);
+  corrected.member = 1;
+  corrected.body = std::make_shared<const bytes>(bytes{1});
+  BOOST_TEST(box->replace(corrected, source()));
+  BOOST_TEST(poll().at(0).body->size() == 100u);
+  corrected.tag = "another";
+  BOOST_TEST(!box->replace(corrected, source()));
+}

@@ -1,0 +1,207 @@
+// Turns an endpoint's settings into the rest adapter, the rest input and read-only checks.
+#include "nodes/adapters/rest/rest_connector.hpp"
+
+#include "nodes/adapters/contract_checks.hpp"
+#include "nodes/adapters/rest/rest_input.hpp"
+#include "nodes/adapters/rest/rest_settings.hpp"
+#include "nodes/adapters/rest/rest_transfer.hpp"
+#include "schemas/text.hpp"
+
+namespace millrace::connectors {
+namespace {
+
+std::vector<setting> all_rest_settings() {
+  using enum setting_type;
+  std::vector<setting> out{
+      {.name = "url", .help = "Base URL of the system; not needed for inbound webhooks alone"},
+      {.name = "secret_url",
+       .secret = true,
+       .help = "Replaces url when the URL itself grants access, as for chat webhooks"},
+      {.name = "mapping",
+       .type = file,
+       .help = "Mapping file; without one, envelopes are posted to /inbox"},
+      {.name = "headers", .type = list, .help = "Headers for every request, each as Name: value"},
+      {.name = "secret_headers",
+       .type = list,
+       .secret = true,
+       .help = "Headers that hold credentials, each as Name: value"},
+      {.name = "secrets",
+       .type = list,
+       .secret = true,
+       .help = "Standard Webhooks keys that sign deliveries, newest first"},
+      {.name = "batch",
+       .type = integer,
+       .default_value = "1",
+       .help = "Most deliveries in one OData JSON batch",
+       .min = 1,
+       .max = 1000},
+      {.name = "inbound_secrets",
+       .type = list,
+       .secret = true,
+       .help = "Keys that verify inbound webhooks"},
+      {.name = "signature_header",
+       .help = "Header with an HMAC-SHA256 of the body; Standard Webhooks if not set"},
+      {.name = "poll_interval_ms",
+       .type = integer,
+       .default_value = "5000",
+       .help = "Pause between polls",
+       .min = 10},
+      {.name = "check_path", .help = "Path that endpoint test reads to check the credentials"},
+  };
+  const auto shared = rest_delivery_settings();
+  out.insert(out.end(), shared.begin(), shared.end());
+  return out;
+}
+
+std::string rest_url_of(const setting_values& values) {
+  return values.text(values.has("secret_url") ? "secret_url" : "url");
+}
+
+directions rest_directions(const setting_values& values) {
+  const auto file = json_value::parse(values.text("mapping"));
+  const bool in = file && file->has("inbound");
+  return {in, !in || file->has("deliveries")};
+}
+
+result<checked_endpoint> rest_endpoint_of(const endpoint_context& context) {
+  const auto& values = context.settings;
+  if (values.has("url") == values.has("secret_url"))
+    return error{"config.invalid", "Set either url or secret_url."};
+  rest_endpoint out;
+  out.system = context.system;
+  out.url = rest_url_of(values);
+  if (const auto valid = check_http_url(out.url); !valid)
+    return values.has("url")
+               ? valid.error()
+               : error{"config.invalid", "secret_url is not a valid http or https URL."};
+  out.secrets = values.list("secrets");
+  out.batch = static_cast<std::size_t>(values.integer("batch"));
+  for (const std::string name : {"headers", "secret_headers"})
+    for (const auto& line : values.list(name)) {
+      const auto colon = line.find(':');
+      if (colon == std::string::npos)
+        return error{"config.invalid", "Each of " + name + " must have the form Name: value."};
+      out.headers.emplace_back(line.substr(0, colon), trim_blanks(line.substr(colon + 1)));
+    }
+  if (values.has("mapping")) {
+    auto map = mapping::load(values.text("mapping"));
+    if (!map) return std::move(map).error();
+    out.map = *std::move(map);
+  }
+  apply_rest_settings(values, out);
+  auto checked = check_endpoints({std::move(out)}, context.allow_loopback);
+  if (!checked) return std::move(checked).error();
+  return std::move(checked->front());
+}
+
+class rest_output final : public output {
+ public:
+  explicit rest_output(std::unique_ptr<rest_adapter> adapter) : adapter_(std::move(adapter)) {}
+  void attempt_delivery(attempt a, std::function<void(attempt_result)> cb) override {
+    adapter_->attempt_delivery(std::move(a), std::move(cb));
+  }
+  result<mapped_request> preview(const attempt& a) const override { return adapter_->preview(a); }
+  delivery_limits limits(std::string_view plant, System system) const override {
+    return adapter_->limits(plant, system);
+  }
+
+ private:
+  std::unique_ptr<rest_adapter> adapter_;
+};
+
+result<std::unique_ptr<output>> start_rest_output(const endpoint_context& context) {
+  const auto endpoint = rest_endpoint_of(context);
+  if (!endpoint) return endpoint.error();
+  rest_options options;
+  options.allow_loopback = context.allow_loopback;
+  if (context.reader)
+    options.time_zone = [reader = context.reader](const std::string&) {
+      return reader->time_zone();
+    };
+  auto adapter =
+      rest_adapter::start(schema_model::built_in(), {endpoint->settings}, std::move(options));
+  if (!adapter) return std::move(adapter).error();
+  return std::unique_ptr<output>(std::make_unique<rest_output>(*std::move(adapter)));
+}
+
+result<std::unique_ptr<input>> start_rest_input(endpoint_context context) {
+  if (rest_url_of(context.settings).empty()) return open_rest_input(context, nullptr);
+  const auto endpoint = rest_endpoint_of(context);
+  if (!endpoint) return endpoint.error();
+  context.settings.values["url"] = {endpoint->settings.url};
+  return open_rest_input(context, endpoint->client);
+}
+
+check_result check_rest_lookup(const endpoint_context& context, const checked_endpoint& at) {
+  using enum check_result::verdict;
+  if (!at.has_lookups)
+    return {"lookup", skipped,
+            "The mapping has none. The system must honour Idempotency-Key, or a lost response "
+            "books twice."};
+  const auto request = request_of(schema_model::built_in(), test_hold(context, {}), *at.map);
+  if (!request || request->lookup.method != "GET")
+    return {"lookup", skipped, "The mapping has no GET lookup for holds."};
+  const auto response = at.client->send(
+      lookup_http_request(at.settings.url, request->lookup, at.settings.limits.timeout_ms));
+  const auto found = verdict_of_lookup(rest_answer_of(response), *request);
+  if (!found) return {"lookup", passed, "An unused reference is not found."};
+  if (found->what != attempt_result::verdict::acknowledged)
+    return {"lookup", failed, found->detail};
+  return {
+      "lookup", failed,
+      "An unused reference found document " + found->document + ". The system ignores the filter."};
+}
+
+check_result check_rest_polling(const endpoint_context& context) {
+  using enum check_result::verdict;
+  const auto in = start_rest_input(context);
+  const auto page = in ? (*in)->poll({}) : in.error();
+  if (!page) return {"polling", failed, page.error().detail};
+  for (const auto& record : page->records)
+    if (const auto mapped = (*in)->map(record);
+        !mapped || mapped->what == mapped_record::action::reject)
+      return {"polling", failed,
+              "A record cannot be mapped: " + (mapped ? mapped->reason : mapped.error().detail)};
+  return {"polling", passed,
+          "The first page has " + std::to_string(page->records.size()) + " records."};
+}
+
+std::vector<check_result> check_rest_endpoint(const endpoint_context& context) {
+  using enum check_result::verdict;
+  if (rest_url_of(context.settings).empty())
+    return {{"connection", skipped, "The endpoint only receives webhooks."}};
+  const auto at = rest_endpoint_of(context);
+  if (!at) return {{"connection", failed, at.error().detail}};
+  const auto path = context.settings.text("check_path");
+  const auto response = at->client->send(
+      {"GET", join_url(at->settings.url, path), {}, {}, at->settings.limits.timeout_ms});
+  if (response.status == 0)
+    return {{response.login_failed ? "credentials" : "connection", failed, response.failure}};
+  const auto status = "GET returned HTTP " + std::to_string(response.status) + '.';
+  std::vector<check_result> out{
+      {"connection", response.status >= 500 && response.status != 501 ? failed : passed, status}};
+  if (response.ok())
+    out.push_back({"credentials", passed});
+  else if (!path.empty() || response.status == 401 || response.status == 403 ||
+           response.status == 407)
+    out.push_back({"credentials", failed, status});
+  else
+    out.push_back({"credentials", skipped, "Set check_path to a path that can be read."});
+  if (rest_directions(context.settings).out) out.push_back(check_rest_lookup(context, *at));
+  if (at->map->file().at("/inbound/poll") != nullptr) out.push_back(check_rest_polling(context));
+  return out;
+}
+
+}  // namespace
+
+connector rest_connector() {
+  return {.name = "rest",
+          .summary = "JSON over HTTP: mapped deliveries out; signed webhooks and paged polling in.",
+          .settings = all_rest_settings(),
+          .enabled = rest_directions,
+          .open_output = start_rest_output,
+          .open_input = start_rest_input,
+          .check = check_rest_endpoint};
+}
+
+}  // namespace millrace::connectors

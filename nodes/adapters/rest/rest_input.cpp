@@ -1,0 +1,201 @@
+// The runtime deduplicates durably. The keys remembered here only spare it the records that the
+// overlap of every sweep returns again.
+#include "nodes/adapters/rest/rest_input.hpp"
+
+#include <algorithm>
+#include <unordered_set>
+
+#include "nodes/adapters/mapping_inbound.hpp"
+#include "nodes/adapters/rest/rest_message.hpp"
+#include "nodes/adapters/rest/rest_paging.hpp"
+#include "nodes/adapters/webhook_signature.hpp"
+#include "nodes/common/wall_clock.hpp"
+#include "schemas/text.hpp"
+
+namespace millrace::connectors {
+namespace {
+
+constexpr std::size_t remembered_records_max = 100'000;
+
+std::string_view pushed_header(const pushed_message& message, std::string_view name) {
+  const auto found = message.headers.find(name);
+  return found != message.headers.end() ? found->second : std::string_view();
+}
+
+result<json_value> parse_with_bom(std::string_view text) {
+  if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);
+  return json_value::parse(text);
+}
+
+class rest_input final : public input {
+ public:
+  rest_input(endpoint_context context, std::shared_ptr<const inbound_mapping> rules,
+             webhook_secrets secrets, std::shared_ptr<guarded_client> client)
+      : context_(std::move(context)),
+        mapping_(std::move(rules)),
+        secrets_(std::move(secrets)),
+        client_(std::move(client)) {
+    if (client_ && mapping_->file().at("/inbound/poll") != nullptr)
+      paging_.emplace(mapping_->file(), context_.settings.text("url"));
+  }
+
+  result<input_page> poll(const std::string& cursor) override {
+    if (!paging_) return input_page{{}, cursor};
+    if (gateway::wall_clock() < not_before_)
+      return error{"client.rate_limited",
+                   "The system asked to wait until " + not_before_.to_string() + '.'};
+    if (sweep_.url.empty() || cursor != cursor_) {
+      auto first = paging_->begin(cursor);
+      if (!first) return std::move(first).error();
+      sweep_ = *std::move(first);
+      cursor_ = cursor;
+      last_page_.clear();
+    }
+    const auto response = client_->send({"GET",
+                                         sweep_.url,
+                                         {{"Accept", "application/json"}},
+                                         {},
+                                         context_.settings.integer("timeout_ms")});
+    if (!response.ok()) return failure(response);
+    auto page = read_page(response);
+    if (!page)
+      sweep_ = {};
+    else if (page->records.empty())
+      turn_page();
+    return page;
+  }
+
+  result<void> acknowledge(const input_page& page, std::span<const record_outcome>) override {
+    if (handled_.size() > remembered_records_max) handled_.clear();
+    for (const auto& record : page.records) handled_.insert(fingerprint(record.content));
+    turn_page();
+    return {};
+  }
+
+  result<void> authenticate(const pushed_message& message) override {
+    const auto keys = context_.settings.list("inbound_secrets");
+    if (keys.empty()) return input::authenticate(message);
+    const auto header = fold_case(context_.settings.text("signature_header"));
+    const auto signs_body = [&](const auto& key) {
+      return verify_body_hmac(key, pushed_header(message, header), message.body);
+    };
+    if (!header.empty() ? std::ranges::any_of(keys, signs_body)
+                        : secrets_.verify(pushed_header(message, "webhook-id"),
+                                          pushed_header(message, "webhook-timestamp"),
+                                          pushed_header(message, "webhook-signature"), message.body,
+                                          gateway::wall_clock().micros() / timestamp::scale_us))
+      return {};
+    return error{"auth.invalid", "The webhook's signature is missing, wrong or expired."};
+  }
+
+  result<std::vector<input_record>> split(const pushed_message& message) override {
+    const auto body = parse_with_bom(message.body);
+    if (!body) return body.error();
+    const auto listed = mapping_->records(*body);
+    // A webhook may carry one record where polling gets a list.
+    const auto records = listed ? *listed : std::vector<json_value>(1, *body);
+    // A signature of the body alone does not cover the id, which a replay could then change.
+    const std::string id(context_.settings.text("signature_header").empty()
+                             ? pushed_header(message, "webhook-id")
+                             : "");
+    const auto source =
+        message.source.empty() ? "webhook" + (id.empty() ? "" : ' ' + id) : message.source;
+    std::vector<input_record> out;
+    for (const auto& record : records) {
+      const auto number = std::to_string(out.size() + 1);
+      const bool whole = records.size() == 1 && record == *body;
+      auto key = mapping_->key(record);
+      if (key.empty() && !id.empty()) key = id + '#' + number;
+      out.push_back({std::move(key), whole ? message.body : record.dump(),
+                     whole ? source : source + ", record " + number});
+    }
+    return out;
+  }
+
+  result<mapped_record> map(const input_record& record) override {
+    const auto value = parse_with_bom(record.content);
+    if (!value)
+      return mapped_record{mapped_record::action::reject,
+                           {},
+                           "The record is not valid JSON: " + value.error().detail};
+    const auto zone = context_.reader->time_zone();
+    if (!zone) return zone.error();
+    return mapping_->map(*value, context_.plant, *zone);
+  }
+
+ private:
+  static std::string fingerprint(std::string_view text) { return short_hash(text, 16); }
+
+  error failure(const http_outcome& response) {
+    const auto verdict = verdict_of(rest_answer_of(response), {});
+    not_before_ = gateway::wall_clock().plus_ms(verdict.retry_after_ms);
+    // The link may have expired.
+    if (verdict.what != attempt_result::verdict::retry || verdict.answered) sweep_ = {};
+    return {"client.connection", "Polling failed: " + verdict.detail};
+  }
+
+  result<input_page> read_page(const http_outcome& response) {
+    if (response.truncated)
+      return error{"mapping.too_large", "The page exceeds 16 MiB. Ask for smaller pages."};
+    const auto body =
+        parse_with_bom(response.status == 204 ? "[]" : std::string_view(response.body));
+    if (!body)
+      return error{body.error().code, "The page is not valid JSON: " + body.error().detail};
+    const auto records = mapping_->records(*body);
+    if (!records) return records.error();
+    auto next = paging_->advance(sweep_, response, *body, *records, gateway::wall_clock());
+    if (!next) return std::move(next).error();
+    const bool more = !next->url.empty();
+    input_page page{{}, more ? cursor_ : next->highest, more};
+    this_page_.clear();
+    for (const auto& record : *records) {
+      auto content = record.dump();
+      const auto print = fingerprint(content);
+      this_page_ += print;
+      if (!handled_.contains(print))
+        page.records.push_back({mapping_->key(record), std::move(content), "poll"});
+    }
+    if (more && !this_page_.empty() && this_page_ == last_page_)
+      return error{"mapping.bad_value",
+                   "The system returned the same page twice. Check the paging parameters."};
+    following_ = *std::move(next);
+    return page;
+  }
+
+  void turn_page() {
+    sweep_ = following_;
+    last_page_ = this_page_;
+  }
+
+  const endpoint_context context_;
+  const std::shared_ptr<const inbound_mapping> mapping_;
+  const webhook_secrets secrets_;
+  const std::shared_ptr<guarded_client> client_;
+  std::optional<rest_paging> paging_;
+  std::string cursor_;
+  poll_sweep sweep_, following_;       // `following_` applies once the page is committed
+  std::string last_page_, this_page_;  // fingerprints of their records
+  timestamp not_before_;
+  std::unordered_set<std::string> handled_;
+};
+
+}  // namespace
+
+result<std::unique_ptr<input>> open_rest_input(const endpoint_context& context,
+                                               std::shared_ptr<guarded_client> client) {
+  const auto& values = context.settings;
+  if (values.text("mapping").empty())
+    return error{"config.invalid", "An input needs a mapping with an \"inbound\" section."};
+  auto rules = inbound_mapping::load(values.text("mapping"));
+  if (!rules) return std::move(rules).error();
+  if (!client && (*rules)->file().at("/inbound/poll") != nullptr)
+    return error{"config.invalid", "The mapping polls, so the endpoint needs a url."};
+  auto secrets = webhook_secrets::parse(values.text("signature_header").empty()
+                                            ? values.list("inbound_secrets")
+                                            : std::vector<std::string>());
+  if (!secrets) return error{"config.invalid", "inbound_secrets: " + secrets.error().detail};
+  return std::unique_ptr<input>(std::make_unique<rest_input>(
+      context, *std::move(rules), *std::move(secrets), std::move(client)));
+}
+
+}  // namespace millrace::connectors

@@ -1,0 +1,13 @@
+// The input side of the rest connector: signed webhooks and paged polling, through a mapping.
+#pragma once
+
+#include "nodes/adapters/connector.hpp"
+#include "nodes/adapters/rest/guarded_client.hpp"
+
+namespace millrace::connectors {
+
+/// `client` is null for an endpoint without a URL, which cannot poll. Error: config.invalid.
+[[nodiscard]] result<std::unique_ptr<input>> open_rest_input(
+    const endpoint_context& context, std::shared_ptr<guarded_client> client);
+
+}  // namespace millrace::connectors

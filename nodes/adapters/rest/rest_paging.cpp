@@ -1,0 +1,136 @@
+// A next link takes precedence, then "next_path". With neither, the list is asked again from the
+// highest position seen, until that stops moving.
+#include "nodes/adapters/rest/rest_paging.hpp"
+
+#include <algorithm>
+
+#include "nodes/adapters/mapping_inbound.hpp"
+#include "nodes/adapters/mapping_template.hpp"
+#include "nodes/tables/values.hpp"
+#include "schemas/time_zone.hpp"
+
+namespace millrace::connectors {
+namespace {
+
+constexpr std::int64_t default_overlap_s = 60;
+constexpr std::int64_t clock_skew_ms_max = 5 * 60'000;
+
+/// Rows commit out of order, so a sweep starts a little before the cursor.
+std::string with_overlap(const std::string& cursor, const json_value& overlap) {
+  const auto earlier = [&](timestamp at) {
+    return std::max(at.plus_ms(-1000 * overlap.integer(default_overlap_s)), timestamp());
+  };
+  if (overlap.text() == "0") return cursor;
+  if (const auto at = timestamp::parse(cursor)) return earlier(*at).to_string();
+  // Local times keep their form: "20261201080000" or "2026-12-01 08:00:00".
+  const bool compact = cursor.size() == 14, dashed = cursor.size() >= 19 && cursor[4] == '-';
+  if (const auto at = tables::read_time(cursor, "UTC"); (compact || dashed) && at && at->given())
+    return format_local(earlier(*at), "UTC",
+                        compact ? "%Y%m%d%H%M%S" : "%Y-%m-%d" + cursor.substr(10, 1) + "%H:%M:%S");
+  const auto number = json_value(cursor).integer(-1);
+  if (number < 0) return cursor;
+  auto out = std::to_string(std::max<std::int64_t>(number - overlap.integer(), 0));
+  return cursor.starts_with('0') ? out.insert(0, cursor.size() - out.size(), '0') : out;
+}
+
+/// The target of rel="next" in the Link headers (RFC 8288).
+std::string next_in_link_header(const http_answer& response) {
+  for (const auto& [name, value] : response.headers) {
+    if (name != "link") continue;
+    for (auto open = value.find('<'); open != std::string::npos;) {
+      const auto close = std::min(value.find('>', open), value.size());
+      const auto following = value.find('<', close);
+      auto parameters = value.substr(close, following - close) + ';';
+      std::erase_if(parameters, [](char c) { return c == '"' || c == ' ' || c == ','; });
+      if (parameters.find(";rel=next;") != std::string::npos)
+        return value.substr(open + 1, close - open - 1);
+      open = following;
+    }
+  }
+  return {};
+}
+
+std::string text_at_pointer(const json_value& value, const std::string& pointer) {
+  const auto* found = value.at(pointer);
+  return found != nullptr && !found->is_bool() ? found->text() : std::string();
+}
+
+}  // namespace
+
+result<std::string> rest_paging::url_of(std::string_view member, const json_value& values) const {
+  const auto path = template_renderer(file_, values, {})
+                        .text(poll_.text(member), nullptr, template_renderer::escaping::url);
+  if (!path) return path.error();
+  return join_url(base_url_, *path);
+}
+
+result<poll_sweep> rest_paging::begin(const std::string& cursor) const {
+  const auto start = poll_.text("start");
+  poll_sweep out;
+  out.from = out.highest = cursor.empty() ? start : cursor;
+  if (poll_.has("cursor")) {
+    out.from = with_overlap(out.from, poll_.text("overlap"));
+    if (sortable_position(out.from) <= sortable_position(start)) out.from = start;
+  }
+  auto url = url_of("path", json_value::make_object({{"cursor", out.from}}));
+  if (!url) return std::move(url).error();
+  out.url = *std::move(url);
+  return out;
+}
+
+result<poll_sweep> rest_paging::advance(poll_sweep sweep, const http_answer& response,
+                                        const json_value& body, std::span<const json_value> records,
+                                        timestamp now) const {
+  ++sweep.pages;
+  sweep.linked |= !next_in_link_header(response).empty();
+  sweep.records += records.size();
+  for (const auto& record : records) {
+    auto position = text_at_pointer(record, poll_.text("cursor"));
+    // One record dated in the future would hide all changes until then.
+    if (const auto at = timestamp::parse(position); at && *at > now.plus_ms(clock_skew_ms_max))
+      continue;
+    if (sortable_position(position) > sortable_position(sweep.highest))
+      sweep.highest = std::move(position);
+  }
+  if (auto token = text_at_pointer(body, poll_.text("response_cursor")); !token.empty())
+    sweep.highest = std::move(token);
+  auto next = next_url(sweep, response, body, records);
+  if (!next) return std::move(next).error();
+  if (*next == sweep.url)
+    return error{"mapping.bad_value",
+                 "Paging does not advance: the next page has the same URL. Set next_link or "
+                 "next_path, or ask for larger pages."};
+  sweep.url = *std::move(next);
+  return sweep;
+}
+
+result<std::string> rest_paging::next_url(const poll_sweep& sweep, const http_answer& response,
+                                          const json_value& body,
+                                          std::span<const json_value> records) const {
+  auto link = text_at_pointer(body, poll_.text("next_link"));
+  if (link.empty()) link = next_in_link_header(response);
+  if (!link.empty()) {
+    if (auto url = resolve_link(sweep.url, link)) return *std::move(url);
+    return error{"mapping.bad_value", "The link to the next page leads to another host."};
+  }
+  const auto page_size = json_value(poll_.text("page_size")).integer(1);
+  const bool by_token = poll_.text("next_path").find("{/response/") != std::string::npos;
+  if (poll_.has("next_link") || sweep.linked || (!by_token && std::ssize(records) < page_size))
+    return std::string();
+  if (poll_.has("next_path")) {
+    auto values = json_value::make_object({{"cursor", sweep.from},
+                                           {"page", sweep.pages + 1},
+                                           {"page0", sweep.pages},
+                                           {"offset", sweep.records}});
+    if (by_token) values.set("response", body);
+    if (!records.empty()) values.set("last", records.back());
+    auto url = url_of("next_path", values);
+    if (by_token && (!url || (records.empty() && *url == sweep.url))) return std::string();
+    return url;
+  }
+  auto url = url_of("path", json_value::make_object({{"cursor", sweep.highest}}));
+  if (url && *url == sweep.url && !poll_.has("page_size")) return std::string();
+  return url;
+}
+
+}  // namespace millrace::connectors

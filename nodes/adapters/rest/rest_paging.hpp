@@ -1,0 +1,47 @@
+// Which page of a polled list comes next, by the "poll" section of a mapping. Pure.
+// A sweep reads all pages after the cursor; the cursor moves only when the sweep ends.
+#pragma once
+
+#include <span>
+
+#include "nodes/adapters/rest/guarded_client.hpp"
+#include "nodes/common/json_value.hpp"
+#include "schemas/native.hpp"
+
+namespace millrace::connectors {
+
+/// Kept in memory only: links expire and may hold secrets. A new leader starts the sweep again.
+struct poll_sweep {
+  std::string url;      // of the next page; empty = the sweep has ended
+  std::string from;     // the value of {/cursor}: the cursor less the overlap
+  std::string highest;  // the cursor after the pages so far
+  std::int64_t pages = 0;
+  std::size_t records = 0;
+  bool linked = false;  // the system has sent a Link header, so its absence ends the list
+};
+
+class rest_paging {
+ public:
+  /// `file` is a validated mapping with "inbound" and "poll", and outlives this.
+  rest_paging(const json_value& file, std::string base_url)
+      : file_(file), poll_(*file.at("/inbound/poll")), base_url_(std::move(base_url)) {}
+
+  [[nodiscard]] result<poll_sweep> begin(const std::string& cursor) const;
+  /// Fails rather than skip records: on a link to another host, or on paging that cannot advance.
+  [[nodiscard]] result<poll_sweep> advance(poll_sweep sweep, const http_answer& response,
+                                           const json_value& body,
+                                           std::span<const json_value> records,
+                                           timestamp now) const;
+
+ private:
+  [[nodiscard]] result<std::string> url_of(std::string_view member, const json_value& values) const;
+  [[nodiscard]] result<std::string> next_url(const poll_sweep& sweep, const http_answer& response,
+                                             const json_value& body,
+                                             std::span<const json_value> records) const;
+
+  const json_value& file_;
+  const json_value& poll_;
+  std::string base_url_;
+};
+
+}  // namespace millrace::connectors

@@ -1,0 +1,35 @@
+"""The rest connector against the contract: deliveries with a lookup, and paged polling."""
+
+import unittest
+
+from connector_contract import FaultProxy, InputContract, OutputContract
+from rest_erp import EXAMPLE, MATERIAL, Erp, order
+
+
+class Rest(OutputContract, InputContract, unittest.TestCase):
+    slow_s = 3
+
+    @classmethod
+    def connect(cls):
+        cls.erp = cls.enterClassContext(Erp())
+        cls.proxy = cls.enterClassContext(FaultProxy(cls.erp.url))
+        cls.cluster.must("erp", cls.plant, "materials/M/define", MATERIAL)
+        cls.add_endpoint("rest", url=cls.proxy.url, mapping=EXAMPLE, timeout_ms="2000", poll_interval_ms="200")
+
+    def bookings(self, name):
+        return sum(posting["object"] == name for posting in self.erp.postings)
+
+    def send(self, name, version):
+        self.erp.changes.append(order(name, version))
+
+    def version(self, name):
+        return int(self.cluster.state(self.plant, f"orders/{name}").get("quantity", 0))
+
+    def test_endpoint_test_places_and_releases_one_hold_when_told_to(self):
+        result = self.endpoint_test("--allow-writes")
+        self.assertEqual(result.returncode, 0, result.stdout + result.stderr)
+        self.assertEqual([p["action"] for p in self.erp.postings if p["object"] == "MILLRACE-TEST"], ["block", "unblock"])
+
+
+if __name__ == "__main__":
+    unittest.main()
