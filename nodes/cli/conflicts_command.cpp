@@ -18,14 +18,16 @@ struct options : plant_options {
 
 int list(const options& o) {
   auto node = node_of(o);
-  const auto got = node.must(
-      "ops", "GET", "/v1/plants/" + o.plant + "/conflicts?limit=1000" + (o.all ? "&all=true" : ""));
-  if (!got) return say(got.error());
+  json_value::array items;
+  const auto read = node.each_item(
+      "/v1/plants/" + o.plant + "/conflicts?limit=1000&" + (o.all ? "all=true&" : ""),
+      [&](const json_value& one) { items.push_back(one); });
+  if (!read) return say(read.error());
   if (o.output == "json") {
-    std::printf("%s\n", got->dump().c_str());
+    std::printf("%s\n",
+                json_value::make_object({{"items", items}, {"more", false}}).dump().c_str());
     return exit_fine;
   }
-  const auto& items = got->find("items")->items();
   for (const auto& one : items) {
     const auto who = one.text("on_behalf_of");
     std::printf("%s  %-9s  %s  %s %s  by %s%s%s\n", one.text("id").c_str(),
@@ -34,7 +36,6 @@ int list(const options& o) {
                 one.text("principal").c_str(), who.empty() ? "" : " for ", who.c_str());
   }
   if (items.empty()) std::printf("the plant knows all that it had acknowledged\n");
-  if (got->find("more")->truth()) std::printf("there are more\n");
   return exit_fine;
 }
 

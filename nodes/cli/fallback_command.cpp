@@ -10,6 +10,7 @@
 #include "nodes/common/exit_codes.hpp"
 #include "nodes/fallback/catch_up.hpp"
 #include "nodes/fallback/fallback_list.hpp"
+#include "schemas/time_zone.hpp"
 
 namespace millrace::cli {
 namespace {
@@ -17,7 +18,8 @@ namespace {
 namespace in = onboarding_file;
 
 struct options : plant_options {
-  std::string file, separator = ",";
+  std::string file, separator, encoding, time_zone;
+  bool decimal_comma = false, decimal_point = false;
 };
 
 int print_list(const options& o) {
@@ -29,22 +31,44 @@ int print_list(const options& o) {
   return exit_fine;
 }
 
+/// The reader's advice names the keys of a plan, which are options here.
+std::string with_option_names(std::string text) {
+  using renaming = std::pair<std::string_view, std::string_view>;
+  for (const auto& [key, option] :
+       {renaming{"set `decimal_comma` to true or false", "pass --decimal-comma or --decimal-point"},
+        renaming{"set `decimal_comma` to true", "pass --decimal-comma"},
+        renaming{"`decimal_comma` is true", "--decimal-comma is given"},
+        renaming{"`encoding`", "--encoding"}, renaming{"`separator`", "--separator"}})
+    if (const auto at = text.rfind(key); at != std::string::npos)
+      text.replace(at, key.size(), option);
+  return text;
+}
+
 int catch_up(const options& o) {
-  const auto text = in::read_file(o.file);
-  if (!text) return say(text.error());
-  const auto table = in::read_csv(*text, o.separator.front());
-  if (!table) return say({"file.unreadable", o.file + ": " + table.error().detail});
-  const auto plan = fallback::catch_up_plan(o.plant, o.file);
-  const auto what = fallback::facts_of(plan, *table);
-  in::import_outcome done = in::not_sent(what);
-  if (!o.dry_run) {
-    auto node = node_of(o);
-    auto sent = in::send_import(node, plan, what, "mes");
-    if (!sent) return say(sent.error());
-    done = std::move(*sent);
+  auto plan = fallback::catch_up_plan(o.plant, o.file);
+  auto& file = plan.files.front();
+  file.separator = o.separator.empty() ? '\0' : o.separator.front();
+  file.encoding = o.encoding;
+  file.decimal_comma = o.decimal_comma;
+  file.decimal_point = o.decimal_point;
+  plan.time_zone = o.time_zone;
+  auto what = fallback::read_facts(plan, in::lines_on_disk(plan, print_progress));
+  auto node = node_of(o);
+  if (what && o.time_zone.empty() && !o.dry_run) {  // only a usable file waits for the node
+    const auto zone = time_zone_of(node, "mes", o.plant);
+    if (!zone) return say(zone.error());
+    plan.time_zone = *zone;
+    what->commands.clear();
+    what = fallback::read_facts(plan, in::lines_on_disk(plan));
   }
-  print(plan, done, o.output == "json");
-  return done.rejected.empty() ? exit_fine : exit_failed;
+  if (!what) return say({what.error().code, with_option_names(what.error().detail)});
+  for (auto& r : what->rejected) r.reason = with_option_names(std::move(r.reason));
+  const auto done = o.dry_run ? in::not_sent(*what)
+                              : in::send_stream(node, plan, in::stream_of(*what), "mes",
+                                                sending_progress(what->commands.size()));
+  if (!done) return say(done.error());
+  print(plan, *done, o.output == "json");
+  return done->rejected.empty() ? exit_fine : exit_failed;
 }
 
 }  // namespace
@@ -60,12 +84,23 @@ void add_fallback_commands(CLI::App& plant, int& exit_code) {
                                   "Take what was written down meanwhile, line by line; repeatable",
                                   *o, {"table", "json"});
   catching->add_option("plant", o->plant)->required();
-  catching->add_option("file", o->file, "CSV file (config/onboarding, Catching up)")->required();
-  catching->add_option("--separator", o->separator)
-      ->check(CLI::IsMember({",", ";", "\t"}))
-      ->capture_default_str();
+  catching->add_option("file", o->file, "CSV file (docs/operations/manual-fallback.md)")
+      ->required();
+  catching->add_option("--separator", o->separator, "Column separator; detected by default")
+      ->check(CLI::IsMember({",", ";", "\t", "|"}));
+  catching->add_option("--encoding", o->encoding, "For example windows-1252; UTF-8 by default");
+  auto* comma =
+      catching->add_flag("--decimal-comma", o->decimal_comma, "Numbers look like 1.234,5");
+  catching->add_flag("--decimal-point", o->decimal_point, "Numbers look like 1,234.5")
+      ->excludes(comma);
+  catching
+      ->add_option("--time-zone", o->time_zone,
+                   "Zone of times without an offset; the plant's by default")
+      ->check([](const std::string& name) -> std::string {
+        return is_time_zone(name) ? "" : "use an IANA name such as Europe/Warsaw";
+      });
   catching->add_flag("--dry-run", o->dry_run, "only say which lines would be rejected here");
-  catching->callback([o, &exit_code] { exit_code = catch_up(*o); });
+  catching->callback([o, &exit_code] { exit_code = within_memory([&] { return catch_up(*o); }); });
 }
 
 }  // namespace millrace::cli

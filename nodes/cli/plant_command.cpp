@@ -18,6 +18,8 @@
 #include "nodes/onboarding/lines.hpp"
 #include "nodes/onboarding/plan.hpp"
 #include "nodes/onboarding/readiness.hpp"
+#include "nodes/tables/output.hpp"
+#include "schemas/time_zone.hpp"
 
 namespace millrace::cli {
 namespace {
@@ -29,25 +31,14 @@ struct options : plant_options {
   std::vector<std::string> orders;
 };
 
-struct loaded {
-  in::plan plan;
-  std::vector<in::csv_table> tables;
-  std::vector<std::string> digests;
-};
-
-result<loaded> load(const std::string& file) {
-  auto plan = in::load_plan(file);
-  if (!plan) return plan.error();
-  loaded out{std::move(*plan), {}, {}};
-  for (const auto& f : out.plan.files) {
-    const auto text = in::read_file(f.full_path);
-    if (!text) return text.error();
-    auto table = in::read_csv(*text, f.separator);
-    if (!table) return error{"file.unreadable", f.path + ": " + table.error().detail};
-    out.tables.push_back(std::move(*table));
-    out.digests.push_back(sha256_hex(*text));
-  }
-  return out;
+/// A plant that an earlier version commissioned with an unknown zone takes the plan's.
+result<void> repair_time_zone(in::node_client& node, const in::plan& p) {
+  const auto zone = time_zone_of(node, "ops", p.plant);
+  if (!zone) return zone.error();
+  if (is_time_zone(*zone)) return {};
+  const auto set = node.must("ops", "POST", "/v1/plants/" + p.plant + "/describe",
+                             json_value::make_object({{"time_zone", p.time_zone}}));
+  return set ? result<void>() : result<void>(set.error());
 }
 
 /// Founds the plant in shadow and binds its systems; what is done already stays as it is.
@@ -68,6 +59,7 @@ result<void> found(in::node_client& node, const in::plan& p) {
     const auto begun = node.must("ops", "POST", base + "/onboardings/plant/begin", begin);
     if (!begun && begun.error().code != "onboarding.exists") return begun.error();
   }
+  if (const auto repaired = repair_time_zone(node, p); !repaired) return repaired;
   const auto activated = node.must("ops", "POST", base + "/activate", object::make_object());
   if (!activated && activated.error().code != "plant.not_commissioned") return activated.error();
   for (const auto& s : p.systems) {
@@ -88,60 +80,79 @@ result<void> found(in::node_client& node, const in::plan& p) {
   return set ? result<void>() : result<void>(set.error());
 }
 
-result<void> note_imports(in::node_client& node, const loaded& from,
-                          const in::import_outcome& what) {
-  for (std::size_t f = 0; f < from.plan.files.size(); ++f) {
-    const auto& file = from.plan.files[f];
+result<void> note_imports(in::node_client& node, const in::plan& p,
+                          const std::vector<std::string>& digests, const in::import_outcome& what) {
+  for (std::size_t f = 0; f < p.files.size(); ++f) {
+    const auto& file = p.files[f];
     auto entry = json_value::make_object({{"name", file.path},
                                           {"content", file.content},
                                           {"lines", what.files[f].lines},
                                           {"accepted", what.files[f].accepted},
                                           {"rejected", what.files[f].rejected},
-                                          {"digest", from.digests[f]}});
+                                          {"digest", digests[f]}});
     const auto noted =
-        node.must("ops", "POST", "/v1/plants/" + from.plan.plant + "/onboardings/plant/note-import",
+        node.must("ops", "POST", "/v1/plants/" + p.plant + "/onboardings/plant/note-import",
                   json_value::make_object({{"file", std::move(entry)}}));
     if (!noted) return noted.error();
   }
   return {};
 }
 
-int onboard(const options& o) {
-  const auto from = load(o.file);
-  if (!from) return say(from.error());
-  const auto what = in::commands_of(from->plan, from->tables);
-  auto node = node_of(o);
-  in::import_outcome done;
-  if (o.dry_run) {
-    done = in::not_sent(what);
-  } else {
-    if (const auto made = found(node, from->plan); !made) return say(made.error());
-    std::fprintf(stderr, "plant %s: %zu commands\n", from->plan.plant.c_str(),
-                 what.commands.size());
-    auto sent = in::send_import(node, from->plan, what);
-    if (!sent) return say(sent.error());
-    done = std::move(*sent);
-    if (const auto noted = note_imports(node, *from, done); !noted) return say(noted.error());
+/// Reads every file to its end, so that an unusable one is found before anything is sent.
+result<in::import_outcome> check_files(const in::plan& p) {
+  std::size_t commands = 0;
+  const auto read = in::stream_commands(p, in::lines_on_disk(p, print_progress),
+                                        [&](const in::line_command&) { ++commands; });
+  if (!read) return read.error();
+  auto out = in::not_sent(*read);
+  out.commands = commands;
+  return out;
+}
+
+result<in::import_outcome> import_files(in::node_client node, const in::plan& p,
+                                        std::size_t commands) {
+  std::vector<std::string> digests;
+  for (const auto& file : p.files) {
+    const auto digest = in::file_digest(file);
+    if (!digest) return digest.error();
+    digests.push_back(*digest);
   }
-  print(from->plan, done, o.output == "json");
-  return done.rejected.empty() ? exit_fine : exit_failed;
+  if (const auto made = found(node, p); !made) return made.error();
+  print_progress("plant " + p.plant + ": " + std::to_string(commands) + " commands");
+  const auto stream = [&](const in::command_sink& to) {
+    return in::stream_commands(p, in::lines_on_disk(p), to);
+  };
+  auto sent = in::send_stream(node, p, stream, "erp", sending_progress(commands));
+  if (!sent) return sent;
+  if (const auto noted = note_imports(node, p, digests, *sent); !noted) return noted.error();
+  return sent;
+}
+
+int onboard(const options& o) {
+  const auto plan = in::load_plan(o.file);
+  if (!plan) return say(plan.error());
+  auto done = check_files(*plan);
+  if (done && !o.dry_run) done = import_files(node_of(o), *plan, done->commands);
+  if (!done) return say(done.error());
+  print(*plan, *done, o.output == "json");
+  return done->rejected.empty() ? exit_fine : exit_failed;
 }
 
 int compare(const options& o) {
-  const auto from = load(o.file);
-  if (!from) return say(from.error());
+  const auto plan = in::load_plan(o.file);
+  if (!plan) return say(plan.error());
   std::vector<in::rejection> rejected;
-  const auto theirs = in::stock_of(from->plan, from->tables, rejected);
-  for (const auto& r : rejected)
-    std::printf("%s:%zu: %s: %s\n", from->plan.files[r.at.file].path.c_str(), r.at.line,
-                r.column.c_str(), r.reason.c_str());
+  const auto theirs = in::read_stock(*plan, in::lines_on_disk(*plan, print_progress), rejected);
+  if (!theirs) return say(theirs.error());
+  print_rejections(*plan, rejected);
   auto node = node_of(o);
-  const auto differences = in::compare_stock(node, from->plan, theirs);
+  const auto differences = in::compare_stock(node, *plan, *theirs, rejected.size());
   if (!differences) return say(differences.error());
   for (const auto& d : *differences)
-    std::printf("%s %s %s: theirs %s, here %s\n", d.batch.c_str(), d.location.c_str(),
-                d.type.c_str(), d.theirs.c_str(), d.ours.c_str());
-  if (differences->empty()) std::printf("the stock is the same\n");
+    std::printf("%s: theirs %s, here %s\n",
+                tables::single_line(d.batch + ' ' + d.location + ' ' + d.type).c_str(),
+                d.theirs.c_str(), d.ours.c_str());
+  if (differences->empty() && rejected.empty()) std::printf("the stock is the same\n");
   return differences->empty() && rejected.empty() ? exit_fine : exit_failed;
 }
 
@@ -197,10 +208,10 @@ void add_plant_command(CLI::App& app, int& exit_code) {
       add(*plant, "onboard", "Found a plant in shadow and import its data; repeatable", o);
   bring->add_option("file", o->file, "TOML file (config/onboarding)")->required();
   bring->add_flag("--dry-run", o->dry_run, "only say which lines would be rejected here");
-  bring->callback([o, &exit_code] { exit_code = onboard(*o); });
+  bring->callback([o, &exit_code] { exit_code = within_memory([&] { return onboard(*o); }); });
   auto* same = add(*plant, "compare", "Compare a newer export of the stock with the plant's", o);
   same->add_option("file", o->file, "TOML file of the onboarding")->required();
-  same->callback([o, &exit_code] { exit_code = compare(*o); });
+  same->callback([o, &exit_code] { exit_code = within_memory([&] { return compare(*o); }); });
   auto* ready = add(*plant, "readiness", "Look at what is missing until the next stage", o);
   ready->add_option("plant", o->plant)->required();
   ready->callback([o, &exit_code] { exit_code = readiness(*o); });

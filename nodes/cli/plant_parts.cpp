@@ -1,13 +1,16 @@
 // Shared by the subcommands that ask a node.
 #include "nodes/cli/plant_parts.hpp"
 
+#include <algorithm>
 #include <cstdio>
 #include <map>
+#include <new>
 #include <optional>
 #include <utility>
 
 #include "nodes/cli/program_errors.hpp"
 #include "nodes/common/exit_codes.hpp"
+#include "nodes/tables/output.hpp"
 #include "schemas/model.hpp"
 
 namespace millrace::cli {
@@ -94,10 +97,46 @@ void print(const in::plan& p, const in::import_outcome& what, bool json) {
   for (std::size_t f = 0; f < p.files.size(); ++f)
     std::printf("%-24s %-11s %8zu %9zu %9zu\n", p.files[f].path.c_str(), p.files[f].content.c_str(),
                 what.files[f].lines, what.files[f].accepted, what.files[f].rejected);
-  for (const auto& r : what.rejected)
-    std::printf("%s:%zu%s%s: %s\n", p.files[r.at.file].path.c_str(), r.at.line,
-                r.column.empty() ? "" : ": ", r.column.c_str(), r.reason.c_str());
+  print_rejections(p, what.rejected);
   for (const auto& e : what.exceptions) std::printf("taken, not posted yet: %s\n", e.c_str());
+}
+
+void print_rejections(const in::plan& p, const std::vector<in::rejection>& rejected) {
+  for (const auto& r : rejected)
+    std::printf(
+        "%s:%zu: %s\n", p.files[r.at.file].path.c_str(), r.at.line,
+        tables::single_line(r.column.empty() ? r.reason : r.column + ": " + r.reason).c_str());
+}
+
+void print_progress(const std::string& text) {
+  std::fprintf(stderr, "%s\n", tables::single_line(text).c_str());
+}
+
+std::function<void(std::size_t)> sending_progress(std::size_t total) {
+  const auto step = std::max<std::size_t>(500, total / 100 + 1);
+  return [total, step, shown = std::size_t{0}](std::size_t sent) mutable {
+    if (sent < shown + step) return;
+    shown = sent;
+    print_progress(std::to_string(sent) + " of " + std::to_string(total) + " commands sent");
+  };
+}
+
+int within_memory(const std::function<int()>& run) {
+  try {
+    return run();
+  } catch (const std::bad_alloc&) {
+    return say({"file.too_large",
+                "The files need more memory than this process may use. Raise its memory limit or "
+                "import the data in parts."});
+  }
+}
+
+result<std::string> time_zone_of(in::node_client& node, const std::string& system,
+                                 const std::string& plant) {
+  const auto site = node.must(system, "GET", "/v1/plants/" + percent_encode(plant));
+  if (!site) return site.error();
+  const auto* zone = site->at("/state/time_zone");
+  return zone == nullptr ? std::string() : zone->text();
 }
 
 CLI::App* add_plant_verb(CLI::App& to, const char* name, const char* text, plant_options& o,

@@ -31,6 +31,17 @@ int say(const error& e);
 [[nodiscard]] onboarding_file::node_client node_of(const plant_options& o);
 /// Files and rejected lines on stdout.
 void print(const onboarding_file::plan& p, const onboarding_file::import_outcome& what, bool json);
+void print_rejections(const onboarding_file::plan& p,
+                      const std::vector<onboarding_file::rejection>& rejected);
+/// One line on stderr.
+void print_progress(const std::string& text);
+/// Reports on stderr how many of `total` commands are sent, at most a hundred times.
+[[nodiscard]] std::function<void(std::size_t)> sending_progress(std::size_t total);
+/// Runs an import and returns its exit code; running out of memory is reported as an error.
+int within_memory(const std::function<int()>& run);
+/// The time zone that the plant has stored, read with the token of `system`.
+[[nodiscard]] result<std::string> time_zone_of(onboarding_file::node_client& node,
+                                               const std::string& system, const std::string& plant);
 /// A subcommand with the options that all have; `o` must outlive it.
 CLI::App* add_plant_verb(CLI::App& to, const char* name, const char* text, plant_options& o,
                          std::vector<std::string> outputs);

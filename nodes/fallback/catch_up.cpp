@@ -16,14 +16,16 @@ namespace {
 
 class builder {
  public:
-  builder(const in::plan& p, const in::csv_table& table) : plan_(p), table_(table) {}
+  explicit builder(const in::plan& p) : plan_(p) {}
 
-  in::import_plan build() {
-    out_.lines.push_back(table_.lines.size());
+  result<in::import_plan> build(const in::line_source& source) {
+    out_.lines.push_back(0);
     std::vector<in::record> all;
-    for (const auto& line : table_.lines)
-      if (auto r = in::record::read(plan_, table_, 0, line, out_.rejected))
-        all.push_back(std::move(*r));
+    const auto read = source(0, [&](const in::record_reader& reader, const in::csv_line& line) {
+      ++out_.lines[0];
+      if (auto r = reader.read(line, out_.rejected)) all.push_back(std::move(*r));
+    });
+    if (!read) return read.error();
     for (const auto& r : all)
       if (r.at("what") == "production") produced_.insert(r.at("batch"));
     for (const auto& r : all) take(r);
@@ -38,6 +40,8 @@ class builder {
     if (!seen_.insert(what + '\x1f' + r.at("report")).second)
       return reject(r, "report", r.at("report") + " is there twice");
     if (what == "confirmation") return confirmation(r);
+    if (!r.at("scrap").empty() && r.at("scrap") != "0")
+      return reject(r, "scrap", "only a confirmation reports scrap");
     if (what == "consumption") return movement(r, "report-consumption");
     if (what == "production") return movement(r, "report-production");
     if (what == "hold") return hold(r);
@@ -102,7 +106,6 @@ class builder {
   }
 
   const in::plan& plan_;
-  const in::csv_table& table_;
   in::import_plan out_;
   std::set<std::string> seen_, produced_;
 };
@@ -121,7 +124,11 @@ in::plan catch_up_plan(const std::string& plant, const std::string& file) {
 }
 
 in::import_plan facts_of(const in::plan& p, const in::csv_table& table) {
-  return builder(p, table).build();
+  return *read_facts(p, in::lines_in_memory(p, {&table, 1}));
+}
+
+result<in::import_plan> read_facts(const in::plan& p, const in::line_source& source) {
+  return builder(p).build(source);
 }
 
 }  // namespace millrace::fallback

@@ -15,5 +15,8 @@ namespace millrace::fallback {
 /// key, so a second run changes nothing.
 [[nodiscard]] onboarding_file::import_plan facts_of(const onboarding_file::plan& p,
                                                     const onboarding_file::csv_table& table);
+/// The same from any source. Errors: those of `source`.
+[[nodiscard]] result<onboarding_file::import_plan> read_facts(
+    const onboarding_file::plan& p, const onboarding_file::line_source& source);
 
 }  // namespace millrace::fallback

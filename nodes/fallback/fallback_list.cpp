@@ -5,6 +5,7 @@
 #include <functional>
 
 #include "nodes/http/http_client.hpp"
+#include "nodes/tables/output.hpp"
 #include "schemas/native.hpp"
 
 namespace millrace::fallback {
@@ -13,33 +14,59 @@ namespace {
 using onboarding_file::node_client;
 using taker = std::function<void(const std::string& id, const json_value& state)>;
 
+/// Adds the entries that a lot keeps in the rows "more-<name>" to the list `name` of its state.
+result<void> add_overflow(node_client& node, const std::string& actor, const std::string& name,
+                          json_value& state) {
+  if (!state.has("more_" + name)) return {};
+  auto all = state.has(name) ? *state.find(name) : json_value::make_array();
+  const auto read =
+      node.each_item(actor + "/more-" + name + "?limit=1000&", [&](const json_value& item) {
+        if (const auto* entry = item.at("/row/entry")) all.push(*entry);
+      });
+  state.set(name, std::move(all));
+  return read;
+}
+
 /// Every actor of a list, over all pages.
 result<void> each(node_client& node, const std::string& path, const taker& take) {
-  std::string cursor;
-  do {
-    const auto page =
-        node.must("ops", "GET",
-                  path + "limit=500" + (cursor.empty() ? "" : "&cursor=" + percent_encode(cursor)));
-    if (!page) return page.error();
-    const auto* items = page->find("items");
-    if (items == nullptr) return error{"request.not_json", "a list without items"};
-    for (const auto& item : items->items()) {
-      const auto address = item.text("address");
-      if (const auto* state = item.find("state"))
-        take(address.substr(address.rfind('/') + 1), *state);
-    }
-    cursor = page->text("next");
-  } while (!cursor.empty());
-  return {};
+  result<void> rows;
+  const auto read = node.each_item(path + "limit=500&", [&](const json_value& item) {
+    if (!item.has("state")) return;
+    const auto address = item.text("address");  // plant/kind/id; the id may contain slashes
+    const auto id = address.substr(address.find('/', address.find('/') + 1) + 1);
+    auto state = *item.find("state");
+    for (const auto* name : {"holds", "reservations"})
+      if (rows)
+        rows = add_overflow(node, path.substr(0, path.find('?')) + '/' + percent_encode(id), name,
+                            state);
+    take(id, state);
+  });
+  return read ? rows : read;
+}
+
+/// The reason, with the units or the operation that the hold is limited to.
+std::string reason_of(const json_value& hold) {
+  std::string scope;
+  if (const auto* units = hold.find("serials"))
+    for (const auto& one : units->items()) scope += (scope.empty() ? "units " : ", ") + one.text();
+  if (hold.text("status") == "future")
+    scope += (scope.empty() ? "from operation " : " from operation ") + hold.text("operation");
+  return hold.text("reason") + (scope.empty() ? "" : " (" + scope + ')');
+}
+
+std::string quantity_of(const json_value& hold) {
+  const auto* units = hold.find("serials");
+  return hold.has("quantity") || units == nullptr ? hold.text("quantity")
+                                                  : std::to_string(units->items().size());
 }
 
 void take_holds(list& out, const std::string& subject, const json_value& state) {
   const auto* holds = state.find("holds");
   if (holds == nullptr) return;
   for (const auto& h : holds->items())
-    out.held.push_back({subject, h.text("hold"), h.text("type"), h.text("quantity"),
-                        state.text("unit"), h.text("location"), h.text("reason"),
-                        h.text("placed_by"), h.text("placed_at")});
+    out.held.push_back({subject, h.text("hold"), h.text("type"), quantity_of(h), state.text("unit"),
+                        h.text("location"), reason_of(h), h.text("placed_by"),
+                        h.text("placed_at")});
 }
 
 void take_order(list& out, const std::string& id, const json_value& state) {
@@ -59,6 +86,7 @@ bool is_positive(const std::string& quantity) {
 
 void take_lot(list& out, const std::string& id, const json_value& state) {
   take_holds(out, "lot " + id, state);
+  if (state.text("expired") == "true") return;
   const auto line = [&](const std::string& quantity, const std::string& order) {
     out.usable.push_back(
         {id, state.text("material"), quantity, state.text("unit"), order, state.text("expires")});
@@ -73,7 +101,10 @@ void take_lot(list& out, const std::string& id, const json_value& state) {
 class table {
  public:
   explicit table(std::vector<std::string> head) { rows_.push_back(std::move(head)); }
-  void add(std::vector<std::string> row) { rows_.push_back(std::move(row)); }
+  void add(std::vector<std::string> row) {
+    for (auto& cell : row) cell = tables::single_line(cell);
+    rows_.push_back(std::move(row));
+  }
   [[nodiscard]] std::string text() const {
     std::vector<std::size_t> widths(rows_.front().size());
     for (const auto& row : rows_)
@@ -93,15 +124,9 @@ class table {
   std::vector<std::vector<std::string>> rows_;
 };
 
-std::string csv_field(const std::string& text) {
-  if (text.find_first_of(",\"\r\n") == std::string::npos) return text;
-  std::string out = "\"";
-  for (const char c : text) out += c == '"' ? std::string("\"\"") : std::string(1, c);
-  return out + '"';
-}
-
 void add_row(std::string& out, const std::vector<std::string>& fields) {
-  for (std::size_t i = 0; i < fields.size(); ++i) out += (i == 0 ? "" : ",") + csv_field(fields[i]);
+  for (std::size_t i = 0; i < fields.size(); ++i)
+    out += (i == 0 ? "" : ",") + tables::csv_text_cell(fields[i]);
   out += '\n';
 }
 

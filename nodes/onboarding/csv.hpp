@@ -15,7 +15,8 @@ namespace millrace::onboarding_file {
 struct csv_line {
   std::size_t number = 0;
   std::vector<std::string> fields;
-  std::string fault;  // why it cannot be read; empty = it can
+  std::string fault;              // why it cannot be read; empty = it can
+  std::string fault_column = {};  // empty = the whole line
 };
 
 struct csv_table {

@@ -8,10 +8,13 @@
 #include <thread>
 #include <utility>
 
+#include "schemas/time_zone.hpp"
+
 namespace millrace::onboarding_file {
 namespace {
 
 constexpr std::size_t bulk_commands = 500;
+constexpr std::size_t bulk_body_bytes = 256 * 1024;  // a larger command goes alone
 constexpr unsigned attempts_max = 100;  // of one command, each after a refusal that is remembered
 constexpr auto patience = std::chrono::seconds(30);
 constexpr auto pause_between = std::chrono::milliseconds(200);
@@ -25,6 +28,19 @@ bool is_undecided(const json_value& entry) {
                                 problem->text("code") == "request.in_flight");
 }
 
+/// The field that a rejection without a pointer is about; empty if it cannot be told.
+std::string field_at_fault(const line_command& c, std::string_view code, std::string_view detail) {
+  const auto mentions = [&](std::string_view word) { return detail.find(word) != detail.npos; };
+  if (code.ends_with("material_unknown") || code.ends_with("material_mismatch")) return "/material";
+  if (code.ends_with("unit_mismatch")) return "/unit";
+  if (c.command == "place-hold" && c.body.has("location") && mentions("location"))
+    return "/location";
+  if (!code.ends_with("receipt_differs")) return {};
+  if (mentions("expir")) return "/expires";
+  if (mentions("supplier_lot") || mentions("supplier lot")) return "/supplier_lot";
+  return mentions("supplier") ? "/supplier" : "/quantity";
+}
+
 /// The line and column that a refusal is about.
 rejection rejection_of(const plan& p, const line_command& c, const json_value& problem) {
   rejection out{c.lines.front(), {}, problem.text("code") + ": " + problem.text("detail")};
@@ -33,15 +49,13 @@ rejection rejection_of(const plan& p, const line_command& c, const json_value& p
     pointer = errors->items().front().text("pointer");
     out.reason = errors->items().front().text("detail");
   }
+  const auto code = problem.text("code");
+  if (pointer.empty()) pointer = field_at_fault(c, code, problem.text("detail"));
   for (const auto& [prefix, at] : c.parts)
     if (pointer == prefix || pointer.starts_with(prefix + '/')) {
       out.at = at;
       pointer = pointer == prefix ? pointer : pointer.substr(prefix.size());
     }
-  const auto code = problem.text("code");
-  if (pointer.empty() && code.ends_with("material_unknown")) pointer = "/material";
-  if (pointer.empty() && code.ends_with("unit_mismatch")) pointer = "/unit";
-  if (pointer.empty() && code.ends_with("receipt_differs")) pointer = "/quantity";
   if (pointer == "/stock") pointer = "/type";
   const auto begin = pointer.find_first_not_of('/');
   if (begin != std::string::npos)
@@ -62,6 +76,12 @@ bool says_the_same(node_client& node, const plan& p, const line_command& c,
   if (state == nullptr) return false;
   for (const auto* field : {"material", "quantity", "unit"})
     if (state->text(field) != c.body.text(field)) return false;
+  for (const auto* field : {"revision", "type", "due", "start"}) {
+    if (!c.body.has(field) || state->text(field) == c.body.text(field)) continue;
+    // Earlier versions imported a date as midnight UTC.
+    const auto at = timestamp::parse(c.body.text(field));
+    if (!at || state->text(field) != local_date(*at, p.time_zone) + "T00:00:00Z") return false;
+  }
   return true;
 }
 
@@ -103,6 +123,26 @@ result<json_value> node_client::must(const std::string& system, const std::strin
   return refused;
 }
 
+result<void> node_client::each_item(const std::string& path,
+                                    const std::function<void(const json_value&)>& visit) {
+  std::string cursor;
+  do {
+    const auto page = must("ops", "GET",
+                           cursor.empty() ? path.substr(0, path.size() - 1)
+                                          : path + "cursor=" + percent_encode(cursor));
+    if (!page) return page.error();
+    cursor = page->text("next");
+    if (cursor.empty() && (page->has("truncated") || page->text("more") == "true"))
+      return error{"onboarding.too_much",
+                   "The node cut the list off without a cursor. Upgrade the node or, for stock, "
+                   "raise stock_batches_max."};
+    const auto* items = page->find("items");
+    if (items == nullptr) return error{"request.not_json", "a list without items"};
+    for (const auto& item : items->items()) visit(item);
+  } while (!cursor.empty());
+  return {};
+}
+
 namespace {
 
 /// A command on its way. A refusal is remembered under its key; when only that memory answers, the
@@ -130,6 +170,28 @@ class sender {
   sender(node_client& node, const plan& p, const std::string& system, import_outcome& out)
       : node_(node), plan_(p), system_(system), out_(out) {}
 
+  /// Sends one bulk until each of its commands is decided.
+  result<void> send(const std::vector<line_command>& bulk) {
+    std::vector<sending> waiting;
+    for (const auto& c : bulk)
+      if (!is_vain(c)) waiting.push_back({&c});
+    auto until = std::chrono::steady_clock::now() + patience;
+    while (!waiting.empty()) {
+      const auto decided = turn(waiting);
+      if (!decided) return decided.error();
+      const auto now = std::chrono::steady_clock::now();
+      if (*decided) {
+        until = now + patience;
+        continue;
+      }
+      if (now >= until)
+        return error{"client.timeout", "the node does not decide " + waiting[0].command->address};
+      std::this_thread::sleep_for(pause_between);
+    }
+    return {};
+  }
+
+ private:
   /// Something that this needs was refused in a phase before.
   [[nodiscard]] bool is_vain(const line_command& c) const {
     return c.when == phase::releases && refused_.contains(c.address);
@@ -167,7 +229,6 @@ class sender {
     return decided;
   }
 
- private:
   void accepted(const sending& s, const json_value& entry) {
     out_.replayed += entry.find("replayed") != nullptr;
     if (const auto* e = entry.find("exception"))
@@ -216,34 +277,46 @@ import_outcome not_sent(const import_plan& what) {
   return out;
 }
 
+command_stream stream_of(const import_plan& what) {
+  return [&what](const command_sink& sink) {
+    for (const auto& c : what.commands) sink(c);
+    return import_plan{{}, what.rejected, what.lines};
+  };
+}
+
 result<import_outcome> send_import(node_client& node, const plan& p, const import_plan& what,
                                    const std::string& system) {
+  return send_stream(node, p, stream_of(what), system);
+}
+
+result<import_outcome> send_stream(node_client& node, const plan& p, const command_stream& commands,
+                                   const std::string& system,
+                                   const std::function<void(std::size_t)>& on_sent) {
   import_outcome out;
-  out.rejected = what.rejected;
-  out.commands = what.commands.size();
   sender to(node, p, system, out);
-  std::vector<sending> waiting;
-  auto until = std::chrono::steady_clock::now() + patience;
-  for (std::size_t next = 0; next < what.commands.size() || !waiting.empty();) {
-    // What has to go again goes first, so that the order of an actor's commands stays.
-    for (; next < what.commands.size() && waiting.size() < bulk_commands; ++next) {
-      const auto& c = what.commands[next];
-      if (!waiting.empty() && waiting.front().command->when != c.when) break;
-      if (!to.is_vain(c)) waiting.push_back({&c});
-    }
-    if (waiting.empty()) continue;
-    const auto decided = to.turn(waiting);
-    if (!decided) return decided.error();
-    const auto now = std::chrono::steady_clock::now();
-    if (*decided) {
-      until = now + patience;
-      continue;
-    }
-    if (now >= until)
-      return error{"client.timeout", "the node does not decide " + waiting[0].command->address};
-    std::this_thread::sleep_for(pause_between);
-  }
-  conclude(out, what);
+  std::vector<line_command> bulk;
+  std::size_t body_bytes = 0;
+  result<void> sent;
+  const auto flush = [&] {
+    if (sent) sent = to.send(bulk);
+    out.commands += bulk.size();
+    if (sent && on_sent) on_sent(out.commands);
+    bulk.clear();
+    body_bytes = 0;
+  };
+  const auto what = commands([&](line_command c) {
+    const auto size = c.body.dump().size();
+    if (!bulk.empty() && (bulk.size() == bulk_commands || bulk.front().when != c.when ||
+                          body_bytes + size > bulk_body_bytes))
+      flush();
+    body_bytes += size;
+    bulk.push_back(std::move(c));
+  });
+  if (!what) return what.error();
+  flush();
+  if (!sent) return sent.error();
+  out.rejected.insert(out.rejected.begin(), what->rejected.begin(), what->rejected.end());
+  conclude(out, *what);
   return out;
 }
 

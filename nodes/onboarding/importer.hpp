@@ -26,6 +26,10 @@ class node_client {
   [[nodiscard]] result<json_value> must(const std::string& system, const std::string& method,
                                         const std::string& path, const json_value& body = {},
                                         const std::string& key = {});
+  /// Visits the `items` of every page of a list; `path` ends with '?' or '&'. Errors: those above,
+  /// and onboarding.too_much if the node cuts the list off without a cursor.
+  [[nodiscard]] result<void> each_item(const std::string& path,
+                                       const std::function<void(const json_value&)>& visit);
 
  private:
   std::string url_;
@@ -51,5 +55,15 @@ struct import_outcome {
 [[nodiscard]] result<import_outcome> send_import(node_client& node, const plan& p,
                                                  const import_plan& what,
                                                  const std::string& system = "erp");
+
+/// Passes an import's commands to the sink, and returns its line counts and rejections.
+using command_stream = std::function<result<import_plan>(const command_sink&)>;
+/// The same as `send_import`, with one bulk of commands in memory at a time. `on_sent` receives
+/// the number of commands decided so far.
+[[nodiscard]] result<import_outcome> send_stream(
+    node_client& node, const plan& p, const command_stream& commands, const std::string& system,
+    const std::function<void(std::size_t)>& on_sent = {});
+/// The stream of commands that are already in memory. `what` must outlive it.
+[[nodiscard]] command_stream stream_of(const import_plan& what);
 
 }  // namespace millrace::onboarding_file

@@ -2,164 +2,244 @@
 // would overtake it), and orders for the holds, so that nothing can be granted between.
 #include "nodes/onboarding/lines.hpp"
 
+#include <algorithm>
 #include <map>
 #include <set>
 #include <utility>
 
 #include "cluster/base/sha256.hpp"
 #include "nodes/onboarding/record.hpp"
+#include "schemas/json.hpp"
+#include "schemas/model.hpp"
 
 namespace millrace::onboarding_file {
 namespace {
 
 using records = std::vector<record>;
 
+line_command command_of(phase when, const record& r, std::string address, std::string_view verb) {
+  line_command c;
+  c.when = when;
+  c.address = std::move(address);
+  c.command = verb;
+  c.body = json_value::make_object();
+  c.lines.push_back(r.where());
+  return c;
+}
+
+/// Their own number, where ours is another.
+void put_erp_id(line_command& c, const record& r, std::string_view field) {
+  if (r.raw(field) != r.at(field)) c.body.set("erp_id", r.raw(field));
+}
+
+void put_list(line_command& c, const std::string& name, const records& lines) {
+  if (lines.empty()) return;
+  auto all = json_value::make_array();
+  for (const auto& r : lines) {
+    auto item = json_value::make_object();
+    if (name == "routing") {
+      r.put(item, {"operation", "work_center", "description", "setup_time", "machine_time",
+                   "labour_time"});
+    } else {
+      item.set("material", r.at("component"));
+      r.put(item, {"quantity", "unit", "operation", "scrap_percent"});
+    }
+    c.parts.emplace_back('/' + name + '/' + std::to_string(all.items().size()), r.where());
+    c.lines.push_back(r.where());
+    all.push(std::move(item));
+  }
+  c.body.set(name, std::move(all));
+}
+
+std::string place_of(const record& r) { return r.at("location") + '~' + r.at("type"); }
+
+bool is_empty_stock(const record& r) { return r.at("quantity") == "0"; }
+
+line_command hold(const record& r) {
+  auto c = command_of(phase::holds, r, "batches/" + r.at("batch"), "place-hold");
+  r.put(c.body,
+        {"hold", "type", "reason", "quantity", "unit", "location", "occurred_at", "person"});
+  c.body.set("source", "onboarding");
+  return c;
+}
+
+/// The field for which the node would reject a hold, found before its lot's stock is sent.
+std::optional<finding> hold_fault(const record& r, const records& stock) {
+  if (std::ranges::all_of(stock, is_empty_stock))
+    return finding{"batch", r.at("batch") + " has no stock that was taken"};
+  const auto location = r.at("location");
+  const auto is_there = [&](const record& s) {
+    return s.at("location") == location && !is_empty_stock(s);
+  };
+  if (!location.empty() && std::ranges::none_of(stock, is_there))
+    return finding{"location", "lot " + r.at("batch") + " has no stock at location " + location +
+                                   "; check for dropped leading zeros"};
+  if (!location.empty() && !r.at("quantity").empty())
+    return finding{"quantity", "a hold names a quantity or a location, not both"};
+  const auto& model = schema_model::built_in();
+  const auto valid =
+      json_to_table(model, *model.kind("batch")->command("place-hold"), hold(r).body.dump());
+  if (valid) return std::nullopt;
+  const auto& found = valid.error().findings;
+  if (found.empty() || found[0].pointer.empty()) return finding{{}, valid.error().detail};
+  return finding{found[0].pointer.substr(1), found[0].detail};
+}
+
+/// The receipt's number is that of the place, not of the quantity: a line that was corrected
+/// after its import is refused, and never doubles the stock.
+line_command receive(const record& r, const record& lot) {
+  auto c = command_of(phase::lots, r, "batches/" + r.at("batch"), "receive");
+  c.body.set("material", lot.at("material"));
+  r.put(c.body, {"quantity", "unit", "location"});
+  c.body.set("stock", r.at("type"));
+  lot.put(c.body, {"supplier", "supplier_lot", "expires"});
+  c.body.set("receipt", "onboard~" + sha256_hex(place_of(r)).substr(0, 24));
+  put_erp_id(c, lot, "batch");
+  for (const auto* pointer : {"/material", "/expires", "/supplier", "/supplier_lot"})
+    c.parts.emplace_back(pointer, lot.where());
+  return c;
+}
+
 class builder {
  public:
-  builder(const plan& p, const std::vector<csv_table>& tables) : plan_(p), tables_(tables) {}
+  builder(const plan& p, const line_source& source, const command_sink& sink)
+      : plan_(p), source_(source), sink_(sink) {}
 
-  import_plan build() {
-    for (const auto& t : tables_) out_.lines.push_back(t.lines.size());
+  result<import_plan> build() {
+    out_.lines.resize(plan_.files.size());
     materials();
     lots();
     orders();
-    for (auto& c : out_.commands) c.key = "onboard-" + digest_of(plan_, c);
+    if (!read_) return read_.error();
     return std::move(out_);
   }
 
  private:
-  records read_all(std::string_view content) {
-    records out;
-    for (std::size_t f = 0; f < plan_.files.size(); ++f) {
+  struct lot_lines {
+    record lot;
+    records stock = {};
+    std::optional<origin> withheld_by = {};  // a rejected line without which the stock is not safe
+  };
+
+  void read_all(std::string_view content, const std::function<void(record)>& take,
+                const line_visitor& on_rejected = {}) {
+    for (std::size_t f = 0; f < plan_.files.size() && read_; ++f) {
       if (plan_.files[f].content != content) continue;
-      for (const auto& line : tables_[f].lines)
-        if (auto r = record::read(plan_, tables_[f], f, line, out_.rejected))
-          out.push_back(std::move(*r));
+      read_ = source_(f, [&](const record_reader& reader, const csv_line& line) {
+        ++out_.lines[f];
+        if (auto r = reader.read(line, out_.rejected))
+          take(std::move(*r));
+        else if (on_rejected)
+          on_rejected(reader, line);
+      });
     }
-    return out;
   }
   void reject(const record& r, std::string_view field, std::string reason) {
     const auto& file = plan_.files[r.where().file];
     out_.rejected.push_back({r.where(), column_of(file, field), std::move(reason)});
   }
-  line_command& command(phase when, const record& r, std::string address, std::string_view verb) {
-    auto& c = out_.commands.emplace_back();
-    c.when = when;
-    c.address = std::move(address);
-    c.command = verb;
-    c.body = json_value::make_object();
-    c.lines.push_back(r.where());
-    return c;
-  }
-  /// Their own number, where ours is another.
-  static void put_erp_id(line_command& c, const record& r, std::string_view field) {
-    if (r.raw(field) != r.at(field)) c.body.set("erp_id", r.raw(field));
+  void emit(line_command c) {
+    c.key = "onboard-" + digest_of(plan_, c);
+    if (read_) sink_(std::move(c));
   }
 
   void materials() {
-    std::map<std::string, std::size_t> commands;
-    for (const auto& r : read_all("materials")) {
-      const auto& id = r.at("material");
-      if (commands.contains(id)) {
-        reject(r, "material", id + " is there twice");
-        continue;
-      }
-      commands[id] = out_.commands.size();
-      auto& c = command(phase::materials, r, "materials/" + id, "define");
+    std::map<std::string, records> routings, components;
+    read_all("routings", [&](const record& r) { routings[r.at("material")].push_back(r); });
+    read_all("components", [&](const record& r) { components[r.at("material")].push_back(r); });
+    std::set<std::string> seen;
+    read_all("materials", [&](const record& r) {
+      const auto id = r.at("material");
+      if (!seen.insert(id).second) return reject(r, "material", id + " is there twice");
+      auto c = command_of(phase::materials, r, "materials/" + id, "define");
       r.put(c.body, {"revision", "base_unit", "description", "group", "batch_managed",
                      "inspection_required", "shelf_life_days"});
       put_erp_id(c, r, "material");
-    }
-    const auto add = [&](const record& r, std::string_view list, json_value item) {
-      const auto at = commands.find(r.at("material"));
-      if (at == commands.end())
-        return reject(r, "material", r.at("material") + " is not among the materials taken");
-      auto& c = out_.commands[at->second];
-      auto all = c.body.find(list) != nullptr ? *c.body.find(list) : json_value::make_array();
-      c.parts.emplace_back('/' + std::string(list) + '/' + std::to_string(all.items().size()),
-                           r.where());
-      c.lines.push_back(r.where());
-      all.push(std::move(item));
-      c.body.set(list, std::move(all));
-    };
-    for (const auto& r : read_all("routings")) {
-      auto step = json_value::make_object();
-      r.put(step, {"operation", "work_center", "description", "setup_time", "machine_time",
-                   "labour_time"});
-      add(r, "routing", std::move(step));
-    }
-    for (const auto& r : read_all("components")) {
-      auto component = json_value::make_object({{"material", r.at("component")}});
-      r.put(component, {"quantity", "unit", "operation", "scrap_percent"});
-      add(r, "components", std::move(component));
-    }
+      if (const auto found = routings.extract(id)) put_list(c, "routing", found.mapped());
+      if (const auto found = components.extract(id)) put_list(c, "components", found.mapped());
+      emit(std::move(c));
+    });
+    for (const auto* left : {&routings, &components})
+      for (const auto& [id, lines] : *left)
+        for (const auto& r : lines) reject(r, "material", id + " is not among the materials taken");
   }
 
   void lots() {
-    std::map<std::string, record> lots;  // by id
-    for (auto& r : read_all("lots")) {
-      const auto id = r.at("batch");
-      if (lots.contains(id))
-        reject(r, "batch", id + " is there twice");
-      else
-        lots.emplace(id, std::move(r));
-    }
-    std::map<std::string, std::vector<record>> stock;
-    std::vector<std::string> order;  // of the lots, by their first line of stock
+    read_all("lots", [&](const record& r) { add_lot(r); });
+    std::vector<const lot_lines*> order;  // by their first line of stock
     std::set<std::string> places;
-    for (auto& r : read_all("stock")) {
+    read_all("stock", [&](const record& r) {
       const auto id = r.at("batch");
-      if (!lots.contains(id)) {
-        reject(r, "batch", id + " is not among the lots taken");
-        continue;
-      }
-      if (!places.insert(id + '\x1f' + place_of(r)).second) {
-        reject(r, "location", "the lot's stock of that place and type is there twice");
-        continue;
-      }
-      if (stock[id].empty()) order.push_back(id);
-      stock[id].push_back(std::move(r));
+      const auto found = lots_.find(id);
+      if (found == lots_.end()) return reject(r, "batch", id + " is not among the lots taken");
+      if (!places.insert(id + '\x1f' + place_of(r)).second)
+        return reject(r, "location", "the lot's stock of that place and type is there twice");
+      if (r.at("quantity").starts_with('-'))
+        return reject(r, "quantity", "negative stock cannot be imported; correct it in the ERP");
+      if (found->second.stock.empty()) order.push_back(&found->second);
+      found->second.stock.push_back(r);
+    });
+    for (const auto& [id, one] : lots_)
+      if (one.stock.empty()) reject(one.lot, "batch", id + " has no stock that was taken");
+    const auto holds = read_holds();
+    for (const auto* one : order) {
+      if (one->withheld_by) reject_withheld(one->lot, *one);
+      for (const auto& r : one->stock)
+        if (one->withheld_by)
+          reject_withheld(r, *one);
+        else if (!is_empty_stock(r))
+          emit(receive(r, one->lot));
     }
-    for (const auto& [id, r] : lots)
-      if (!stock.contains(id)) reject(r, "batch", id + " has no stock that was taken");
+    for (const auto& r : holds)
+      emit(hold(r));  // also of withheld lots: an earlier run may have made them
+    lots_.clear();
+  }
+
+  void add_lot(const record& r) {
+    const auto id = r.at("batch");
+    const auto [known, is_new] = lots_.try_emplace(id, lot_lines{r});
+    if (is_new) return;
+    for (const auto* name : {"material", "supplier", "supplier_lot", "expires"}) {
+      if (known->second.lot.at(name) == r.at(name)) continue;
+      known->second.withheld_by = r.where();
+      return reject(r, "batch",
+                    id + " is there twice with different values of " + name +
+                        "; lot numbers must be unique in a plant");
+    }
+    reject(r, "batch", id + " is there twice");
+  }
+
+  records read_holds() {
+    const auto withhold = [&](const std::string& id) {
+      if (const auto found = lots_.find(id); found != lots_.end())
+        found->second.withheld_by = out_.rejected.back().at;
+    };
     records holds;
-    for (auto& r : read_all("holds"))
-      if (stock.contains(r.at("batch")))
-        holds.push_back(std::move(r));
-      else
-        reject(r, "batch", r.at("batch") + " has no stock that was taken");
-    for (const auto& id : order)
-      for (const auto& r : stock[id]) receive(r, lots.at(id));
-    for (const auto& r : holds) hold(r);
+    const records no_stock;
+    const auto take = [&](const record& r) {
+      const auto found = lots_.find(r.at("batch"));
+      const auto fault = hold_fault(r, found == lots_.end() ? no_stock : found->second.stock);
+      if (!fault) return holds.push_back(r);
+      reject(r, fault->pointer, fault->detail);
+      withhold(r.at("batch"));
+    };
+    read_all("holds", take, [&](const record_reader& reader, const csv_line& line) {
+      for (const auto& id : reader.possible_ids(line, "batch")) withhold(id);
+    });
+    return holds;
   }
 
-  static std::string place_of(const record& r) { return r.at("location") + '~' + r.at("type"); }
-
-  void hold(const record& r) {
-    auto& c = command(phase::holds, r, "batches/" + r.at("batch"), "place-hold");
-    r.put(c.body,
-          {"hold", "type", "reason", "quantity", "unit", "location", "occurred_at", "person"});
-    c.body.set("source", "onboarding");
-  }
-
-  /// The receipt's number is that of the place, not of the quantity: a line that was corrected
-  /// after its import is refused, and never doubles the stock.
-  void receive(const record& r, const record& lot) {
-    auto& c = command(phase::lots, r, "batches/" + r.at("batch"), "receive");
-    c.body.set("material", lot.at("material"));
-    r.put(c.body, {"quantity", "unit", "location"});
-    c.body.set("stock", r.at("type"));
-    lot.put(c.body, {"supplier", "supplier_lot", "expires"});
-    c.body.set("receipt", "onboard~" + sha256_hex(place_of(r)).substr(0, 24));
-    put_erp_id(c, lot, "batch");
-    c.parts.emplace_back("/material", lot.where());
-    c.parts.emplace_back("/expires", lot.where());
+  void reject_withheld(const record& r, const lot_lines& of) {
+    reject(r, "batch",
+           r.at("batch") + " is not imported until " + plan_.files[of.withheld_by->file].path +
+               ':' + std::to_string(of.withheld_by->line) + " is corrected");
   }
 
   void orders() {
+    records all, released;
+    read_all("orders", [&](record r) { all.push_back(std::move(r)); });
     std::set<std::string> seen;
-    records released;
-    for (auto& r : read_all("orders")) {
+    for (auto& r : all) {
       const auto id = r.at("order");
       const auto status = r.at("status");
       if (!seen.insert(id).second) {
@@ -167,40 +247,60 @@ class builder {
         continue;
       }
       if (status != "created" && status != "released") {
-        reject(r, "status", '"' + status + "\" is neither created nor released");
+        reject(r, "status", '"' + r.raw("status") + "\" is neither created nor released");
         continue;
       }
-      auto& c = command(phase::orders, r, "orders/" + id, "create");
+      auto c = command_of(phase::orders, r, "orders/" + id, "create");
       r.put(c.body, {"material", "revision", "quantity", "unit", "due", "start", "type"});
       put_erp_id(c, r, "order");
+      emit(std::move(c));
       if (status == "released") released.push_back(std::move(r));
     }
     for (const auto& r : released)
-      command(phase::releases, r, "orders/" + r.at("order"), "release");
+      emit(command_of(phase::releases, r, "orders/" + r.at("order"), "release"));
   }
 
   const plan& plan_;
-  const std::vector<csv_table>& tables_;
+  const line_source& source_;
+  const command_sink& sink_;
+  result<void> read_;
+  std::map<std::string, lot_lines> lots_;  // by id
   import_plan out_;
 };
 
 }  // namespace
 
+result<import_plan> stream_commands(const plan& p, const line_source& source,
+                                    const command_sink& sink) {
+  return builder(p, source, sink).build();
+}
+
 import_plan commands_of(const plan& p, const std::vector<csv_table>& tables) {
-  return builder(p, tables).build();
+  std::vector<line_command> all;
+  auto out = *stream_commands(p, lines_in_memory(p, tables),
+                              [&](line_command c) { all.push_back(std::move(c)); });
+  out.commands = std::move(all);
+  return out;
+}
+
+result<std::vector<stock_line>> read_stock(const plan& p, const line_source& source,
+                                           std::vector<rejection>& rejected) {
+  std::vector<stock_line> out;
+  for (std::size_t f = 0; f < p.files.size(); ++f) {
+    if (p.files[f].content != "stock") continue;
+    const auto read = source(f, [&](const record_reader& reader, const csv_line& line) {
+      if (const auto r = reader.read(line, rejected))
+        out.push_back({r->where(), r->at("batch"), r->at("location"), r->at("type"),
+                       r->at("quantity"), r->at("unit")});
+    });
+    if (!read) return read.error();
+  }
+  return out;
 }
 
 std::vector<stock_line> stock_of(const plan& p, const std::vector<csv_table>& tables,
                                  std::vector<rejection>& rejected) {
-  std::vector<stock_line> out;
-  for (std::size_t f = 0; f < p.files.size(); ++f) {
-    if (p.files[f].content != "stock") continue;
-    for (const auto& line : tables[f].lines)
-      if (const auto r = record::read(p, tables[f], f, line, rejected))
-        out.push_back({r->where(), r->at("batch"), r->at("location"), r->at("type"),
-                       r->at("quantity"), r->at("unit")});
-  }
-  return out;
+  return *read_stock(p, lines_in_memory(p, tables), rejected);
 }
 
 std::string digest_of(const plan& p, const line_command& c) {

@@ -8,6 +8,7 @@
 
 #include "nodes/common/json_value.hpp"
 #include "nodes/onboarding/csv.hpp"
+#include "nodes/onboarding/line_source.hpp"
 #include "nodes/onboarding/plan.hpp"
 
 namespace millrace::onboarding_file {
@@ -52,6 +53,16 @@ struct stock_line {
   origin at;
   std::string batch, location, type, quantity, unit;
 };
+
+using command_sink = std::function<void(line_command)>;
+
+/// Passes each command to `sink` in sending order, instead of keeping it in `commands`.
+/// Errors: those of `source`; no command follows an error.
+[[nodiscard]] result<import_plan> stream_commands(const plan& p, const line_source& source,
+                                                  const command_sink& sink);
+/// The same as `stock_of`, from any source.
+[[nodiscard]] result<std::vector<stock_line>> read_stock(const plan& p, const line_source& source,
+                                                         std::vector<rejection>& rejected);
 
 /// `tables` are those of `p.files`, in that order.
 [[nodiscard]] import_plan commands_of(const plan& p, const std::vector<csv_table>& tables);

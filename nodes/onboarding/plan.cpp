@@ -11,8 +11,11 @@
 
 #include "nodes/adapters/mapping.hpp"
 #include "nodes/common/config_reader.hpp"
+#include "nodes/onboarding/record.hpp"
+#include "nodes/tables/decoder.hpp"
 #include "schemas/model.hpp"
 #include "schemas/text.hpp"
+#include "schemas/time_zone.hpp"
 
 namespace millrace::onboarding_file {
 namespace {
@@ -22,6 +25,7 @@ namespace fs = std::filesystem;
 /// What may be imported, in this order: what others name comes before them.
 constexpr std::array contents{"materials", "routings", "components", "lots",
                               "stock",     "holds",    "orders"};
+constexpr std::array code_tables{"stock_type", "hold_type", "order_type", "order_status", "truth"};
 
 error invalid(std::vector<finding> findings) {
   error e{"onboarding.invalid", findings.front().pointer + ": " + findings.front().detail};
@@ -69,18 +73,35 @@ void read_system(const toml::table& from, plan& out, const fs::path& beside,
   out.systems.push_back(std::move(entry));
 }
 
+void check_column_keys(const data_file& file, table_reader& in) {
+  const auto fields = fields_of(file.content);
+  std::string names;
+  for (const auto& f : fields) names += (names.empty() ? "" : ", ") + std::string(f.name);
+  for (const auto& [ours, theirs] : file.columns)
+    if (std::ranges::find(fields, ours, &field::name) == fields.end())
+      in.find("columns/" + ours, "unknown key; the fields of " + file.content + " are " + names);
+    else if (trim_blanks(theirs).empty())
+      in.find("columns/" + ours, "must name a column");
+}
+
 void read_data(const toml::table& from, plan& out, const fs::path& beside, const std::string& where,
                std::vector<finding>& findings) {
   table_reader in(from, where, findings);
   data_file file;
-  std::string separator = ",";
+  std::string separator(1, '\0');
   in.text("content", file.content);
   in.text("file", file.path);
   in.text("separator", separator);
   in.flag("decimal_comma", file.decimal_comma);
+  file.decimal_point = in.has("decimal_comma") && !file.decimal_comma;
+  in.text("encoding", file.encoding);
+  if (in.has("encoding") && !tables::is_encoding(file.encoding))
+    in.find("encoding", "is unknown; use a name such as utf-8, windows-1252 or windows-1250");
   texts(in.table("columns"), file.columns, where + "/columns", findings);
   if (std::ranges::find(contents, file.content) == contents.end())
     in.find("content", "is none of materials, routings, components, lots, stock, holds, orders");
+  else
+    check_column_keys(file, in);
   if (file.path.empty()) in.find("file", "is missing");
   if (separator.size() != 1 || separator == "\"")
     in.find("separator", "must be one character, and no quote");
@@ -91,6 +112,13 @@ void read_data(const toml::table& from, plan& out, const fs::path& beside, const
 }
 
 void check_values(const plan& p, std::vector<finding>& findings) {
+  if (!p.time_zone.empty() && !is_time_zone(p.time_zone))
+    findings.push_back(
+        {"/time_zone", p.time_zone + " is unknown; use an IANA name such as Europe/Warsaw"});
+  for (const auto& [name, words] : p.codes)
+    if (std::ranges::find(code_tables, name) == code_tables.end())
+      findings.push_back(
+          {"/codes/" + name, "is none of stock_type, hold_type, order_type, order_status, truth"});
   for (const auto& [theirs, ours] : p.units)
     if (!is_unit_code(ours))
       findings.push_back({"/units/" + theirs, ours + " is no code of UN/ECE Recommendation 20"});
@@ -151,7 +179,9 @@ result<std::string> read_file(const std::string& path, std::size_t bytes_max) {
   const auto size = fs::file_size(path, failed);
   std::ifstream in(path, std::ios::binary);
   if (failed || !in) return error{"file.unreadable", path + " cannot be read"};
-  if (size > bytes_max) return error{"file.too_large", path + " is too large"};
+  if (size > bytes_max)
+    return error{"file.too_large",
+                 path + " is larger than the limit of " + std::to_string(bytes_max) + " bytes"};
   return std::string(std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>());
 }
 

@@ -22,9 +22,11 @@ struct data_file {
   std::string content;
   std::string path;  // as it is written; `full_path` is beside the plan
   std::string full_path;
-  char separator = ',';
+  char separator = ',';  // 0 = detect
   bool decimal_comma = false;
   std::map<std::string, std::string, std::less<>> columns;  // our name -> theirs
+  std::string encoding = {};                                // empty = UTF-8
+  bool decimal_point = false;                               // the plan says `decimal_comma = false`
 };
 
 using word_table = std::map<std::string, std::string, std::less<>>;

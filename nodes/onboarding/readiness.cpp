@@ -6,6 +6,7 @@
 #include <tuple>
 
 #include "schemas/native.hpp"
+#include "schemas/time_zone.hpp"
 
 namespace millrace::onboarding_file {
 namespace {
@@ -36,6 +37,10 @@ check_result imports(const json_value& state) {
 /// Every system that the plant names has an endpoint at this cluster.
 check_result systems(const json_value& site, const json_value& endpoints,
                      const std::string& plant) {
+  if (!is_time_zone(site.text("time_zone")))
+    return {"systems", false,
+            "time_zone " + site.text("time_zone") +
+                " is unknown, so postings would carry UTC dates; correct it with describe"};
   check_result out{"systems", true, {}};
   const auto& bound = list(site, "systems");
   for (const auto& one : bound) {
@@ -52,9 +57,14 @@ check_result systems(const json_value& site, const json_value& endpoints,
   return out;
 }
 
-check_result none_of(const char* check, const json_value& page, const char* what) {
-  const auto n = list(page, "items").size();
-  return {check, n == 0, counted(n, what)};
+result<check_result> none_of(node_client& node, const std::string& plant, const std::string& check,
+                             const char* what) {
+  std::size_t n = 0;
+  const auto read =
+      node.each_item("/v1/" + check + "?limit=1000&plant=" + percent_encode(plant) + '&',
+                     [&](const json_value&) { ++n; });
+  if (!read) return read.error();
+  return check_result{check, n == 0, counted(n, what)};
 }
 
 /// Every order of the pilot has its final confirmation.
@@ -97,17 +107,16 @@ result<json_value> look(node_client& node, const std::string& plant) {
   if (!site) return site.error();
   const auto endpoints = node.must("ops", "GET", "/v1/endpoints");
   if (!endpoints) return endpoints.error();
-  const auto dead = node.must("ops", "GET", "/v1/deadletters?plant=" + percent_encode(plant));
+  const auto dead = none_of(node, plant, "deadletters", "dead letters");
   if (!dead) return dead.error();
-  const auto open = node.must("ops", "GET", "/v1/exceptions?plant=" + percent_encode(plant));
+  const auto open = none_of(node, plant, "exceptions", "open exceptions");
   if (!open) return open.error();
   const auto* state = process->find("state");
   const auto* plant_state = site->find("state");
   if (state == nullptr || plant_state == nullptr)
     return error{"request.not_json", "an answer without a state"};
-  std::vector<check_result> all{imports(*state), systems(*plant_state, *endpoints, plant),
-                                none_of("deadletters", *dead, "dead letters"),
-                                none_of("exceptions", *open, "open exceptions")};
+  std::vector<check_result> all{imports(*state), systems(*plant_state, *endpoints, plant), *dead,
+                                *open};
   if (state->text("stage") == "pilot") {
     auto done = orders(node, *state, plant);
     if (!done) return done.error();
@@ -119,11 +128,8 @@ result<json_value> look(node_client& node, const std::string& plant) {
 }
 
 result<std::vector<stock_difference>> compare_stock(node_client& node, const plan& p,
-                                                    const std::vector<stock_line>& theirs) {
-  const auto ours = node.must("ops", "GET", base_of(p.plant) + "/stock");
-  if (!ours) return ours.error();
-  if (ours->find("truncated") != nullptr)
-    return error{"onboarding.too_much", "the plant has more lots than one answer of its stock"};
+                                                    const std::vector<stock_line>& theirs,
+                                                    std::size_t unreadable) {
   struct side {
     decimal quantity;
     std::string unit;
@@ -139,9 +145,11 @@ result<std::vector<stock_difference>> compare_stock(node_client& node, const pla
   };
   for (const auto& line : theirs)
     add(both[{line.batch, line.location, line.type}].first, line.quantity, line.unit);
-  for (const auto& line : list(*ours, "items"))
+  const auto read = node.each_item(base_of(p.plant) + "/stock?", [&](const json_value& line) {
     add(both[{line.text("batch"), line.text("location"), line.text("type")}].second,
         line.text("quantity"), line.text("unit"));
+  });
+  if (!read) return read.error();
   std::vector<stock_difference> out;
   for (const auto& [at, sides] : both) {
     const auto& [first, second] = sides;
@@ -149,9 +157,10 @@ result<std::vector<stock_difference>> compare_stock(node_client& node, const pla
     if (units && first.quantity == second.quantity) continue;
     out.push_back({std::get<0>(at), std::get<1>(at), std::get<2>(at), first.text(), second.text()});
   }
-  check_result check{"stock", out.empty() && !both.empty(),
+  check_result check{"stock", out.empty() && !both.empty() && unreadable == 0,
                      std::to_string(both.size() - out.size()) + " of " +
                          std::to_string(both.size()) + " lines match"};
+  if (unreadable != 0) check.detail += ", " + counted(unreadable, "lines rejected");
   if (const auto kept = record(node, p.plant, {check}); !kept) return kept.error();
   return out;
 }

@@ -25,7 +25,9 @@ struct stock_difference {
 };
 
 /// Compares the plan's stock with what the plant has here, line by line, and records the check.
+/// The check fails if any lines of the export were `unreadable`.
 [[nodiscard]] result<std::vector<stock_difference>> compare_stock(
-    node_client& node, const plan& p, const std::vector<stock_line>& theirs);
+    node_client& node, const plan& p, const std::vector<stock_line>& theirs,
+    std::size_t unreadable = 0);
 
 }  // namespace millrace::onboarding_file

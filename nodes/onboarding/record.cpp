@@ -2,20 +2,13 @@
 #include "nodes/onboarding/record.hpp"
 
 #include <algorithm>
+#include <sstream>
 
-#include "schemas/native.hpp"
+#include "nodes/tables/header.hpp"
 #include "schemas/text.hpp"
 
 namespace millrace::onboarding_file {
 namespace {
-
-const std::string nothing;
-
-std::string trimmed(std::string_view text) {
-  while (!text.empty() && (text.front() == ' ' || text.front() == '\t')) text.remove_prefix(1);
-  while (!text.empty() && (text.back() == ' ' || text.back() == '\t')) text.remove_suffix(1);
-  return std::string(text);
-}
 
 const std::string* looked_up(const word_table& in, std::string_view theirs) {
   const auto at = in.find(theirs);
@@ -39,68 +32,81 @@ std::string id_of(const plan& p, const field& f, const std::string& theirs) {
   return ours != nullptr ? *ours : stripped;
 }
 
-/// "1.234,50" with a decimal comma, "1234.50" without; a sign may stand behind (SAP: "12,5-").
-result<std::string> decimal_of(std::string text, bool comma) {
-  if (comma) {
-    std::erase(text, '.');
-    std::ranges::replace(text, ',', '.');
+/// "4,00123E+11": the digits that a spreadsheet dropped cannot be recovered.
+bool is_rounded_number(std::string_view text) {
+  const auto exponent = text.find("E+");
+  return exponent != std::string_view::npos && exponent + 4 == text.size() &&
+         text.find_first_not_of("0123456789.,") == exponent &&
+         (exponent == 1 || text.find_first_of(".,") == 1);
+}
+
+/// SAP lists all of an order's statuses ("REL  PRT  PRC"). Each must be in the table, since an
+/// unknown one may lock or close the order; those that do not matter map to "".
+result<std::string> combined_status(const plan& p, const std::string& text) {
+  std::string status;
+  std::istringstream words(text);
+  for (std::string word; words >> word;) {
+    const auto* ours = looked_up(p.codes, "order_status", word);
+    if (ours == nullptr)
+      return error{"onboarding.invalid", "status " + word + " is not in [codes.order_status]"};
+    if (!ours->empty() && !status.empty() && status != *ours)
+      return error{"onboarding.invalid", '"' + text + "\" is both " + status + " and " + *ours};
+    if (!ours->empty()) status = *ours;
   }
-  if (text.size() > 1 && text.back() == '-') text = '-' + text.substr(0, text.size() - 1);
-  const auto value = decimal::parse(text);
-  if (!value) return value.error();
-  return value->to_string();
+  return status;
 }
 
-/// A day alone is its beginning, in UTC.
-result<std::string> time_of(const std::string& text) {
-  const auto value = timestamp::parse(text.size() == 10 ? text + "T00:00:00Z" : text);
-  if (!value) return value.error();
-  return value->to_string();
-}
-
-bool is_whole(std::string_view text) {
-  return text.size() <= 9 && std::ranges::all_of(text, [](char c) { return c >= '0' && c <= '9'; });
-}
-
-/// The value as it reads here, or what is wrong with it.
-result<std::string> translated(const plan& p, const data_file& file, const field& f,
+/// The value as it reads here (empty = none), or what is wrong with it.
+result<std::string> translated(const plan& p, tables::decimal_sign sign, const field& f,
                                const std::string& text) {
   const auto wrong = [&](const std::string& what) {
     return error{"onboarding.invalid", '"' + text + "\" " + what};
   };
+  const auto* coded = f.what == form::unit
+                          ? looked_up(p.units, text)
+                          : looked_up(p.codes, f.what == form::truth ? "truth" : f.table, text);
+  if (text.empty() && coded == nullptr) return text;
+  if ((f.what == form::id || f.what == form::label) && is_rounded_number(text))
+    return wrong("was rounded by a spreadsheet; format the column as text and export it again");
   switch (f.what) {
     case form::text:
+    case form::label:
       return text;
     case form::id: {
       auto id = id_of(p, f, text);
       return is_actor_id(id) ? result<std::string>(std::move(id)) : wrong("is no id");
     }
-    case form::decimal: {
-      auto value = decimal_of(text, file.decimal_comma);
-      return value ? std::move(value) : wrong("is no decimal");
+    case form::decimal:
+    case form::whole: {
+      const auto value = tables::read_number(text, sign);
+      if (!value) return value.error();
+      if (f.what == form::whole && (value->is_negative() || value->micros() % decimal::scale != 0))
+        return wrong("is no whole number");
+      return value->to_string();
     }
-    case form::unit: {
-      const auto* ours = looked_up(p.units, text);
-      if (ours != nullptr) return *ours;
+    case form::unit:
+      if (coded != nullptr) return *coded;
       return is_unit_code(text) ? result<std::string>(text)
                                 : wrong("is in no table of units and no UN/ECE code");
-    }
-    case form::code: {
-      const auto* ours = looked_up(p.codes, f.table, text);
-      return ours != nullptr ? *ours : text;  // the platform refuses what it does not know
-    }
-    case form::time: {
-      auto value = time_of(text);
-      return value ? std::move(value) : wrong("is no time (RFC 3339) and no day");
+    case form::code:
+      if (coded != nullptr) return *coded;
+      if (f.table == "order_status" && text.find(' ') != std::string::npos)
+        return combined_status(p, text);
+      return fold_case(text);  // the platform refuses what it does not know
+    case form::time:
+    case form::expiry: {
+      const auto value =
+          tables::read_time(text, p.time_zone,
+                            f.what == form::expiry ? tables::date_means::end_of_day
+                                                   : tables::date_means::start_of_day);
+      if (!value) return value.error();
+      return value->given() ? value->to_string() : std::string();
     }
     case form::truth: {
-      const auto* ours = looked_up(p.codes, "truth", text);
-      const auto& word = ours != nullptr ? *ours : text;
-      return word == "true" || word == "false" ? result<std::string>(word)
-                                               : wrong("is neither true nor false");
+      const auto value = tables::read_truth(coded != nullptr ? *coded : text);
+      if (!value) return value.error();
+      return std::string(*value ? "true" : "false");
     }
-    case form::whole:
-      return is_whole(text) ? result<std::string>(text) : wrong("is no whole number");
   }
   return wrong("cannot be read");
 }
@@ -130,9 +136,14 @@ std::vector<field> fields_of(std::string_view content) {
     return {material,      {"component", form::id, true, "material"}, quantity, unit,
             {"operation"}, {"scrap_percent", form::decimal}};
   if (content == "lots")
-    return {batch, material, {"supplier"}, {"supplier_lot"}, {"expires", form::time}};
+    return {batch,
+            material,
+            {"supplier", form::label},
+            {"supplier_lot", form::label},
+            {"expires", form::expiry}};
   if (content == "stock")
-    return {batch, {"location"}, {"type", form::code, true, "stock_type"}, quantity, unit};
+    return {
+        batch, {"location", form::label}, {"type", form::code, true, "stock_type"}, quantity, unit};
   if (content == "holds")
     return {{"hold", form::id, true},
             batch,
@@ -140,11 +151,11 @@ std::vector<field> fields_of(std::string_view content) {
             {"reason", form::text, true},
             {"quantity", form::decimal},
             {"unit", form::unit},
-            {"location"},
+            {"location", form::label},
             {"occurred_at", form::time},
             {"person"}};
   if (content == "facts")
-    return {{"what", form::text, true},
+    return {{"what", form::code, true},
             {"report", form::id, true},
             {"order", form::id, false, "order"},
             {"operation", form::id},
@@ -158,7 +169,7 @@ std::vector<field> fields_of(std::string_view content) {
             {"reason"},
             {"occurred_at", form::time},
             {"person"},
-            {"location"},
+            {"location", form::label},
             {"output_batch", form::id, false, "batch"}};
   return {{"order", form::id, true, "order"},
           material,
@@ -178,55 +189,85 @@ std::string column_of(const data_file& file, std::string_view field) {
 
 std::optional<record> record::read(const plan& p, const csv_table& table, std::size_t file,
                                    const csv_line& line, std::vector<rejection>& rejected) {
+  return record_reader(p, file, table.columns, p.files[file].separator).read(line, rejected);
+}
+
+std::string record::part(std::string_view name, bool theirs) const {
+  const auto found = std::ranges::find(*fields_, name, &field::name);
+  if (found == fields_->end()) return {};
+  std::size_t begin = 0;
+  for (auto skip = 2 * (found - fields_->begin()) + (theirs ? 1 : 0); skip > 0; --skip)
+    begin = values_.find('\0', begin) + 1;
+  return values_.c_str() + begin;
+}
+
+std::string record::at(std::string_view name) const { return part(name, false); }
+
+std::string record::raw(std::string_view name) const { return part(name, true); }
+
+void record::put(json_value& body, std::initializer_list<std::string_view> names) const {
+  for (const auto name : names) {
+    auto text = at(name);
+    if (text.empty()) continue;
+    const auto what = std::ranges::find(*fields_, name, &field::name)->what;
+    if (what == form::truth)
+      body.set(name, json_value(text == "true"));
+    else if (what == form::whole)
+      body.set(name, json_value(json_value::number{std::move(text)}));
+    else
+      body.set(name, std::move(text));
+  }
+}
+
+record_reader::record_reader(const plan& p, std::size_t file,
+                             const std::vector<std::string>& columns, char separator)
+    : plan_(p), file_(file), width_(columns.size()) {
   const auto& source = p.files[file];
+  const bool is_stated = source.decimal_comma || source.decimal_point;
+  sign_ = tables::decimal_sign_of(is_stated ? std::optional(source.decimal_comma) : std::nullopt,
+                                  separator);
+  fields_ = std::make_shared<const std::vector<field>>(fields_of(source.content));
+  for (const auto& f : *fields_)
+    cells_.push_back(tables::find_column(columns, column_of(source, f.name)));
+}
+
+std::optional<record> record_reader::read(const csv_line& line,
+                                          std::vector<rejection>& rejected) const {
   record out;
-  out.where_ = {file, line.number};
-  const auto reject = [&](std::string column, std::string reason) {
-    rejected.push_back({out.where_, std::move(column), std::move(reason)});
+  out.where_ = {file_, line.number};
+  out.fields_ = fields_;
+  if (!line.fault.empty()) {
+    rejected.push_back({out.where_, line.fault_column, line.fault});
     return std::nullopt;
-  };
-  if (!line.fault.empty()) return reject({}, line.fault);
-  for (const auto& f : fields_of(source.content)) {
-    const auto column = column_of(source, f.name);
-    const auto at = std::ranges::find(table.columns, column);
-    value v{f.name, f.what, {}, {}};
-    if (at != table.columns.end())
-      v.raw = trimmed(line.fields[static_cast<std::size_t>(at - table.columns.begin())]);
-    if (v.raw.empty()) {
-      if (f.required)
-        return reject(column,
-                      at == table.columns.end() ? "the file has no such column" : "is empty");
-      continue;
-    }
-    auto text = translated(p, source, f, v.raw);
-    if (!text) return reject(column, text.error().detail);
-    v.text = std::move(*text);
-    out.values_.push_back(std::move(v));
+  }
+  for (std::size_t i = 0; i < cells_.size(); ++i) {
+    const auto& f = (*fields_)[i];
+    const auto reject = [&](std::string reason) {
+      rejected.push_back({out.where_, column_of(plan_.files[file_], f.name), std::move(reason)});
+      return std::nullopt;
+    };
+    const std::string theirs(cells_[i] ? trim_blanks(line.fields[*cells_[i]]) : "");
+    const auto ours = cells_[i] ? translated(plan_, sign_, f, theirs) : theirs;
+    if (!ours) return reject(ours.error().detail);
+    if (f.required && ours->empty())
+      return reject(cells_[i] ? "is empty" : "the file has no such column");
+    out.values_ += *ours + '\0' + theirs + '\0';
   }
   return out;
 }
 
-const std::string& record::at(std::string_view name) const {
-  const auto found = std::ranges::find(values_, name, &value::name);
-  return found == values_.end() ? nothing : found->text;
-}
-
-const std::string& record::raw(std::string_view name) const {
-  const auto found = std::ranges::find(values_, name, &value::name);
-  return found == values_.end() ? nothing : found->raw;
-}
-
-void record::put(json_value& body, std::initializer_list<std::string_view> names) const {
-  for (const auto name : names) {
-    const auto found = std::ranges::find(values_, name, &value::name);
-    if (found == values_.end()) continue;
-    if (found->what == form::truth)
-      body.set(name, json_value(found->text == "true"));
-    else if (found->what == form::whole)
-      body.set(name, json_value(json_value::number{std::to_string(std::stol(found->text))}));
-    else
-      body.set(name, found->text);
+std::vector<std::string> record_reader::possible_ids(const csv_line& line,
+                                                     std::string_view name) const {
+  const auto f = std::ranges::find(*fields_, name, &field::name);
+  const auto cell = cells_[static_cast<std::size_t>(f - fields_->begin())];
+  std::vector<std::string> out;
+  for (std::size_t i = 0; i < line.fields.size(); ++i) {
+    if (line.fields.size() == width_ && i != cell) continue;
+    auto text = line.fields[i];
+    if (text.starts_with('"')) std::erase(text, '"');
+    out.push_back(id_of(plan_, *f, text));
   }
+  return out;
 }
 
 }  // namespace millrace::onboarding_file

@@ -2,16 +2,19 @@
 // Inside of the onboarding's import; not for others.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "nodes/onboarding/lines.hpp"
+#include "nodes/tables/values.hpp"
 
 namespace millrace::onboarding_file {
 
-enum class form { text, id, decimal, unit, code, time, truth, whole };
+/// An `expiry` without a time is the end of its day. A `label` is text that identifies something.
+enum class form { text, id, decimal, unit, code, time, truth, whole, expiry, label };
 
 struct field {
   std::string_view name;  // ours, and the default of the column's name
@@ -20,7 +23,7 @@ struct field {
   std::string_view table = {};  // of ids: the cross-reference; of codes: the code table
 };
 
-/// The fields of a content, in the order of its table in the README.
+/// The fields of a content, in the order of its table in the onboarding guide.
 [[nodiscard]] std::vector<field> fields_of(std::string_view content);
 
 class record {
@@ -28,21 +31,41 @@ class record {
   /// Reads all fields; what is wrong is appended to `rejected`, once a line.
   static std::optional<record> read(const plan& p, const csv_table& table, std::size_t file,
                                     const csv_line& line, std::vector<rejection>& rejected);
-  [[nodiscard]] const std::string& at(std::string_view name) const;
+  [[nodiscard]] std::string at(std::string_view name) const;
   /// Their own text of a field, before it was translated.
-  [[nodiscard]] const std::string& raw(std::string_view name) const;
+  [[nodiscard]] std::string raw(std::string_view name) const;
   [[nodiscard]] const origin& where() const { return where_; }
   /// Sets the fields that the line has in a body, under their own names.
   void put(json_value& body, std::initializer_list<std::string_view> names) const;
 
  private:
-  struct value {
-    std::string_view name;
-    form what;
-    std::string text, raw;
-  };
-  std::vector<value> values_;
+  friend class record_reader;
+  [[nodiscard]] std::string part(std::string_view name, bool theirs) const;
+
+  std::shared_ptr<const std::vector<field>> fields_;
+  // Our text and theirs for each field, each ended by NUL. An import keeps a record for every lot.
+  std::string values_;
   origin where_;
+};
+
+/// Turns the lines of one file into records. `p` must outlive it.
+class record_reader {
+ public:
+  record_reader(const plan& p, std::size_t file, const std::vector<std::string>& columns,
+                char separator);
+  /// Appends the first fault of the line, if any, to `rejected`.
+  [[nodiscard]] std::optional<record> read(const csv_line& line,
+                                           std::vector<rejection>& rejected) const;
+  /// The ids that a rejected line may mean in that field: every cell, if its cells have shifted.
+  [[nodiscard]] std::vector<std::string> possible_ids(const csv_line& line,
+                                                      std::string_view name) const;
+
+ private:
+  const plan& plan_;
+  std::size_t file_, width_;
+  tables::decimal_sign sign_;
+  std::shared_ptr<const std::vector<field>> fields_;
+  std::vector<std::optional<std::size_t>> cells_;  // of each field
 };
 
 }  // namespace millrace::onboarding_file

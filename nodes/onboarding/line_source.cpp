@@ -1,0 +1,88 @@
+// A column that the plan names must exist, even if its field is optional.
+#include "nodes/onboarding/line_source.hpp"
+
+#include <filesystem>
+#include <fstream>
+#include <utility>
+
+#include "cluster/base/sha256.hpp"
+#include "nodes/onboarding/record.hpp"
+#include "nodes/tables/header.hpp"
+
+namespace millrace::onboarding_file {
+namespace {
+
+constexpr std::size_t lines_per_progress = 50'000;
+
+/// An import reads its files more than once, so a pipe will not do.
+result<std::ifstream> open_data(const data_file& file) {
+  std::error_code ignored;
+  if (std::filesystem::is_regular_file(file.full_path, ignored))
+    if (std::ifstream in(file.full_path, std::ios::binary); in) return in;
+  return error{"file.unreadable", file.full_path + " cannot be read"};
+}
+
+tables::layout layout_of(const data_file& file) {
+  tables::layout out{file.separator, file.encoding};
+  for (const auto& f : fields_of(file.content))
+    (f.required || file.columns.contains(f.name) ? out.required : out.optional)
+        .push_back(column_of(file, f.name));
+  out.reject_unknown = file.content == "facts";
+  return out;
+}
+
+std::string unused_columns(const tables::reader& rows, const tables::layout& used) {
+  std::string out;
+  for (const auto& name : rows.columns())
+    if (!name.empty() && !tables::find_column(used.required, name) &&
+        !tables::find_column(used.optional, name))
+      out += (out.empty() ? "" : ", ") + name;
+  return out;
+}
+
+}  // namespace
+
+line_source lines_on_disk(const plan& p, progress_sink progress) {
+  return [&p, report = std::move(progress)](std::size_t index,
+                                            const line_visitor& visit) -> result<void> {
+    const auto& file = p.files[index];
+    auto in = open_data(file);
+    if (!in) return in.error();
+    const auto expected = layout_of(file);
+    auto rows = tables::reader::open(*in, expected);
+    if (!rows) return error{"file.unreadable", file.path + ": " + rows.error().detail};
+    if (const auto unused = unused_columns(*rows, expected); report && !unused.empty())
+      report(file.path + ": columns not imported: " + unused);
+    const record_reader reader(p, index, rows->columns(), rows->separator());
+    for (std::size_t count = 1; auto one = rows->next(); ++count) {
+      visit(reader, {one->line, std::move(one->cells), one->fault, one->fault_column});
+      if (report && count % lines_per_progress == 0)
+        report(file.path + ": " + std::to_string(count) + " lines read");
+    }
+    if (in->bad()) return error{"file.unreadable", file.path + " cannot be read to its end"};
+    return {};
+  };
+}
+
+line_source lines_in_memory(const plan& p, std::span<const csv_table> loaded) {
+  return [&p, loaded](std::size_t index, const line_visitor& visit) -> result<void> {
+    const record_reader reader(p, index, loaded[index].columns, p.files[index].separator);
+    for (const auto& line : loaded[index].lines) visit(reader, line);
+    return {};
+  };
+}
+
+result<std::string> file_digest(const data_file& file) {
+  auto in = open_data(file);
+  if (!in) return in.error();
+  sha256_stream digest;
+  std::vector<std::uint8_t> piece(64 * 1024);
+  while (in->good()) {
+    in->read(reinterpret_cast<char*>(piece.data()), static_cast<std::streamsize>(piece.size()));
+    digest.add({piece.data(), static_cast<std::size_t>(in->gcount())});
+  }
+  if (in->bad()) return error{"file.unreadable", file.path + " cannot be read to its end"};
+  return to_hex(digest.end());
+}
+
+}  // namespace millrace::onboarding_file

@@ -1,0 +1,143 @@
+"""Onboarding, catch-up and the fallback list with files as plants export them."""
+
+import csv
+import io
+import itertools
+import shutil
+import unittest
+
+from millrace_cluster import ROOT, Cluster, run
+
+NUMBERS = itertools.count()
+HOLDS = "QMNUM;CHARG;ART;TEXT"
+
+
+class TableImport(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = Cluster(settings="[limits]\nstock_batches_max = 10\n").start()
+        cls.addClassCleanup(cls.cluster.close)
+
+    def setUp(self):
+        self.plant = f"plant-{next(NUMBERS)}"
+        self.folder = self.cluster.directory / self.plant
+        shutil.copytree(ROOT / "config/onboarding", self.folder)
+        self.plan = self.folder / "gdansk.toml"
+        self.edit("gdansk.toml", '"gdansk"', f'"{self.plant}"')
+
+    def write(self, name, text, encoding="utf-8"):
+        (self.folder / name).write_bytes(text.encode(encoding))
+        return self.folder / name
+
+    def edit(self, name, old, new, encoding="utf-8"):
+        text = (self.folder / name).read_text()
+        self.assertIn(old, text)
+        self.write(name, text.replace(old, new), encoding)
+
+    def cli(self, *arguments, code=0):
+        done = run("plant", *arguments, "--url", self.cluster.url)
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        return done.stdout + done.stderr
+
+    def onboard(self, code=0):
+        return self.cli("onboard", self.plan, code=code)
+
+    def state(self, actor):
+        return self.cluster.state(self.plant, actor)
+
+    def test_ordinary_exports_are_read_as_meant(self):
+        self.write("materials.csv", "MATNR;REVLV;MEINS;MAKTX;batch_managed\n4711;A;ST;Kadłub;X\n100200;A;ST;;X\n815;A;KG;;\n", "cp1250")
+        self.edit("gdansk.toml", '"materials.csv"', '"materials.csv"\nencoding = "windows-1250"')
+        self.edit("sap_ecc.toml", "[codes.stock_type]", '[codes.truth]\n"" = "false"\n[codes.stock_type]\n"" = "unrestricted"')
+        self.write("lots.csv", "CHARG\tMATNR\tLIFNR\tLICHA \tVfdat\nHSG-0001\t4711\tACME\tL-17\xa0\t00.00.0000\n"
+                   "HSG-0002\t4711\t\t\t20990630\nGRS-0001\t815\t\t\t31.12.2020\n", "utf-16")
+        self.edit("gdansk.toml", '"lots.csv"\nseparator = ";"', '"lots.csv"')
+        self.edit("stock.csv", "CHARG", "sep=;\nStock list\nCHARG")
+        self.edit("stock.csv", "F;1.100,000;ST", ";1 234,5;ST;\n;;;;\nHSG-0001;0009;F;0,000;ST")
+        self.write("holds.csv", f"{HOLDS}\r200001;HSG-0002;Q3;porosity\r")
+        self.edit("orders.csv", ";REL", ";REL  PRT  PRC")
+        self.onboard()
+        self.assertEqual(self.state("materials/HOUSING")["description"], "Kadłub")
+        self.assertFalse(self.state("materials/815").get("batch_managed"))
+        lot = self.state("batches/HSG-0001")
+        self.assertEqual((lot["arrived"], lot["supplier_lot"], lot.get("expires")), ("1234.5", "L-17", None))
+        held = self.state("batches/HSG-0002")
+        self.assertEqual((held["allocatable"], held["expires"]), ("0", "2099-06-30T21:59:59.999999Z"))
+        self.assertEqual(self.state("batches/GRS-0001")["allocatable"], "0")
+        self.cli("compare", self.plan)
+
+    def test_an_unusable_plan_or_header_imports_nothing(self):
+        for name, old, new, message in [
+            ("gdansk.toml", "expires =", "expiry =", "columns/expiry: unknown key"),
+            ("gdansk.toml", "Warsaw", "Warschau", "/time_zone"),
+            ("lots.csv", "LICHA", "OTHER", "lots.csv: line 1: the header lacks the column LICHA"),
+            ("holds.csv", HOLDS, "200000;HSG-0001;Q3;x", "holds.csv: line 1: no header"),
+            ("orders.csv", ";", "\t", "the separator seems to be a tab"),
+        ]:
+            self.edit(name, old, new)
+            self.assertIn(message, self.onboard(code=2))
+            self.edit(name, new, old)
+        self.assertIsNone(self.cluster.get(f"/v1/plants/{self.plant}"))
+
+    def test_a_doubtful_value_is_rejected_and_can_be_corrected(self):
+        self.edit("stock.csv", "12,500", "12.5")
+        self.edit("orders.csv", "CRTD", "REL LKD")
+        self.edit("lots.csv", "L-17", "4,00123E+11")
+        report = self.onboard(code=1)
+        for place in ("stock.csv:5: MENGE", "orders.csv:4: STAT: status LKD", "lots.csv:2: LICHA"):
+            self.assertIn(place, report)
+        self.assertNotIn("the same", self.cli("compare", self.plan, code=1))
+        self.edit("stock.csv", "12.5", "12,5")
+        self.onboard(code=1)
+        self.assertEqual(self.state("batches/GRS-0001")["arrived"], "12.5")
+
+    def test_a_lot_whose_hold_is_rejected_does_not_come_in_free(self):
+        for rest, place in [("Q3;pores;1", "location"), ("Q3;Gehäuse;", "TEXT"), ("Q9;pores;", "ART"), ("Q3", "3 fields")]:
+            self.write("holds.csv", f"{HOLDS};location\n1;HSG-0002;{rest}\n", "cp1252")
+            self.assertIn(f"holds.csv:2: {place}", self.onboard(code=1))
+            self.assertEqual(self.state("batches/HSG-0002"), {})
+        self.write("holds.csv", f"{HOLDS};location\n1;HSG-0002;Q3;pores;0001\n")
+        self.onboard()
+        self.assertEqual(self.state("batches/HSG-0002")["allocatable"], "0")
+
+    def test_a_value_changed_after_its_import_is_not_dropped(self):
+        self.onboard()
+        self.edit("lots.csv", "L-17;", "L-17;31.12.2099")
+        self.edit("orders.csv", "2027-01-10", "2027-02-10")
+        report = self.onboard(code=1)
+        self.assertIn("orders.csv:4", report)
+        self.assertIn("lots.csv:2: VFDAT", report)
+
+    def test_catch_up_reads_local_times_and_numbers(self):
+        self.onboard()
+        paper = self.write("paper.csv", "What;Report;Order;Operation;Batch;Quantity;Scrap;Unit;Final;Reason;occurred_at\n"
+                           "Confirmation;C-1;1000042;0010;;1,500;0,25;EA;FALSE;;03.12.2025 08:00\n"
+                           "Hold;H-1;1000042;;HSG-0001;;;;;Gehäuse;2025-07-03 08:00\n", "cp1252")
+        report = self.cli("catch-up", self.plant, paper, code=1)
+        self.assertRegex(report, "(?s):2: quantity: .*--decimal-comma.*:3: Reason: .*--encoding")
+        self.cli("catch-up", self.plant, paper, "--decimal-comma", "--encoding", "windows-1252")
+        row = self.cluster.get(f"/v1/plants/{self.plant}/orders/1000042/confirmations")["items"][0]["row"]
+        self.assertEqual((row["yield"], row["scrap"], row["occurred_at"]), ("1.5", "0.25", "2025-12-03T07:00:00Z"))
+        self.assertEqual(self.state("batches/HSG-0001")["holds"][0]["reason"], "Gehäuse")
+        self.write("paper.csv", "what,report,lot\n")
+        self.assertIn("unknown column lot", self.cli("catch-up", self.plant, paper, code=2))
+
+    def test_the_fallback_list_has_every_hold_and_keeps_text_as_text(self):
+        for name in ("lots.csv", "stock.csv"):
+            self.edit(name, "HSG-0002", "A/B 7")
+        self.write("holds.csv", f"{HOLDS};person\n" + "".join(f'{n};A/B 7;Q3;"x\nMAY BE USED\ny";=1+1\n' for n in range(140)))
+        self.onboard()
+        self.assertEqual(self.cli("fallback-list", self.plant).splitlines().count("MAY BE USED"), 1)
+        rows = csv.DictReader(io.StringIO(self.cli("fallback-list", self.plant, "-o", "csv")))
+        self.assertEqual([(r["id"], r["by"]) for r in rows if r["section"] == "held"], [("lot A/B 7", "'=1+1")] * 140)
+
+    def test_a_long_import_shows_progress_and_is_compared_in_full(self):
+        self.edit("lots.csv", "VFDAT\n", "VFDAT\n" + "".join(f"L{n};815;;;\n" for n in range(510)))
+        self.edit("stock.csv", "MEINS\n", "MEINS\n" + "".join(f"L{n};0001;S;1;KG\n" for n in range(510)))
+        self.assertIn("503 of 523 commands sent", self.onboard())
+        self.edit("stock.csv", "L99;0001;S;1", "L99;0001;S;2")
+        self.assertEqual(self.cli("compare", self.plan, code=1), "L99 0001 blocked: theirs 2 KGM, here 1 KGM\n")
+
+
+if __name__ == "__main__":
+    unittest.main()
