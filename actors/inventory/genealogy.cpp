@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/inventory/genealogy_page.hpp"
 #include "actors/inventory/units.hpp"
 #include "schemas/json.hpp"
 
@@ -190,6 +191,8 @@ void genealogy_walk::give(const lot_id& lot, const lot_facts& facts,
   node.unit = facts.unit;
   node.arrived = lot.serial.empty() ? facts.arrived : decimal::from_units(1);
   node.held = facts.held;
+  node.consumed = facts.consumed;
+  node.in_transit = facts.in_transit;
   if (visits_[number].up && !std::exchange(visits_[number].gone_up, true))
     follow_all(number, facts.arrived, up, true);
   if (visits_[number].down && !std::exchange(visits_[number].gone_down, true))
@@ -281,15 +284,21 @@ void write_edge(std::string& out, const genealogy_edge& e) {
 
 }  // namespace
 
-std::string to_json(const genealogy_result& result) {
+std::string to_json(const genealogy_result& result) { return to_json(result, single_page(result)); }
+
+std::string to_json(const genealogy_result& result, const genealogy_page& page) {
+  std::vector<const genealogy_edge*> edges;
+  for (const auto& one : result.edges)
+    if (page.shows(one)) edges.push_back(&one);
   std::string out;
-  out.reserve(1000 + 160 * result.nodes.size() + 240 * result.edges.size());
+  out.reserve(1000 + 160 * page.nodes.size() + 240 * edges.size());
   out += '{';
   field(out, "root", result.root.batch, true);
   field(out, "plant", result.root.plant);
   if (!result.root.serial.empty()) field(out, "serial", result.root.serial);
   field(out, "direction", direction_name(result.direction));
-  list(out, "nodes", result.nodes, [&](const auto& one) {
+  list(out, "nodes", page.nodes, [&](std::size_t number) {
+    const auto& one = result.nodes[number];
     out += '{';
     field(out, "batch", one.batch, true);
     if (!one.serial.empty()) field(out, "serial", one.serial);
@@ -303,8 +312,9 @@ std::string to_json(const genealogy_result& result) {
     if (one.held) out += ",\"held\":true";
     out += '}';
   });
-  list(out, "edges", result.edges, [&](const auto& one) { write_edge(out, one); });
-  out += result.complete ? ",\"complete\":true" : ",\"complete\":false";
+  list(out, "edges", edges, [&](const auto* one) { write_edge(out, *one); });
+  if (!page.next.empty()) field(out, "next", page.next);
+  out += result.complete && page.next.empty() ? ",\"complete\":true" : ",\"complete\":false";
   list(out, "missing", result.missing, [&](const auto& one) {
     out += '{';
     field(out, "plant", one.plant, true);
@@ -312,7 +322,8 @@ std::string to_json(const genealogy_result& result) {
     out += '}';
   });
   list(out, "unknown", result.unknown, [&](const auto& one) { append_json_string(one, out); });
-  list(out, "incomplete", gaps_of(result), [&](const auto& one) { append_json_string(one, out); });
+  list(out, "incomplete", gaps_of(result, page),
+       [&](const auto& one) { append_json_string(one, out); });
   return out + '}';
 }
 

@@ -34,6 +34,7 @@ struct lot_facts {
   std::string material, unit;
   decimal arrived;
   bool held = false;
+  bool consumed = false, in_transit = false;  // some of its stock
 };
 struct genealogy_node {
   std::string batch, material, plant, unit;
@@ -43,6 +44,7 @@ struct genealogy_node {
   /// lot, in the root's unit. At most: an order's link names all that the order used.
   decimal carried;
   bool held = false;
+  bool consumed = false, in_transit = false;  // some of its stock
 };
 /// `from` went into `to`.
 struct genealogy_edge {
@@ -84,6 +86,8 @@ class genealogy_walk {
                  std::size_t lots_max = nodes_max);
   /// One more lot to start from, in the root's direction.
   void also(const lot_id& root);
+  /// A descendant that no link leads to. How much of the roots it carries is not known.
+  void add_unlinked(const lot_id& id) { reach(id, {}, 1, false, true); }
   /// Lots to be read next; each is wanted once.
   [[nodiscard]] const std::vector<lot_id>& wanted() const { return wanted_; }
   [[nodiscard]] std::vector<lot_id> take_wanted();

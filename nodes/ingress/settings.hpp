@@ -15,7 +15,7 @@ struct settings {
   std::uint32_t heartbeat_ms = 15'000;  // comment lines on live streams
   std::size_t streams_max = 256;
   std::size_t stream_bytes_max = 512 * 1024;  // read ahead for one slow reader
-  std::uint32_t genealogy_nodes_max = 10'000;
+  std::uint32_t genealogy_nodes_max = 100'000;
   std::uint32_t stock_batches_max = 10'000;
   bool open_metrics = true;            // /metrics without a token
   bool references_must_exist = false;  // rule references.must_exist, for check-release

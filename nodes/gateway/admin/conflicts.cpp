@@ -7,8 +7,11 @@
 #include <utility>
 #include <vector>
 
+#include "actors/platform/conflict_type.hpp"
 #include "cluster/api/each_reply.hpp"
 #include "nodes/gateway/answers.hpp"
+#include "nodes/gateway/domain/read_group.hpp"
+#include "nodes/gateway/domain/tracing.hpp"
 #include "nodes/gateway/operator_request.hpp"
 #include "schemas/platform/branch_kind.hpp"
 
@@ -25,7 +28,8 @@ constexpr const char* table = "conflicts";
 struct conflict {
   std::string branch;
   kind::ConflictRowT row;
-  std::string type = {};
+  std::uint64_t sequence = 0;  // of the actor now
+  bool key_known = false;
   [[nodiscard]] const kind::ConflictT& what() const { return *row.conflict; }
 };
 
@@ -76,16 +80,16 @@ struct listing : std::enable_shared_from_this<listing> {
   std::vector<conflict> found;
 
   void begin() {
-    list_query q;
-    q.plant = plant;
-    q.kind = "branch";
-    q.limit = page;
-    g.engine.list(
-        q, on_thread_of<list_page>(c, [self = shared_from_this()](const result<list_page>& r) {
-          if (!r) return self->c->fail(r.error());
-          for (const auto& item : r->items) self->branches.push_back(item.where.id);
-          self->next_rows();
-        }));
+    const auto cursor = c->target.get("cursor");
+    const auto at = cursor.find(between);
+    if (!cursor.empty() && at == std::string_view::npos)
+      return c->fail({"cursor.invalid", "The cursor is not the `next` of an earlier page."});
+    const auto reads = std::make_shared<read_group>(g, c);
+    reads->list({plant, "branch", {}, {}}, [this, cursor, at](const actor_view& one) {
+      if (one.where.id == cursor.substr(0, at)) after = cursor.substr(at + 1);
+      if (one.where.id >= cursor.substr(0, at)) branches.push_back(one.where.id);
+    });
+    reads->run([self = shared_from_this()] { self->next_rows(); });
   }
   void next_rows() {
     if (branch == branches.size() || more) return next_type();
@@ -115,9 +119,8 @@ struct listing : std::enable_shared_from_this<listing> {
     g.engine.read(
         {plant, std::string(kind_name), std::string(id)}, consistency::leader,
         on_thread_of<actor_view>(c, [self = shared_from_this()](const result<actor_view>& now) {
-          auto& of = self->found[self->typed];
-          const auto version = now ? now->sequence : 0;
-          of.type = version == of.what().before ? "missing" : "diverged";
+          if (!now && is_away(now.error())) return self->c->fail(now.error());
+          self->found[self->typed].sequence = now ? now->sequence : 0;
           self->look_for_key();
         }));
   }
@@ -127,7 +130,7 @@ struct listing : std::enable_shared_from_this<listing> {
     r->dry_run = true;
     submit_one(g.engine, std::move(*r), [self = shared_from_this()](const reply& told) {
       self->c->later([self, known = told.replayed] {
-        if (known) self->found[self->typed].type = "duplicate";
+        self->found[self->typed].key_known = known;
         ++self->typed;
         self->next_type();
       });
@@ -139,7 +142,8 @@ struct listing : std::enable_shared_from_this<listing> {
 void append(const conflict& one, std::string& out) {
   const auto& w = one.what();
   json_object o(out);
-  o.text("id", one.branch + between + w.place).text("type", one.type);
+  o.text("id", one.branch + between + w.place)
+      .text("type", actors::conflict_type(one.key_known, w.before, one.sequence));
   o.text("actor", w.actor).some("command", w.command);
   if (!w.body.empty()) o.raw("body", w.body);
   o.some("principal", w.principal).some("on_behalf_of", w.on_behalf_of);
@@ -162,6 +166,7 @@ void listing::answer() {
       for (const auto& one : found) append(one, items.next());
     }
     o.flag("more", more);
+    if (more) o.text("next", found.back().branch + between + found.back().what().place);
   }
   c->json(200, std::move(out));
 }

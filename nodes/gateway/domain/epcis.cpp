@@ -10,6 +10,7 @@
 #include "nodes/common/path.hpp"
 #include "nodes/gateway/domain/tracing.hpp"
 #include "schemas/text.hpp"
+#include "schemas/time_zone.hpp"
 
 namespace millrace::gateway {
 
@@ -50,13 +51,20 @@ struct transformation {
 };
 
 void write_event(json_array& events, const actors::genealogy_result& result, const output_key& key,
-                 const transformation& t) {
+                 const transformation& t, const plant_zones& zones) {
   const auto& [lot, cause] = key;
   const bool by_order = !t.inputs.front()->order.empty();
   json_object e(events.next());
   e.text("type", "TransformationEvent").text("eventTime", t.at.to_string());
-  e.text("eventTimeZoneOffset", "+00:00");
-  e.text("transformationID", uri(by_order ? "order" : "movement", lot.plant, cause));
+  const auto zone = zones.find(lot.plant);
+  e.text("eventTimeZoneOffset", utc_offset(t.at, zone == zones.end() ? "UTC" : zone->second));
+  // Under one id every input may be in every output, so an exact link gets an id of its own.
+  const bool exact = std::ranges::any_of(
+      t.inputs, [](const auto* one) { return one->basis == millrace::batch::Basis::reported; });
+  auto id = uri(by_order ? "order" : "movement", lot.plant, cause);
+  if (by_order && exact) id += ':' + encode_segment(lot.batch);
+  if (by_order && exact && !lot.serial.empty()) id += ':' + encode_segment(lot.serial);
+  e.text("transformationID", id);
   std::set<std::string> units;
   for (const auto* one : t.inputs)
     if (!one->from_serial.empty())
@@ -94,8 +102,15 @@ void write_event(json_array& events, const actors::genealogy_result& result, con
 }  // namespace
 
 std::string genealogy_as_epcis(const actors::genealogy_result& result, timestamp now) {
+  return genealogy_as_epcis(result, actors::single_page(result), {}, now);
+}
+
+std::string genealogy_as_epcis(const actors::genealogy_result& result,
+                               const actors::genealogy_page& part, const plant_zones& zones,
+                               timestamp now) {
   std::map<output_key, transformation> all;
   for (const auto& edge : result.edges) {
+    if (!part.shows(edge)) continue;
     auto& one = all[{{edge.to_plant, edge.to, edge.to_serial},
                      edge.order.empty() ? edge.report : edge.order}];
     one.inputs.push_back(&edge);
@@ -115,10 +130,11 @@ std::string genealogy_as_epcis(const actors::genealogy_result& result, timestamp
     }
     o.text("type", "EPCISDocument").text("schemaVersion", "2.0");
     o.text("creationDate", now.to_string());
-    o.flag("millrace:complete", result.complete);
+    o.flag("millrace:complete", result.complete && part.next.empty())
+        .some("millrace:next", part.next);
     json_object body(o.key("epcisBody"));
     json_array events(body.key("eventList"));
-    for (const auto& [key, one] : in_order) write_event(events, result, *key, *one);
+    for (const auto& [key, one] : in_order) write_event(events, result, *key, *one, zones);
   }
   return out;
 }

@@ -8,6 +8,7 @@
 
 #include "nodes/common/json_text.hpp"
 #include "nodes/gateway/core.hpp"
+#include "nodes/gateway/domain/read_group.hpp"
 
 namespace millrace::gateway {
 namespace {
@@ -20,15 +21,8 @@ lot::StateT unpacked(const actor_view& view) {
   return out;
 }
 
-/// Lines of one material in one unit.
-using stock_by_material =
-    std::map<std::pair<std::string, std::string>, std::vector<actors::stock_line>>;
-
-stock_by_material by_material(const std::vector<actors::stock_line>& lines) {
-  stock_by_material out;
-  for (const auto& l : lines) out[{l.material, l.unit}].push_back(l);
-  return out;
-}
+/// Sums by material and unit.
+using stock_by_material = std::map<std::pair<std::string, std::string>, actors::stock_sum>;
 
 void put_sums(json_object& o, const actors::stock_sum& sum) {
   o.text("quantity", sum.quantity.to_string()).text("reserved", sum.reserved.to_string());
@@ -37,59 +31,60 @@ void put_sums(json_object& o, const actors::stock_sum& sum) {
 }
 
 void put_material(json_object& o, const stock_by_material::value_type& m) {
-  put_sums(o, actors::sum_of(m.second));
+  put_sums(o, m.second);
   o.text("unit", m.first.second);
 }
 
-/// Reads every lot that may have such stock, page after page.
-struct stock_walk : std::enable_shared_from_this<stock_walk> {
-  core& g;
-  call_ptr c;
+/// One page of stock lines. The first page also has the sums over all lots.
+struct stock_walk {
   list_query query;
   actors::stock_filter filter;
+  std::size_t room = 0;  // lots that still fit on the page
   std::vector<actors::stock_line> lines;
+  bool more = false, overflowed = false;
+  stock_by_material materials;
   timestamp as_of;
-  std::size_t seen = 0;
 
-  stock_walk(core& core_, call_ptr call_) : g(core_), c(std::move(call_)) {}
-  void step() {
-    g.engine.list(query,
-                  on_thread_of<list_page>(c, [self = shared_from_this()](result<list_page> page) {
-                    if (!page) return self->c->fail(page.error());
-                    self->take(*page);
-                  }));
-  }
   void add(const actor_view& view) {
     as_of = std::max(as_of, view.stamp);
-    actors::add_stock_lines(view.where.id, unpacked(view), filter, lines);
+    std::vector<actors::stock_line> own;
+    actors::add_stock_lines(view.where.id, unpacked(view), filter, own);
+    if (own.empty()) return;
+    for (const auto& l : own) {
+      auto& sum = materials[{l.material, l.unit}];
+      sum.quantity += l.quantity;
+      sum.reserved += l.reserved;
+      sum.allocated += l.allocated;
+      sum.allocatable += l.allocatable;
+      sum.unrecognised += l.unrecognised;
+      overflowed = overflowed || sum.quantity.micros() == INT64_MAX;
+    }
+    more = room == 0;
+    if (more) return;
+    --room;
+    lines.insert(lines.end(), own.begin(), own.end());
   }
-  void take(const list_page& page) {
-    for (const auto& view : page.items) add(view);
-    seen += page.items.size();
-    if (page.next.empty() || seen >= g.options.stock_batches_max) return finish(!page.next.empty());
-    query.after = page.next;
-    step();
+  void put_totals(json_object& o) const {
+    if (materials.empty())
+      put_sums(o, {});
+    else if (materials.size() == 1)  // pieces and kilograms have no sum
+      put_material(o, *materials.begin());
+    json_array all(o.key("materials"));
+    for (const auto& m : materials) {
+      json_object i(all.next());
+      i.text("material", m.first.first);
+      put_material(i, m);
+    }
   }
-  void finish(bool truncated) {
-    const auto materials = by_material(lines);
+  void finish(const call_ptr& c) const {
+    if (overflowed)
+      return c->fail({"decimal.range", "A total is too large for a decimal. Filter the stock."});
     std::string out;
     {
       json_object o(out);
-      o.text("plant", query.plant).some("material", filter.material);
-      if (materials.empty())
-        put_sums(o, {});
-      else if (materials.size() == 1)  // pieces and kilograms have no sum
-        put_material(o, *materials.begin());
-      o.when("as_of", as_of);
-      if (truncated) o.flag("truncated", true);
-      {
-        json_array all(o.key("materials"));
-        for (const auto& m : materials) {
-          json_object i(all.next());
-          i.text("material", m.first.first);
-          put_material(i, m);
-        }
-      }
+      o.text("plant", query.plant).some("material", filter.material).when("as_of", as_of);
+      if (query.after.empty()) put_totals(o);
+      if (more) o.flag("truncated", true).text("next", lines.back().batch);
       json_array all(o.key("items"));
       for (const auto& l : lines) {
         json_object i(all.next());
@@ -109,7 +104,10 @@ struct stock_walk : std::enable_shared_from_this<stock_walk> {
 }  // namespace
 
 void get_stock(core& g, const call_ptr& c, const std::string& plant) {
-  auto w = std::make_shared<stock_walk>(g, c);
+  auto w = std::make_shared<stock_walk>();
+  const auto limit = c->target.has("limit") ? limit_of(c->target) : g.options.stock_batches_max;
+  if (c->target.has("limit") && bad_limit(c, limit)) return;
+  w->room = static_cast<std::size_t>(limit);
   for (const auto& [name, value] : c->target.query) {
     if (name == "material")
       w->filter.material = value;
@@ -117,12 +115,14 @@ void get_stock(core& g, const call_ptr& c, const std::string& plant) {
       w->filter.batch = value;
     else if (name == "location")
       w->filter.location = value;
+    else if (name == "cursor")
+      w->query.after = value;
     else if (name == "type") {
       for (const auto type : lot::EnumValuesStockType())
         if (value == lot::EnumNameStockType(type)) w->filter.type = type;
       if (!w->filter.type)
         return c->fail({"request.invalid", "no such stock type", {{"/type", "unknown value"}}});
-    } else {
+    } else if (name != "limit") {
       return c->fail({"request.invalid",
                       "stock filters by material, batch, location and type",
                       {{'/' + name, "unknown"}}});
@@ -130,16 +130,14 @@ void get_stock(core& g, const call_ptr& c, const std::string& plant) {
   }
   w->query.plant = plant;
   w->query.kind = "batch";
-  w->query.limit = 500;
   if (!w->filter.material.empty()) w->query.filters.emplace_back("material", w->filter.material);
-  if (w->filter.batch.empty()) return w->step();
-  g.engine.read({plant, "batch", w->filter.batch}, consistency::leader,
-                on_thread_of<actor_view>(c, [w](result<actor_view> view) {
-                  if (!view && view.error().code != "actor.unknown")
-                    return w->c->fail(view.error());
-                  if (view) w->add(*view);
-                  w->finish(false);
-                }));
+  const auto reads = std::make_shared<read_group>(g, c);
+  const auto add = [w](const actor_view& view) { w->add(view); };
+  if (w->filter.batch.empty())
+    reads->list(w->query, add, [w] { return w->more && !w->query.after.empty(); });
+  else
+    reads->actor({plant, "batch", w->filter.batch}, add);
+  reads->run([w, c] { w->finish(c); });
 }
 
 void get_availability(core& g, const call_ptr& c, const address& batch) {

@@ -29,10 +29,36 @@ actors::lot_facts facts_of(const lot::State& state) {
   if (state.arrived() != nullptr) out.arrived = flatbuffers::UnPack(*state.arrived());
   if (state.holds() != nullptr)
     for (const auto* hold : *state.holds()) out.held |= hold->status() != lot::HoldStatus::future;
+  if (state.more_holds() != nullptr) out.held |= state.more_holds()->in_force() != 0;
+  if (state.consumed() != nullptr)
+    out.consumed = flatbuffers::UnPack(*state.consumed()).value.is_positive();
+  out.in_transit = state.transits() != nullptr && state.transits()->size() != 0;
   return out;
 }
 
 }  // namespace
+
+result<trace_options> trace_options_of(const core& g, const target& query) {
+  constexpr long long number_max = 1'000'000;
+  for (const std::string name : {"depth", "limit"})
+    if (query.has(name) && parse_number(query.get(name), number_max) < 1)
+      return error{"request.invalid", name + " is a number from 1", {{'/' + name, "out of range"}}};
+  const auto number = [&](std::string_view name, long long fallback) {
+    return static_cast<std::uint32_t>(query.has(name) ? parse_number(query.get(name), number_max)
+                                                      : fallback);
+  };
+  trace_options out{
+      number("depth", 0), {}, std::min(number("limit", number_max), g.options.genealogy_nodes_max)};
+  if (!query.has("at")) return out;
+  const auto at = timestamp::parse(query.get("at"));
+  if (!at) return error{"request.invalid", at.error().detail, {{"/at", at.error().code}}};
+  out.at = *at;
+  return out;
+}
+
+std::size_t traced_lots_max(const core& g) {
+  return std::max<std::size_t>(500'000, g.options.genealogy_nodes_max);
+}
 
 bool is_away(const error& e) {
   const auto status = http_status(e.code);

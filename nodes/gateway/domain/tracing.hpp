@@ -3,14 +3,25 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
 
-#include "actors/inventory/genealogy.hpp"
+#include "actors/inventory/genealogy_page.hpp"
 #include "nodes/gateway/core.hpp"
 
 namespace millrace::gateway {
+
+struct trace_options {
+  std::uint32_t depth = 0;  // 0 = any
+  timestamp at;
+  std::size_t limit = 0;  // lots on one page
+};
+/// Reads the parameters depth, at and limit. Error: request.invalid.
+[[nodiscard]] result<trace_options> trace_options_of(const core& g, const target& query);
+/// The lots that one trace keeps in memory. A larger one is reported as incomplete.
+[[nodiscard]] std::size_t traced_lots_max(const core& g);
 
 /// One walk under way. Lives as long as a read is; everything runs on the call's thread.
 class tracing : public std::enable_shared_from_this<tracing> {
@@ -62,5 +73,11 @@ void add_last_heard(core& g, const call_ptr& c, const actors::genealogy_result& 
 /// The answer's body, and in GS1's words (EPCIS 2.0, one TransformationEvent for each output and
 /// order); `now`: when the document is made.
 [[nodiscard]] std::string genealogy_as_epcis(const actors::genealogy_result& result, timestamp now);
+/// Time zones by plant.
+using plant_zones = std::map<std::string, std::string>;
+/// The same for one page, with each plant's UTC offset.
+[[nodiscard]] std::string genealogy_as_epcis(const actors::genealogy_result& result,
+                                             const actors::genealogy_page& part,
+                                             const plant_zones& zones, timestamp now);
 
 }  // namespace millrace::gateway

@@ -3,13 +3,16 @@
 #include <flatbuffers/flatbuffers.h>
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <set>
 #include <utility>
 
+#include "actors/inventory/as_built.hpp"
 #include "actors/inventory/units.hpp"
 #include "nodes/common/json_text.hpp"
 #include "nodes/gateway/core.hpp"
+#include "nodes/gateway/domain/read_group.hpp"
 #include "nodes/gateway/domain/tracing.hpp"
 #include "schemas/inventory/batch_kind.hpp"
 #include "schemas/masterdata/material_kind.hpp"
@@ -47,52 +50,20 @@ void write_component(std::string& out, const genealogy_result& r, const genealog
   o.when("removed_at", e.removed_at).some("removed_because", e.removed_because);
 }
 
-/// What a unit or lot is built of, each with what that is built of.
-class as_built {
- public:
-  explicit as_built(const genealogy_result& r) : r_(r), inputs_(r.nodes.size()) {
-    for (const auto& e : r.edges)
-      if (e.to_node != genealogy_edge::nowhere) inputs_[e.to_node].push_back(&e);
+void write_as_built(std::string& out, const genealogy_result& r) {
+  std::size_t level = 0;
+  out += '[';
+  for (const auto& part : actors::as_built(r)) {
+    for (; level > part.level; --level) out += "]}";
+    if (out.back() != '[') out += ',';
+    write_component(out, r, *part.edge);
+    if (!part.expanded && !part.expanded_above) continue;
+    out.pop_back();  // the object goes on
+    out += part.expanded ? ",\"components\":[" : ",\"components_above\":true}";
+    if (part.expanded) ++level;
   }
-  void write(std::size_t node, std::string& out) {
-    json_array all(out);
-    list(node, all);
-  }
-
- private:
-  void list(std::size_t node, json_array& all) {
-    listed_.insert(node);
-    for (const auto* e : inputs_[node]) {
-      const bool known = e->from_node != genealogy_edge::nowhere;
-      if (e->order.empty() && known) {  // the same goods, in the lot that they came from
-        if (!listed_.contains(e->from_node)) list(e->from_node, all);
-        continue;
-      }
-      auto& out = all.next();
-      write_component(out, r_, *e);
-      if (!known || inputs_[e->from_node].empty()) continue;
-      out.pop_back();  // the object goes on
-      if (listed_.contains(e->from_node)) {
-        out += ",\"components_above\":true}";
-        continue;
-      }
-      out += ",\"components\":";
-      write(e->from_node, out);
-      out += '}';
-    }
-  }
-
-  const genealogy_result& r_;
-  std::vector<std::vector<const genealogy_edge*>> inputs_;
-  std::set<std::size_t> listed_;  // once each: units share lots, and a history may go in circles
-};
-
-/// Whether the hold is on this unit: by name, with the whole lot, or perhaps, with a part of it.
-const char* scope_of(const lot::HoldEntryT& hold, const std::string& serial) {
-  if (hold.status == lot::HoldStatus::future) return nullptr;
-  if (std::ranges::find(hold.serials, serial) != hold.serials.end()) return "unit";
-  if (!hold.serials.empty() || (hold.quantity && hold.quantity->is_zero())) return nullptr;
-  return hold.quantity || !hold.location.empty() ? "part of lot" : "lot";
+  for (; level > 0; --level) out += "]}";
+  out += ']';
 }
 
 struct unit_view : std::enable_shared_from_this<unit_view> {
@@ -102,7 +73,7 @@ struct unit_view : std::enable_shared_from_this<unit_view> {
   std::string serial;
   lot::StateT state;
   lot::SerialRowT row;
-  std::vector<std::pair<std::string, millrace::inspection::StateT>> inspections;
+  std::map<std::string, millrace::inspection::StateT> inspections;
   std::optional<genealogy_result> inputs;
 
   unit_view(core& core_, call_ptr call_, address a, std::string unit)
@@ -122,26 +93,33 @@ struct unit_view : std::enable_shared_from_this<unit_view> {
         return self->c->fail(
             {"actor.unknown", "no unit " + self->serial + " in lot " + self->where.id});
       flatbuffers::GetRoot<lot::SerialRow>(found->data())->UnPackTo(&self->row);
-      self->next_inspection(0);
+      self->read_holds_and_inspections();
     });
   }
-  void next_inspection(std::size_t n) {
-    if (n >= state.lots.size()) return walk(actors::walk_direction::up);
-    const auto id = state.lots[n].inspection;
-    g.engine.read(
-        {where.plant, "inspection", id}, consistency::leader,
-        on_thread_of<actor_view>(c, [self = shared_from_this(), id, n](result<actor_view> view) {
-          if (view)
-            flatbuffers::GetRoot<millrace::inspection::State>(view->state.data())
-                ->UnPackTo(&self->inspections.emplace_back(id, self->none()).second);
-          self->next_inspection(n + 1);
-        }));
+  void read_holds_and_inspections() {
+    const auto reads = std::make_shared<read_group>(g, c);
+    if (state.more_holds)
+      reads->rows(where, "more_holds", {}, [this](const row_view& r) {
+        const auto stored = unpack_table<lot::MoreHoldRowT>(r.row);
+        if (stored.entry) state.holds.push_back(std::move(*stored.entry));
+      });
+    for (const auto& one : state.lots) read_inspection(*reads, one.inspection);
+    reads->run([self = shared_from_this()] { self->walk(actors::walk_direction::up); });
   }
-  static millrace::inspection::StateT none() { return {}; }
+  void read_inspection(read_group& reads, const std::string& id) {
+    reads.actor({where.plant, "inspection", id}, [this, &reads](const actor_view& view) {
+      auto& found = inspections[view.where.id];
+      found = unpack_table<millrace::inspection::StateT>(view.state);
+      if (found.more_results == 0) return;
+      reads.rows(view.where, "more_results", serial + '\x1f', [&found](const row_view& r) {
+        const auto stored = unpack_table<millrace::inspection::MoreResultRowT>(r.row);
+        if (stored.result) found.results.push_back(std::move(*stored.result));
+      });
+    });
+  }
 
   void walk(actors::walk_direction direction) {
-    actors::genealogy_walk w({where.plant, where.id, serial}, direction, 0, {},
-                             g.options.genealogy_nodes_max);
+    actors::genealogy_walk w({where.plant, where.id, serial}, direction, 0, {}, traced_lots_max(g));
     const bool down = direction == actors::walk_direction::down;
     std::make_shared<tracing>(g, c, std::move(w), direction, down)
         ->run(true, [self = shared_from_this(), down](const genealogy_result& r, auto& shipments) {
@@ -164,7 +142,7 @@ struct unit_view : std::enable_shared_from_this<unit_view> {
       write_holds(o);
       write_inspections(o);
       write_whereabouts(o, outputs, shipments);
-      as_built(*inputs).write(0, o.key("as_built"));
+      write_as_built(o.key("as_built"), *inputs);
       {
         json_array all(o.key("replaced"));
         for (const auto& e : inputs->removed) write_component(all.next(), *inputs, e);
@@ -186,8 +164,8 @@ struct unit_view : std::enable_shared_from_this<unit_view> {
   void write_holds(json_object& o) const {
     json_array all(o.key("holds"));
     for (const auto& hold : state.holds) {
-      const auto* scope = scope_of(hold, serial);
-      if (scope == nullptr) continue;
+      const auto scope = actors::hold_scope(hold, serial);
+      if (scope.empty()) continue;
       json_object i(all.next());
       i.text("hold", hold.hold).text("scope", scope).text("type", EnumNameHoldType(hold.type));
       i.text("reason", hold.reason).text("source", hold.source).some("placed_by", hold.placed_by);
@@ -196,7 +174,10 @@ struct unit_view : std::enable_shared_from_this<unit_view> {
   }
   void write_inspections(json_object& o) const {
     json_array all(o.key("inspections"));
-    for (const auto& [id, one] : inspections) {
+    for (const auto& listed : state.lots) {
+      const auto found = inspections.find(listed.inspection);
+      if (found == inspections.end()) continue;
+      const auto& [id, one] = *found;
       json_object i(all.next());
       i.text("inspection", id).text("status", EnumNameStatus(one.status));
       i.text("decision", lot::EnumNameDecision(one.decision));

@@ -10,9 +10,10 @@ view_section open_holds() {
           "status",
           {"requested", "placing", "contained", "enforced", "partially_enforced",
            "enforced_with_escapes", "release_requested", "releasing"},
-          {"status", "type", "reason", "source", "batch", "placed_by", "asked_at", "contained_at",
-           "enforced_at", "overdue", "waits_for", "lots", "lots_open", "systems_open",
-           "systems_failed", "acknowledgers", "escapes", "escaped", "recall"}};
+          {"status",       "type",          "reason",       "source",       "batch",
+           "placed_by",    "asked_at",      "contained_at", "enforced_at",  "overdue",
+           "waits_for",    "lots",          "lots_open",    "systems_open", "systems_failed",
+           "not_notified", "acknowledgers", "escapes",      "escaped",      "recall"}};
 }
 
 view_section running_orders(std::string_view where = {}) {

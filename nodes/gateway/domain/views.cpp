@@ -8,11 +8,11 @@
 #include "nodes/common/json_text.hpp"
 #include "nodes/common/json_value.hpp"
 #include "nodes/gateway/answers.hpp"
+#include "nodes/gateway/domain/read_group.hpp"
 
 namespace millrace::gateway {
 namespace {
 
-constexpr std::uint32_t exceptions_read_max = 1000;  // of one plant
 constexpr std::size_t exceptions_shown_max = 50;
 
 /// True when the text stands at the pointer; "*" is any item of a list.
@@ -29,6 +29,10 @@ bool stands_at(const json_value& state, std::string_view pointer, const std::str
   });
 }
 
+/// The last id shown of each list that has more, by "<section>/<plant>/<value>". A cursor is the
+/// same in the form of a query string.
+using view_cursor = std::map<std::string, std::string>;
+
 struct shown {
   timestamp changed;
   std::string json;
@@ -43,17 +47,23 @@ class view_walk : public std::enable_shared_from_this<view_walk> {
   void run(std::vector<std::string> plants) {
     plants_ = std::move(plants);
     sections_.resize(view_.sections.size());
-    open_ = 1;
+    const auto cursor = parse_target("/v1?" + std::string(call_->target.get("cursor")));
+    if (!cursor ||
+        std::ranges::any_of(cursor->query, [](const auto& one) { return one.second.empty(); }))
+      return call_->fail({"cursor.invalid", "The cursor is not the `next` of an earlier page."});
+    after_.insert(cursor->query.begin(), cursor->query.end());
+    const auto reads = std::make_shared<read_group>(g_, call_);
     for (const auto& plant : plants_) {
-      for (std::size_t i = 0; i < view_.sections.size(); ++i) read(plant, i);
-      if (view_.exceptions) read_exceptions(plant);
+      for (std::size_t i = 0; i < view_.sections.size(); ++i) read(*reads, plant, i);
+      if (view_.exceptions) reads->exceptions(plant, [this](const exception_view& x) { take(x); });
     }
-    settle({});
+    reads->run([self = shared_from_this()] { self->answer(); });
   }
 
  private:
   struct section {
     std::vector<shown> items;
+    std::size_t total = 0;
     bool more = false;
   };
   struct waiting {
@@ -61,75 +71,57 @@ class view_walk : public std::enable_shared_from_this<view_walk> {
     timestamp oldest;
   };
 
-  void read(const std::string& plant, std::size_t i) {
+  void read(read_group& reads, const std::string& plant, std::size_t i) {
     const auto& s = view_.sections[i];
     for (const auto value : s.values) {
-      list_query q;
-      q.plant = plant;
-      q.kind = s.kind;
+      const auto list = std::string(s.name) + '/' + plant + '/' + std::string(value);
+      list_query q{plant, std::string(s.kind), {}, {}};
       q.filters.emplace_back(s.field, value);
-      q.limit = view_items_max;
-      ++open_;
-      g_.engine.list(std::move(q), on_thread_of<list_page>(call_, [self = shared_from_this(),
-                                                                   i](result<list_page> page) {
-                       if (page) self->take(i, *page);
-                       self->settle(page ? error{} : page.error());
-                     }));
+      reads.list(std::move(q), [this, i, list](const actor_view& v) { take(i, list, v); });
     }
   }
 
-  void read_exceptions(const std::string& plant) {
-    ++open_;
-    g_.engine.exceptions(
-        plant, {}, {}, exceptions_read_max,
-        on_thread_of<std::vector<exception_view>>(
-            call_, [self = shared_from_this()](result<std::vector<exception_view>> found) {
-              if (found) self->take(*found);
-              self->settle(found ? error{} : found.error());
-            }));
+  [[nodiscard]] json_value state_of(const view_section& s, const actor_view& v) const {
+    std::string text;
+    table_to_json(g_.model, g_.model.kind(s.kind)->state, v.state, text);
+    auto state = json_value::parse(text, 2 * json_depth_max);
+    return state ? std::move(*state) : json_value();
   }
 
-  void take(std::size_t i, const list_page& page) {
+  void take(std::size_t i, const std::string& list, const actor_view& v) {
     const auto& s = view_.sections[i];
-    const auto& kind = *g_.model.kind(s.kind);
+    if (!s.where.empty() && !stands_at(state_of(s, v), s.where, work_center_)) return;
+    if (s.where.empty() && !work_center_.empty() && v.where.id != work_center_) return;
     auto& out = sections_[i];
-    out.more = out.more || !page.next.empty();
-    for (const auto& v : page.items) {
-      std::string text;
-      table_to_json(g_.model, kind.state, v.state, text);
-      const auto state = json_value::parse(text, 2 * json_depth_max);
-      if (!state) continue;
-      if (!s.where.empty() && !stands_at(*state, s.where, work_center_)) continue;
-      if (s.where.empty() && !work_center_.empty() && v.where.id != work_center_) continue;
-      auto& one = out.items.emplace_back();
-      one.changed = v.stamp;
-      json_object o(one.json);
-      o.text("address", v.where.to_string()).number("sequence", v.sequence);
-      o.when("changed_at", v.stamp);
-      for (const auto member : s.shows)
-        if (const auto* found = state->find(member)) found->dump_to(o.key(member));
+    ++out.total;
+    if (!after_.empty() && (!after_.contains(list) || v.where.id <= after_.at(list))) return;
+    auto& ids = listed_[list];
+    if (ids.size() == view_items_max) {
+      out.more = true;
+      next_[list] = ids.back();
+      return;
     }
+    ids.push_back(v.where.id);
+    const auto state = state_of(s, v);
+    auto& one = out.items.emplace_back();
+    one.changed = v.stamp;
+    json_object o(one.json);
+    o.text("address", v.where.to_string()).number("sequence", v.sequence);
+    o.when("changed_at", v.stamp);
+    for (const auto member : s.shows)
+      if (const auto* found = state.find(member)) found->dump_to(o.key(member));
   }
 
-  void take(const std::vector<exception_view>& found) {
-    more_exceptions_ = more_exceptions_ || found.size() == exceptions_read_max;
-    for (const auto& x : found) {
-      auto& w = by_code_[x.code];
-      ++w.count;
-      if (!w.oldest.given() || x.raised_at < w.oldest) w.oldest = x.raised_at;
-      auto& one = exceptions_.emplace_back();
-      one.changed = x.raised_at;
-      json_object o(one.json);
-      o.text("id", public_exception_id(x.plant, x.id)).text("actor", x.plant + '/' + x.actor);
-      o.text("code", x.code).some("reason", x.reason).text("command", x.command);
-      o.some("principal", x.principal).when("raised_at", x.raised_at);
-    }
-  }
-
-  void settle(const error& failed) {
-    if (!failed.code.empty() && failed_.code.empty()) failed_ = failed;
-    if (--open_ > 0) return;
-    failed_.code.empty() ? answer() : call_->fail(failed_);
+  void take(const exception_view& x) {
+    auto& w = by_code_[x.code];
+    ++w.count;
+    if (!w.oldest.given() || x.raised_at < w.oldest) w.oldest = x.raised_at;
+    auto& one = exceptions_.emplace_back();
+    one.changed = x.raised_at;
+    json_object o(one.json);
+    o.text("id", public_exception_id(x.plant, x.id)).text("actor", x.plant + '/' + x.actor);
+    o.text("code", x.code).some("reason", x.reason).text("command", x.command);
+    o.some("principal", x.principal).when("raised_at", x.raised_at);
   }
 
   void answer() {
@@ -144,6 +136,10 @@ class view_walk : public std::enable_shared_from_this<view_walk> {
       for (std::size_t i = 0; i < sections_.size(); ++i)
         write(view_.sections[i].name, sections_[i], o);
       if (view_.exceptions) write_exceptions(o);
+      std::string cursor;
+      for (const auto& [list, id] : next_)
+        cursor += (cursor.empty() ? "" : "&") + list + '=' + encode_segment(id);
+      o.some("next", cursor);
     }
     call_->json(200, std::move(out));
   }
@@ -153,7 +149,7 @@ class view_walk : public std::enable_shared_from_this<view_walk> {
     std::ranges::stable_sort(s.items,
                              [](const auto& a, const auto& b) { return a.changed > b.changed; });
     json_object x(o.key(name));
-    x.number("count", s.items.size()).flag("more", s.more);
+    x.number("count", s.items.size()).number("total", s.total).flag("more", s.more);
     json_array all(x.key("items"));
     for (const auto& one : s.items) all.next() += one.json;
   }
@@ -163,7 +159,7 @@ class view_walk : public std::enable_shared_from_this<view_walk> {
     std::ranges::stable_sort(exceptions_,
                              [](const auto& a, const auto& b) { return a.changed < b.changed; });
     json_object x(o.key("exceptions"));
-    x.number("count", exceptions_.size()).flag("more", more_exceptions_);
+    x.number("count", exceptions_.size()).flag("more", exceptions_.size() > exceptions_shown_max);
     {
       json_array all(x.key("by_code"));
       for (const auto& [code, w] : by_code_) {
@@ -185,9 +181,8 @@ class view_walk : public std::enable_shared_from_this<view_walk> {
   std::vector<section> sections_;
   std::vector<shown> exceptions_;
   std::map<std::string, waiting> by_code_;
-  bool more_exceptions_ = false;
-  std::size_t open_ = 0;
-  error failed_;
+  view_cursor after_, next_;
+  std::map<std::string, std::vector<std::string>> listed_;  // ids on this page, by list
 };
 
 }  // namespace

@@ -1,0 +1,168 @@
+// When in doubt a lot is included: a recall may list too much, but never too little.
+#include "actors/quality/recall_scope.hpp"
+
+#include <algorithm>
+
+#include "actors/common/row_keys.hpp"
+#include "cluster/decision.hpp"
+#include "schemas/production/batch_run_generated.h"
+#include "schemas/production/order_generated.h"
+
+namespace millrace::actors {
+namespace {
+
+using flow_type = parked_flow::type;
+
+template <class Consumption, class Production>
+bool read_report(parked_flow& out, std::string_view command, bytes_view body) {
+  if (command == "report-consumption") {
+    const auto c = unpack_table<Consumption>(body);
+    out.what = flow_type::consumption;
+    out.report = c.report;
+    out.material = c.material;
+    out.input = c.batch;
+    out.output = c.output_batch;
+    if constexpr (std::is_same_v<Consumption, millrace::order::ReportConsumptionT>) {
+      out.serials = c.serials;
+      out.output_serials = c.output_serials;
+    }
+    return true;
+  }
+  if (command != "report-production") return command.empty();
+  out.what = flow_type::production;
+  out.output = unpack_table<Production>(body).batch;
+  return true;
+}
+
+bool read_lot_fact(parked_flow& out, std::string_view id, std::string_view command,
+                   bytes_view body) {
+  if (command == "produce") {
+    out.what = flow_type::production;
+    out.order = unpack_table<millrace::batch::ProduceT>(body).order;
+    out.output = id;
+    return true;
+  }
+  out.input = id;
+  if (command != "consume") return command.empty() || command == "link-output";
+  const auto c = unpack_table<millrace::batch::ConsumeT>(body);
+  out.what = flow_type::consumption;
+  out.order = c.order;
+  out.report = c.report;
+  out.serials = c.serials;
+  out.output_serials = c.output_serials;
+  if (c.basis == millrace::batch::Basis::reported && c.outputs.size() == 1)
+    out.output = c.outputs[0];
+  return true;
+}
+
+class recall_scope {
+ public:
+  recall_scope(const genealogy_result& traced, const recall_orders& orders) : orders_(orders) {
+    for (const auto& n : traced.nodes) {
+      lots_.insert({n.plant, n.batch, n.serial});
+      materials_.insert(key_of(n.plant, n.material));
+    }
+    for (const auto& e : traced.edges) links_.insert(key_of(e.from_plant, e.order, e.report, e.to));
+  }
+
+  void add_consumption(const parked_flow& f) {
+    if (f.input.empty()) {
+      if (materials_.contains(key_of(f.plant, f.material)))
+        add_gap(f, "reports a consumption of " + f.material + " without a lot");
+      return;
+    }
+    if (!is_recalled(f.plant, f.input, f.serials)) return;
+    found.parked.push_back(&f);
+    consumers_.insert(key_of(f.plant, f.order));
+    const auto follow = [&](const std::string& output) {
+      if (links_.contains(key_of(f.plant, f.order, f.report, output))) return;
+      if (f.output_serials.empty()) add_lot({f.plant, output});
+      for (const auto& serial : f.output_serials) add_lot({f.plant, output, serial});
+    };
+    if (!f.output.empty()) return follow(f.output);
+    std::ranges::for_each(order_of(f).outputs, follow);
+  }
+
+  /// Call after all consumptions.
+  void add_other(const parked_flow& f) {
+    const auto& of = order_of(f);
+    const bool consumed = of.used_recalled_lot || consumers_.contains(key_of(f.plant, f.order));
+    const auto recalled = [&](const std::string& id) { return is_recalled(f.plant, id, {}); };
+    const bool may_backflush =
+        f.what != flow_type::production && std::ranges::any_of(of.set_aside, recalled);
+    if (!consumed && !may_backflush && !recalled(f.input)) return;
+    if (!f.output.empty()) add_lot({f.plant, f.output});
+    if (f.what == flow_type::unreadable) return add_gap(f, "may hide a link between lots");
+    if (may_backflush) return add_gap(f, "may backflush a recalled lot");
+    if (f.what == flow_type::production && f.output.empty())
+      return add_gap(f, "reports a production without a lot");
+    found.parked.push_back(&f);
+  }
+
+  recall_additions found;
+
+ private:
+  [[nodiscard]] bool is_recalled(const std::string& site, const std::string& id,
+                                 const std::vector<std::string>& units) const {
+    const auto first = lots_.lower_bound({site, id});
+    if (first == lots_.end() || first->plant != site || first->batch != id) return false;
+    return first->serial.empty() || units.empty() ||
+           std::ranges::any_of(units, [&](const std::string& one) {
+             return lots_.contains({site, id, one});
+           });
+  }
+  [[nodiscard]] const order_lots& order_of(const parked_flow& f) const {
+    return orders_.at({f.plant, f.order});
+  }
+  void add_lot(const lot_id& id) {
+    if (!lots_.contains(id) && !lots_.contains({id.plant, id.batch})) found.lots.insert(id);
+  }
+  void add_gap(const parked_flow& f, const std::string& why) {
+    found.parked.push_back(&f);
+    found.gaps.push_back("exception " + f.exception + ' ' + why);
+  }
+
+  const recall_orders& orders_;
+  std::set<lot_id> lots_;
+  std::set<std::string> materials_, links_, consumers_;
+};
+
+}  // namespace
+
+std::optional<parked_flow> parked_flow_of(std::string_view actor, std::string_view command,
+                                          bytes_view body) {
+  const auto [kind_name, id] = split_local(actor);
+  if (body.empty()) command = {};
+  parked_flow out;
+  bool matters = false;
+  if (kind_name == "batch") {
+    matters = read_lot_fact(out, id, command, body);
+  } else if (kind_name == "batch_run") {
+    out.run = id;
+    matters = read_report<millrace::batch_run::ReportConsumptionT,
+                          millrace::batch_run::ReportProductionT>(out, command, body);
+  } else if (kind_name == "order" && command == "confirm-operation") {
+    out.order = id;
+    out.what = flow_type::confirmation;
+    out.output = unpack_table<millrace::order::ConfirmOperationT>(body).output_batch;
+    matters = true;
+  } else if (kind_name == "order") {
+    out.order = id;
+    matters = read_report<millrace::order::ReportConsumptionT, millrace::order::ReportProductionT>(
+        out, command, body);
+  }
+  return matters ? std::optional(std::move(out)) : std::nullopt;
+}
+
+recall_additions additions_to(const genealogy_result& traced,
+                              const std::vector<parked_flow>& parked, const recall_orders& orders) {
+  if (parked.empty()) return {};
+  recall_scope scope(traced, orders);
+  for (const auto& f : parked)
+    if (f.what == flow_type::consumption) scope.add_consumption(f);
+  for (const auto& f : parked)
+    if (f.what != flow_type::consumption) scope.add_other(f);
+  return std::move(scope.found);
+}
+
+}  // namespace millrace::actors

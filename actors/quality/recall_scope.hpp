@@ -1,0 +1,45 @@
+// What parked reports add to a recall. Material was used and made whether or not the report could
+// be posted, so the recall follows it, or says why it cannot. Pure.
+#pragma once
+
+#include <map>
+#include <set>
+
+#include "actors/inventory/genealogy.hpp"
+#include "cluster/address.hpp"
+
+namespace millrace::actors {
+
+/// An exception, reduced to what it says about the flow of material.
+struct parked_flow {
+  enum class type { consumption, production, confirmation, unreadable };
+  type what = type::unreadable;
+  std::string exception, plant;
+  std::string order, run;  // a batch run's report names no order: the caller looks it up
+  std::string report, material, input, output;
+  std::vector<std::string> serials, output_serials;
+};
+
+/// nullopt if the command has no bearing on genealogy. `actor` is "kind/id".
+[[nodiscard]] std::optional<parked_flow> parked_flow_of(std::string_view actor,
+                                                        std::string_view command, bytes_view body);
+
+struct order_lots {
+  bool used_recalled_lot = false;
+  std::set<std::string> outputs, set_aside;
+};
+/// By plant and order.
+using recall_orders = std::map<std::pair<std::string, std::string>, order_lots>;
+
+struct recall_additions {
+  std::set<lot_id> lots;                   // not yet in the genealogy
+  std::vector<const parked_flow*> parked;  // that concern the recall
+  std::vector<std::string> gaps;
+};
+
+/// `orders` must have the orders of `parked` and those that consumed a lot of `traced`.
+[[nodiscard]] recall_additions additions_to(const genealogy_result& traced,
+                                            const std::vector<parked_flow>& parked,
+                                            const recall_orders& orders);
+
+}  // namespace millrace::actors

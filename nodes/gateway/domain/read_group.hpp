@@ -1,0 +1,52 @@
+// A set of engine reads that belong to one request. Lists and rows are read to their end, page by
+// page, so that no view mistakes a first page for everything.
+#pragma once
+
+#include <deque>
+#include <set>
+
+#include "nodes/gateway/core.hpp"
+
+namespace millrace::gateway {
+
+/// Everything runs on the call's thread. Visitors may add further reads. An actor that does not
+/// exist is not visited; any other error fails the call, and no callback runs after it.
+class read_group : public std::enable_shared_from_this<read_group> {
+ public:
+  template <class T>
+  using visitor = std::function<void(const T&)>;
+
+  /// Plants that cannot respond are added to `unavailable`, if given, instead of failing the call.
+  read_group(core& g, call_ptr c, std::set<std::string>* unavailable = nullptr)
+      : g_(g), call_(std::move(c)), unavailable_(unavailable) {}
+
+  void actor(const address& where, visitor<actor_view> visit);
+  /// `enough`, if given, is asked after each page.
+  void list(list_query query, visitor<actor_view> visit, std::function<bool()> enough = {});
+  /// The rows whose keys start with `prefix` and are longer.
+  void rows(const address& where, const std::string& table, const std::string& prefix,
+            visitor<row_view> visit);
+  void exceptions(const std::string& plant, visitor<exception_view> visit,
+                  const std::string& after = {});
+
+  /// Starts the reads. `then` is kept until all have ended, so it can own the visitors' data.
+  void run(std::function<void()> then);
+
+ private:
+  struct row_scan;
+  template <class T>
+  void enqueue(const std::string& plant, std::function<void(done<T>)> start, visitor<T> take);
+  void next_rows(const std::shared_ptr<row_scan>& scan);
+  void note(const std::string& plant, const error& failure);
+  void pump();
+
+  core& g_;
+  call_ptr call_;
+  std::set<std::string>* unavailable_;
+  std::deque<std::function<void()>> waiting_;
+  std::size_t running_ = 0;
+  std::function<void()> then_;
+  bool failed_ = false;
+};
+
+}  // namespace millrace::gateway
