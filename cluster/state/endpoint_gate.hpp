@@ -124,6 +124,7 @@ class endpoint_gate {
   /// A maintenance window: what was filed before its end leaves at `drain_per_s` then, 0 = at once.
   void maintain(timestamp until, std::string reason, std::uint32_t drain_per_s) {
     pause(until, std::move(reason));
+    throttled_until_ = {};  // the operator overrules Retry-After
     window_end_ = until;
     drain_per_s_ = drain_per_s;
     drain_ = token_bucket(drain_per_s, 1 + drain_per_s / 10.0);  // a late wake-up makes up for it

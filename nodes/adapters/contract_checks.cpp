@@ -41,8 +41,8 @@ attempt_result deliver_once(output& out, const attempt& a) {
 attempt_result deliver_with_retries(output& out, attempt a) {
   for (int left = contract_attempts_max;; ++a.attempt) {
     auto r = deliver_once(out, a);
+    r.unknown = a.may_repeat |= r.unknown;
     if (r.what != attempt_result::verdict::retry || --left == 0) return r;
-    a.may_repeat |= r.unknown;
     std::this_thread::sleep_for(contract_retry_pause);
   }
 }
@@ -50,6 +50,7 @@ attempt_result deliver_with_retries(output& out, attempt a) {
 check_result booking_check(std::string name, const attempt_result& r) {
   using enum check_result::verdict;
   if (r.what != attempt_result::verdict::acknowledged) return {std::move(name), failed, r.detail};
+  if (r.pending) return {std::move(name), skipped, "Accepted, but not confirmed."};
   return {std::move(name), passed, r.document.empty() ? "" : "Document " + r.document + '.'};
 }
 
@@ -101,15 +102,16 @@ std::vector<check_result> writing_checks(const connector& protocol, const endpoi
              "The test hold cannot be sent: " + shown.error().detail}};
   const auto first = deliver_with_retries(out, place);
   std::vector checks{booking_check("delivery", first)};
-  if (first.what != attempt_result::verdict::acknowledged) {
-    checks.back().detail += " (check whether hold " + place.correlation + " exists in the system)";
-    return checks;
-  }
+  const bool accepted = first.what == attempt_result::verdict::acknowledged;
+  if (!accepted && !first.unknown) return checks;
+  if (!accepted)
+    checks.back().detail += " (check that hold " + place.correlation + " does not remain)";
   auto repeat = place;
   repeat.may_repeat = true;
   repeat.repeat_age_ms = UINT32_MAX;
-  checks.push_back(
-      repeat_check("duplicate after a lost response", first, deliver_with_retries(out, repeat)));
+  if (accepted)
+    checks.push_back(
+        repeat_check("duplicate after a lost response", first, deliver_with_retries(out, repeat)));
   // Further repeats could leave the lot blocked in a system that does not recognise them.
   const bool safe = checks.back().what == check_result::verdict::passed;
   if (safe) {

@@ -160,7 +160,8 @@ class Outcomes(unittest.TestCase):
         self.confirm()
         eventually("the outcome is unknown", lambda: self.posting().get("outcome_unknown"))
         self.assertEqual(self.posting()["status"], "sent")
-        self.assertEqual(self.cluster.command("erp", self.plant, "production-confirmations/1/correct", REPORT | {"reason": "x"}).status, 409)
+        correction = self.cluster.command("erp", self.plant, "production-confirmations/1/correct", REPORT | {"reason": "x"})
+        self.assertIn("may have booked", correction.json["detail"])
         self.must("erp", "production-confirmations/1/report-posting", REPORT | {"status": "posted", "document": "D-9"})
         self.assertEqual((self.posting()["document"], self.outbox("dead")), ("D-9", 0))
 

@@ -236,6 +236,7 @@ BOOST_AUTO_TEST_CASE(only_an_empty_lookup_allows_a_resend) {
   BOOST_TEST(read(200, R"({"items":[{"number":7}]})").value().document == "7");
   BOOST_TEST(!read(200, R"({"items":[],"count":0})"));
   BOOST_TEST(!read(404, ""));
+  BOOST_TEST(read(404, "<html>").value().what == verdict::retry);
   for (const auto* unclear :
        {"<html>", R"({"items":[{"no":7}]})", R"({"value":[]})", R"({"items":[],"error":"busy"})"})
     BOOST_TEST(read(200, unclear).value().what == verdict::retry, unclear);

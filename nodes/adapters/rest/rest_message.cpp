@@ -213,7 +213,9 @@ attempt_result verdict_of(const rest_answer& answer, const mapped_request& reque
 
 std::optional<attempt_result> verdict_of_lookup(const rest_answer& answer,
                                                 const mapped_request& request) {
-  if (answer.status == 404 || answer.status == 204) return std::nullopt;
+  // A 404 page comes from a gateway or a wrong path and says nothing about the booking.
+  if (answer.status == 204 || (answer.status == 404 && !answer.body.starts_with('<')))
+    return std::nullopt;
   const std::string_view pointer = request.lookup.document_pointer;
   auto out = verdict_of(answer, pointer);
   if (out.what == attempt_result::verdict::acknowledged) {
