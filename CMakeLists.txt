@@ -37,6 +37,8 @@ find_package(CLI11 REQUIRED)
 find_package(tomlplusplus REQUIRED)
 pkg_check_modules(LMDB REQUIRED IMPORTED_TARGET lmdb)
 pkg_check_modules(ZMQ REQUIRED IMPORTED_TARGET libzmq)
+# These name only ZeroMQ's own dependencies, and differ between the first and second CMake run, which forces a rebuild.
+set_target_properties(PkgConfig::ZMQ PROPERTIES INTERFACE_INCLUDE_DIRECTORIES "" INTERFACE_COMPILE_OPTIONS "")
 find_library(RAFT_LIBRARY NAMES libraft.a REQUIRED)
 find_path(RAFT_INCLUDE raft.h REQUIRED)
 

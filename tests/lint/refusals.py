@@ -13,6 +13,7 @@ KIND = re.compile(r'\(kind:"(\w+)"')
 ENUM = re.compile(r"^enum Refusal\b[^{]*\{(.*?)^\}", re.S | re.M)
 VALUE = re.compile(r"^\s*(\w+)\s*=\s*\d+", re.M)
 CODE = re.compile(r'"([a-z][a-z_0-9]*\.[a-z][a-z_0-9]*)"')
+ERROR = re.compile(r"error\{\s*" + CODE.pattern)  # for sources in which another system's names look like codes
 COMMENT = re.compile(r"(?:^|\s)//.*$|^#include.*$", re.M)
 RULE = re.compile(r'(?:rule_entry\{|approval_rule\(|alone_rule\()\s*"([^"]+)"')
 RETIRED = {
@@ -93,7 +94,7 @@ def main():
     answered, reasons, others = {}, {}, set()
     for path, text in texts.items():
         others |= set(RULE.findall(text) + ALARM.findall(text) + CODE.findall(" ".join(SAID.findall(text))))
-        for code in CODE.findall(text):
+        for code in (ERROR if "tryton" in path.parts else CODE).findall(text):
             answered.setdefault(code, path)
         for code in REASON.findall(text):
             reasons.setdefault(code, path)
