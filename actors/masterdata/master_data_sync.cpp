@@ -7,9 +7,12 @@
 #include <set>
 
 #include "actors/common/draft.hpp"
+#include "actors/common/paging.hpp"
 #include "actors/masterdata/material_master.hpp"
+#include "actors/masterdata/material_rows.hpp"
 #include "actors/masterdata/supplier.hpp"
 #include "actors/policy/rules.hpp"
+#include "cluster/feature_level.hpp"
 #include "schemas/maintenance/work_center_kind.hpp"
 
 namespace millrace::actors {
@@ -125,10 +128,10 @@ std::string tag_of(const std::string& plant, std::uint64_t version) {
 
 /// A plant that makes something needs the work centers of its routing as well, as far as the
 /// enterprise has them.
-void join_work_centers(step& s, const millrace::material::StateT& material,
+void join_work_centers(step& s, const std::vector<millrace::material::RevisionT>& revisions,
                        const std::string& plant) {
   std::set<std::string> named;
-  for (const auto& revision : material.revisions)
+  for (const auto& revision : revisions)
     for (const auto& operation : revision.routing) named.insert(operation.work_center);
   ms::JoinedT joined;
   joined.plant = plant;
@@ -137,16 +140,24 @@ void join_work_centers(step& s, const millrace::material::StateT& material,
       s.d.tell<ms::schema>("work_center~" + one, joined);
 }
 
-std::uint64_t ask_material(step& s, std::string_view id, const std::string& plant) {
+/// `archived` names a revision that the plant has requested.
+std::uint64_t ask_material(step& s, std::string_view id, const std::string& plant,
+                           const std::string& archived = {}) {
   const auto* known = s.ctx.look_up<material>(id);
   if (known == nullptr) return 0;
   const auto* copy_there = find(s.next, plant);
   millrace::material::TakeMasterT copy;
   copy.version = std::max<std::uint64_t>(1, s.next.version);
   copy.master = materials::master_of(*known);
+  if (!archived.empty())
+    if (auto row = s.ctx.look_up_row<material::schema, millrace::material::RevisionRowT>(
+            id, archived_revisions, archived)) {
+      copy.archived = std::move(row->revision);
+      join_work_centers(s, {*copy.archived}, plant);
+    }
   s.d.ask<millrace::material::schema>(id, copy, tag_of(plant, copy.version), Lane::release, plant);
-  if (copy_there == nullptr || copy_there->asked_version < copy.version)
-    join_work_centers(s, *known, plant);
+  if (copy_there == nullptr || copy_there->version < copy.version)
+    join_work_centers(s, known->revisions, plant);
   return copy.version;
 }
 
@@ -185,8 +196,21 @@ std::uint64_t ask(step& s, const std::string& plant) {
   return kind == "work_center" ? ask_work_center(s, id, plant) : ask_supplier(s, id, plant);
 }
 
+/// Whether copies for all plants would be too much for one decision.
+bool is_bulky(step& s) {
+  constexpr std::size_t pages_max = 10;
+  const auto [kind, id] = object_of(s.ctx.id());
+  const auto* known = kind == "material" ? s.ctx.look_up<material>(id) : nullptr;
+  if (known == nullptr || !in_force(s.ctx, feature::plant_data)) return false;
+  auto lines = materials::line_count(known->revisions) + known->revisions.size();
+  for (const auto& plan : known->plans) lines += plan.characteristics.size();
+  return lines * s.next.plants.size() > pages_max * page_size(s.ctx);
+}
+
 bool send(step& s, const std::string& plant) {
-  const auto version = ask(s, plant);
+  const bool later = is_bulky(s);
+  if (later) s.d.continue_with("copy", plant, Lane::release);
+  const auto version = later ? std::max<std::uint64_t>(1, s.next.version) : ask(s, plant);
   if (version == 0) return false;
   ms::CopySentT event;
   event.plant = plant;
@@ -319,11 +343,26 @@ decision<master_data_sync::schema> master_data_sync::on_answer(const schema::sta
     s.emit(std::move(event));
     return s.done();
   }
+  const auto [kind, id] = syncs::object_of(ctx.id());
+  if (const auto wanted = kind == "material"
+                              ? a.event<material::schema, millrace::material::RevisionRequestedT>()
+                              : std::nullopt) {
+    if (version >= copy->asked_version) syncs::ask_material(s, id, plant, wanted->revision);
+    return s.done();
+  }
   millrace::master_data_sync::CopyConfirmedT event;
   event.plant = plant;
   event.version = std::max<std::uint64_t>(1, version);
   event.gap = !a.events->empty() && copy->version >= event.version;
   s.emit(std::move(event));
+  return s.done();
+}
+
+decision<master_data_sync::schema> master_data_sync::on_continue(const schema::state& state,
+                                                                 const continuation& c,
+                                                                 context& ctx) {
+  syncs::step s{ctx, state, {}};
+  if (syncs::find(s.next, c.cursor) != nullptr) syncs::ask(s, std::string(c.cursor));
   return s.done();
 }
 

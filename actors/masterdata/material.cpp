@@ -7,9 +7,12 @@
 #include <memory>
 
 #include "actors/common/duration.hpp"
+#include "actors/common/paging.hpp"
 #include "actors/common/waiters.hpp"
 #include "actors/masterdata/material_master.hpp"
 #include "actors/masterdata/material_owners.hpp"
+#include "actors/masterdata/material_rows.hpp"
+#include "cluster/feature_level.hpp"
 
 namespace millrace::actors {
 
@@ -18,7 +21,15 @@ namespace {
 using namespace millrace::material;  // the kind's own tables; this file has no others
 using made = decision<schema>;
 
-constexpr std::size_t revisions_max = 32;
+constexpr std::size_t revisions_max = 1'000;
+constexpr std::size_t revisions_max_level_2 = 32;
+constexpr std::size_t state_pages_max =
+    20;  // of routing and component lines; then revisions are archived
+
+/// A new material has no lots from below feature level 3.
+bool starts_indexed(const StateT& state, const context& ctx) {
+  return state.base_unit.empty() && in_force(ctx, feature::plant_data);
+}
 
 std::unique_ptr<decimal> copy(const std::unique_ptr<decimal>& value) {
   return value ? std::make_unique<decimal>(*value) : nullptr;
@@ -83,15 +94,25 @@ RevisionT revision_of(const DefineT& c, timestamp now) {
 
 made define(const StateT& state, const DefineT& asked, context& ctx) {
   auto c = asked;
+  if (auto kept =
+          c.keep_structure ? materials::whole_revision(state, c.revision, ctx) : std::nullopt) {
+    c.routing = std::move(kept->routing);
+    c.components = std::move(kept->components);
+    c.base_quantity = kept->base_quantity;
+    c.effective_from = kept->effective_from;
+    c.effective_to = kept->effective_to;
+  }
   if (auto no = materials::keep_owned(state, c, ctx)) return std::move(*no);
   if (ctx.sequence() != 0 && state.base_unit != c.base_unit)
     return made::refuse(Refusal::base_unit_fixed,
                         "The base unit is " + state.base_unit + " and stock is kept in it.");
   const bool known =
       std::ranges::any_of(state.revisions, [&](const auto& r) { return r.revision == c.revision; });
-  if (!known && state.revisions.size() >= revisions_max)
+  const bool archives = in_force(ctx, feature::plant_data);
+  const auto limit = archives ? revisions_max : revisions_max_level_2;
+  if (!known && state.revisions.size() >= limit)
     return made::refuse(Refusal::revisions_full,
-                        "At most " + std::to_string(revisions_max) + " revisions are kept.");
+                        "At most " + std::to_string(limit) + " revisions are kept.");
   if (auto bad = check_routing(c)) return std::move(*bad);
   if (auto bad = check_components(c, ctx.id())) return std::move(*bad);
   if (auto bad = check_conversions(c.conversions)) return std::move(*bad);
@@ -110,6 +131,11 @@ made define(const StateT& state, const DefineT& asked, context& ctx) {
   event.group = c.group;
   event.erp_id = c.erp_id;
   event.local = c.local || state.local;  // until it is adopted
+  event.lots_indexed = starts_indexed(state, ctx);
+  event.archive_others =
+      archives && !state.revisions.empty() &&
+      materials::line_count(state.revisions) + c.routing.size() + c.components.size() >
+          state_pages_max * page_size(ctx);
   d.emit(std::move(event));
   tell_waiters(d, state, {}, "revision");
   return d;
@@ -214,13 +240,28 @@ made await_change(const StateT& state, const AwaitChangeT& c) {
   return d;
 }
 
-made stock_changed(const StateT& state, const StockChangedT& c) {
+made stock_changed(const StateT& state, const StockChangedT& c, context& ctx) {
+  if (c.index_lots) return materials::start_indexing(state, ctx);
   made d;
   tell_waiters(d, state, c.batch, "stock");
   return d;
 }
 
-void take_definition(StateT& state, const DefinedT& e) {
+void drop_revision(StateT& state, const std::string& name, evolution& evo) {
+  const auto found = std::ranges::find(state.revisions, name, &RevisionT::revision);
+  if (found == state.revisions.end()) return;
+  if (found->archived) evo.erase_row(archived_revisions, name);
+  state.revisions.erase(found);
+}
+
+result<void> take_archived(const RevisionArchivedT& e, evolution& evo) {
+  if (!e.revision) return error{"kind.fault", "RevisionArchived without a revision"};
+  auto revision = *e.revision;
+  materials::archive(revision, evo);
+  return {};
+}
+
+void take_definition(StateT& state, const DefinedT& e, evolution& evo) {
   state.base_unit = e.base_unit;
   state.revision = e.revision->revision;
   state.description = e.description;
@@ -235,7 +276,10 @@ void take_definition(StateT& state, const DefinedT& e) {
   state.erp_id = e.erp_id;
   state.local = e.local;
   state.obsolete = false;
-  std::erase_if(state.revisions, [&](const auto& r) { return r.revision == e.revision->revision; });
+  state.lots_indexed |= e.lots_indexed;
+  drop_revision(state, e.revision->revision, evo);
+  if (e.archive_others)
+    for (auto& one : state.revisions) materials::archive(one, evo);
   state.revisions.push_back(*e.revision);
 }
 
@@ -267,25 +311,14 @@ std::optional<made> decide_on_master(const StateT& state, const CommandUnion& co
   return std::nullopt;
 }
 
-made note_serials(const NoteSerialsT& c) {
-  SerialsNotedT event;
-  event.batch = c.batch;
-  event.serials = c.serials;
+made take_master(const StateT& state, const TakeMasterT& c, context& ctx) {
+  auto taken = materials::take_master(state, c);
+  if (taken.events.empty()) return taken;
   made d;
-  d.emit(std::move(event));
-  return d;
-}
-
-void serials_noted(const SerialsNotedT& e, evolution& evo) {
-  SerialRowT row;
-  row.batch = e.batch;
-  row.at = evo.stamp();
-  for (const auto& serial : e.serials) evo.put_row("serials", serial, row);
-}
-
-made take_master(const StateT& state, const TakeMasterT& c) {
-  auto d = materials::take_master(state, c);
-  if (!d.events.empty()) tell_waiters(d, state, {}, "master");
+  if (materials::fetch_archived(d, state, c, ctx)) return d;
+  taken.events.front().AsMasterTaken()->lots_indexed = starts_indexed(state, ctx);
+  d.events.push_back(std::move(taken.events.front()));
+  tell_waiters(d, state, {}, "master");
   return d;
 }
 
@@ -304,13 +337,13 @@ decision<material::schema> material::decide(const schema::state& state,
     case Command::AwaitChange:
       return await_change(state, *command.AsAwaitChange());
     case Command::StockChanged:
-      return stock_changed(state, *command.AsStockChanged());
+      return stock_changed(state, *command.AsStockChanged(), ctx);
     case Command::TakeMaster:
-      return take_master(state, *command.AsTakeMaster());
+      return take_master(state, *command.AsTakeMaster(), ctx);
     case Command::Adopt:
       return materials::adopt(state);
     case Command::NoteSerials:
-      return note_serials(*command.AsNoteSerials());
+      return materials::note_serials(*command.AsNoteSerials(), ctx);
     case Command::Define:
     case Command::SetInspectionPlan:
     case Command::WithdrawInspectionPlan:
@@ -323,8 +356,9 @@ decision<material::schema> material::decide(const schema::state& state,
   return made::fault("a command without a type");
 }
 
-decision<material::schema> material::on_answer(const schema::state&, const answer&, context&) {
-  return made::fault("an answer to no question");
+decision<material::schema> material::on_answer(const schema::state&, const answer& a,
+                                               context& ctx) {
+  return materials::index_lots(a, ctx);
 }
 
 result<void> material::evolve(schema::state& state, const schema::event& event, evolution& evo) {
@@ -332,17 +366,18 @@ result<void> material::evolve(schema::state& state, const schema::event& event, 
     case Event::MasterTaken:
       if (!event.AsMasterTaken()->master)
         return error{"kind.fault", "MasterTaken without a master"};
+      materials::follow_archive(state, *event.AsMasterTaken()->master, evo);
       materials::apply_master(state, *event.AsMasterTaken());
       return {};
     case Event::Adopted:
       state.local = false;
       return {};
     case Event::SerialsNoted:
-      serials_noted(*event.AsSerialsNoted(), evo);
+      materials::serials_noted(*event.AsSerialsNoted(), evo);
       return {};
     case Event::Defined:
       if (!event.AsDefined()->revision) return error{"kind.fault", "Defined without a revision"};
-      take_definition(state, *event.AsDefined());
+      take_definition(state, *event.AsDefined(), evo);
       return {};
     case Event::InspectionPlanSet: {
       const auto* plan = event.AsInspectionPlanSet()->plan.get();
@@ -362,9 +397,7 @@ result<void> material::evolve(schema::state& state, const schema::event& event, 
       state.conversions = event.AsConversionsSet()->conversions;
       return {};
     case Event::RevisionRetired:
-      std::erase_if(state.revisions, [&](const auto& r) {
-        return r.revision == event.AsRevisionRetired()->revision;
-      });
+      drop_revision(state, event.AsRevisionRetired()->revision, evo);
       return {};
     case Event::PlantDataSet:
       state.location = event.AsPlantDataSet()->location;
@@ -379,8 +412,13 @@ result<void> material::evolve(schema::state& state, const schema::event& event, 
       state.waiters.clear();
       return {};
     case Event::RevisionRequested:
+      return {};
     case Event::RevisionArchived:
+      return take_archived(*event.AsRevisionArchived(), evo);
     case Event::LotsIndexed:
+      state.lots_indexed = event.AsLotsIndexed()->finished;
+      state.indexing = !state.lots_indexed;
+      return {};
     case Event::NONE:
       break;
   }

@@ -46,6 +46,7 @@ void apply_master(mt::StateT& state, const mt::MasterTakenT& e) {
   copy_owned(state, *e.master);
   state.master_version = e.version;
   state.local = false;
+  state.lots_indexed |= e.lots_indexed;
 }
 
 std::optional<made> masters_business(const mt::StateT& state, const context& ctx) {

@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 
+#include "actors/masterdata/material_rows.hpp"
 #include "actors/policy/keep_owned.hpp"
 
 namespace millrace::actors::materials {
@@ -49,11 +50,10 @@ constexpr std::array fields{
 };
 
 /// The material as a definition of that revision would say it.
-mt::DefineT present(const mt::StateT& state, const std::string& revision) {
+mt::DefineT present(const mt::StateT& state, const std::string& revision, context& ctx) {
   mt::DefineT out;
-  const auto* r = find_revision(state, revision);
-  if (r == nullptr) r = find_revision(state, state.revision);
-  if (r == nullptr) return out;
+  const auto r = whole_revision(state, revision, ctx);
+  if (!r) return out;
   out.description = state.description;
   out.routing = r->routing;
   out.components = r->components;
@@ -81,7 +81,7 @@ std::optional<made> foreign_write(context& ctx, std::string_view field) {
 std::optional<made> keep_owned(const mt::StateT& state, mt::DefineT& c, context& ctx) {
   if (c.revision != state.revision)
     if (auto no = foreign_write(ctx, "revision")) return no;
-  return actors::keep_owned<mt::schema>(ctx, fields, present(state, c.revision), c);
+  return actors::keep_owned<mt::schema>(ctx, fields, present(state, c.revision, ctx), c);
 }
 
 }  // namespace millrace::actors::materials

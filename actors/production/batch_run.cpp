@@ -69,7 +69,7 @@ std::optional<made> answered(const br::StateT& state, std::string_view what,
   }
   if (state.closed)
     return made::park(br::Refusal::closed, "The record is closed; quality can open it again.");
-  if (state.entries >= entries_max)
+  if (state.entries >= entries_max && !in_force(ctx, feature::plant_data))
     return made::park(br::Refusal::too_large, "The record has its most entries.");
   return std::nullopt;
 }

@@ -90,8 +90,7 @@ made report_phase(const br::StateT& state, const br::ReportPhaseT& c, context& c
   made d;
   d.emit(std::move(event));
   const bool reached = phase->milestone && c.status == br::PhaseStatus::completed &&
-                       phase->status != br::PhaseStatus::completed &&
-                       state.milestones.size() < milestones_max;
+                       phase->status != br::PhaseStatus::completed;
   if (reached) {
     br::MilestoneReachedT milestone;
     milestone.milestone = c.phase;
@@ -108,7 +107,7 @@ made report_parameter(const br::StateT& state, const br::ReportParameterT& c, co
     return made::refuse(br::Refusal::value_missing, "A set or an actual value is needed.");
   const auto* known = find_parameter(state, c.parameter, c.phase);
   if (auto bad = wrong_unit(known, c.unit)) return std::move(*bad);
-  if (known == nullptr && state.parameters.size() >= parameters_max)
+  if (known == nullptr && state.parameters.size() >= list_limit(ctx, parameters_max))
     return made::park(br::Refusal::too_large, "The run has its most parameters.");
   br::ParameterReportedT event;
   event.report = c.report;
@@ -169,7 +168,7 @@ made assess_deviation(const br::StateT& state, const br::AssessDeviationT& c, co
 made report_milestone(const br::StateT& state, const br::ReportMilestoneT& c, context& ctx) {
   const auto print = print_of(c);
   if (auto done = answered(state, "milestone", c.report, print, ctx)) return std::move(*done);
-  if (state.milestones.size() >= milestones_max)
+  if (state.milestones.size() >= list_limit(ctx, milestones_max))
     return made::park(br::Refusal::too_large, "The run has its most milestones.");
   br::MilestoneReachedT event;
   event.report = c.report;

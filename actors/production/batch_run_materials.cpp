@@ -46,9 +46,9 @@ made forward(const br::StateT& state, br::Movement movement, const CommandT& c,
   return d;
 }
 
-bool has_room(const std::vector<br::LotT>& lots, const std::string& batch,
-              const std::string& unit) {
-  return lots.size() < lots_max || std::ranges::any_of(lots, [&](const auto& l) {
+bool has_room(const std::vector<br::LotT>& lots, const std::string& batch, const std::string& unit,
+              const context& ctx) {
+  return lots.size() < list_limit(ctx, lots_max) || std::ranges::any_of(lots, [&](const auto& l) {
            return l.batch == batch && l.unit == unit;
          });
 }
@@ -73,7 +73,7 @@ made note_material(const br::StateT& state, const br::NoteMaterialT& c, context&
   if (state.closed)
     return made::park(br::Refusal::closed, "The record is closed; quality can open it again.");
   const auto& lots = c.movement == br::Movement::consumption ? state.inputs : state.outputs;
-  if (c.status == br::MaterialStatus::posted && !has_room(lots, c.batch, c.unit))
+  if (c.status == br::MaterialStatus::posted && !has_room(lots, c.batch, c.unit, ctx))
     return made::park(br::Refusal::too_large, "The run has its most lots.");
   br::MaterialNotedT event;
   event.report = c.report;

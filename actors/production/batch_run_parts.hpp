@@ -10,6 +10,7 @@
 #include "actors/common/print_of.hpp"
 #include "actors/production/batch_record.hpp"
 #include "actors/production/batch_run.hpp"
+#include "cluster/feature_level.hpp"
 
 namespace millrace::actors::run_parts {
 
@@ -20,6 +21,10 @@ inline constexpr std::size_t parameters_max = 500;
 inline constexpr std::size_t milestones_max = 200;
 inline constexpr std::size_t lots_max = 500;
 inline constexpr std::uint32_t entries_max = 100'000;
+/// The limit of a list in the state. `earlier` applies below feature level 3.
+[[nodiscard]] inline std::size_t list_limit(const context& ctx, std::size_t earlier) {
+  return in_force(ctx, feature::plant_data) ? 10'000 : earlier;
+}
 
 [[nodiscard]] std::string by_whom(const context& ctx, const std::string& person = {});
 [[nodiscard]] std::unique_ptr<decimal> copy(const std::unique_ptr<decimal>& value);

@@ -3,7 +3,11 @@
 #include "actors/production/order.hpp"
 
 #include <algorithm>
+#include <array>
+#include <charconv>
 
+#include "actors/common/paging.hpp"
+#include "actors/production/order_lots.hpp"
 #include "actors/production/order_parts.hpp"
 #include "actors/production/production_confirmation.hpp"
 
@@ -39,6 +43,38 @@ const po::ComponentT* find_component(const po::StateT& state, std::string_view m
   for (const auto& one : state.components)
     if (std::ranges::find(one.alternatives, material) != one.alternatives.end()) return &one;
   return nullptr;
+}
+
+bool stands_for(const po::ComponentT& component, const std::string& material_id) {
+  return component.material == material_id ||
+         std::ranges::find(component.alternatives, material_id) != component.alternatives.end();
+}
+
+std::uint32_t line_for(const po::StateT& state, const po::MovementT& m) {
+  if (m.line != 0) return m.line;
+  std::uint32_t line = 0;
+  std::array<bool, 6> best{};
+  for (std::uint32_t i = 0; i < state.components.size(); ++i) {
+    const auto& one = state.components[i];
+    if (!stands_for(one, m.material)) continue;
+    const bool flushed = one.issue == millrace::material::Issue::backflush_platform;
+    const auto open = one.planned - one.consumed;
+    const std::array fit{!m.operation.empty() && one.operation == m.operation,
+                         flushed == m.backflush || one.withdrawn.is_positive(),
+                         open.is_positive(),
+                         one.material == m.material,
+                         one.unit == m.unit && open == m.quantity,
+                         one.planned.is_positive()};
+    if (line != 0 && fit <= best) continue;
+    best = fit;
+    line = i + 1;
+  }
+  return line;
+}
+
+const po::ComponentT* component_for(const po::StateT& state, const po::MovementT& m) {
+  return m.line != 0 && m.line <= state.components.size() ? &state.components[m.line - 1]
+                                                          : find_component(state, m.material);
 }
 
 po::InputLotT input_of(const po::MovementT& m, decimal quantity, std::string_view unit) {
@@ -112,16 +148,24 @@ po::PostingStatus post_to_erp(made& d, const po::StateT& state, context& ctx,
 
 std::string code_of(po::Refusal why) { return "order." + po::schema::refusal_name(why); }
 
-bool is_date(std::string_view text) {
-  return text.empty() ||
-         (text.size() == 10 && timestamp::parse(std::string(text) + "T00:00:00Z").has_value());
+std::int64_t number_in(std::string_view text) {
+  std::int64_t number = 0;
+  std::from_chars(text.data(), text.data() + text.size(), number);
+  return number;
 }
 
-}  // namespace order_parts
+namespace {
 
-decision<order::schema> order::decide(const schema::state& state, const schema::command& command,
-                                      context& ctx) {
-  using namespace order_parts;
+/// Closes the lists in the state once they are long.
+made with_bounded_lists(made d, const po::StateT& state, context& ctx) {
+  if (d.events.empty() || !lists_outgrown(state, ctx)) return d;
+  d.emit(po::ListsFilledT());
+  if (state.movements_open > 0)
+    d.continue_with("resume/consumptions").continue_with("resume/productions");
+  return d;
+}
+
+made decide_command(const po::StateT& state, const po::CommandUnion& command, context& ctx) {
   using po::Command;
   switch (command.type) {
     case Command::ConfirmOperation:
@@ -165,7 +209,7 @@ decision<order::schema> order::decide(const schema::state& state, const schema::
     case Command::MarkReleaseEnded:
       return mark_release_ended(state, *command.AsMarkReleaseEnded());
     case Command::ConcludeChange:
-      return conclude_change(state, *command.AsConcludeChange());
+      return conclude_change(state, *command.AsConcludeChange(), ctx);
     case Command::ConcludeCancel:
       return conclude_cancel(state, *command.AsConcludeCancel(), ctx);
     case Command::MarkPosted:
@@ -182,15 +226,56 @@ decision<order::schema> order::decide(const schema::state& state, const schema::
   return made::fault("a command without a type");
 }
 
+}  // namespace
+}  // namespace order_parts
+
+decision<order::schema> order::decide(const schema::state& state, const schema::command& command,
+                                      context& ctx) {
+  using namespace order_parts;
+  return with_bounded_lists(decide_command(state, command, ctx), state, ctx);
+}
+
+decision<order::schema> order::on_continue(const schema::state& state, const continuation& c,
+                                           context& ctx) {
+  using namespace order_parts;
+  if (c.task == "recognise") return continue_recognition(c, ctx);
+  const auto [task, subject] = split_local(c.task);
+  if (task.starts_with("link_")) return continue_links(state, task, subject, c, ctx);
+  if (task == "resume") return resume_movements(state, subject, c, ctx);
+  if (task == "backflush")
+    return with_bounded_lists(continue_backflush(state, subject, c, ctx), state, ctx);
+  const auto row = ctx.row<po::ConfirmationT>("confirmations", subject);
+  if (task != "cancel" || !row) return made::fault("unknown continuation " + std::string(c.task));
+  made d;
+  take_backflush_back(d, *row, ctx, c.cursor);
+  if (!range_at(ctx, row->backflushed, c.cursor).more && c.origin.given()) d.settle(c.origin);
+  return d;
+}
+
+decision<order::schema> order::on_timer(const schema::state& state, std::string_view name,
+                                        context& ctx) {
+  return order_parts::search_again(state, split_local(name).second, ctx);
+}
+
+decision<order::schema> order::on_discarded(const schema::state&, const schema::command& command,
+                                            context& ctx) {
+  const auto* c = command.AsReportConsumption();
+  return c ? order_parts::discard_consumption(*c, ctx) : decision<schema>();
+}
+
 decision<order::schema> order::on_answer(const schema::state& state, const answer& a,
                                          context& ctx) {
   using namespace order_parts;
   if (a.tag == "release") return on_release_answer(state, a);
   const auto slash = a.tag.find('/');
   const auto prefix = a.tag.substr(0, slash);
+  const auto subject = a.tag.substr(slash + 1);
+  if (prefix == "serials") return on_serials_claimed(state, subject, a, ctx);
+  if (prefix == "lots") return on_lots_found(state, subject, a, ctx);
+  if (prefix == "reserve") return on_lot_reserved(state, subject, a, ctx);
   for (const auto kind : po::EnumValuesReportKind())
     if (prefix == po::EnumNameReportKind(kind) && slash != std::string_view::npos)
-      return on_movement_answer(state, kind, a.tag.substr(slash + 1), a, ctx);
+      return on_movement_answer(state, kind, subject, a, ctx);
   return made::fault("an answer to no question");
 }
 

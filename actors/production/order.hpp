@@ -16,6 +16,11 @@ struct order {
                                  context& ctx);
   static result<void> evolve(schema::state& state, const schema::event& event, evolution& evo);
   static decision<schema> on_answer(const schema::state& state, const answer& a, context& ctx);
+  static decision<schema> on_continue(const schema::state& state, const continuation& c,
+                                      context& ctx);
+  static decision<schema> on_timer(const schema::state& state, std::string_view name, context& ctx);
+  static decision<schema> on_discarded(const schema::state& state, const schema::command& command,
+                                       context& ctx);
 };
 
 }  // namespace millrace::actors

@@ -2,11 +2,14 @@
 // refused; and what follows for genealogy and ERP. The caller of the report is
 // answered by the first answer; later ones (an exception posts itself) only
 // change the order.
+#include <cstdlib>
 #include <string>
 #include <utility>
 
 #include "actors/masterdata/material.hpp"
+#include "actors/policy/plant_time.hpp"
 #include "actors/production/order_parts.hpp"
+#include "cluster/feature_level.hpp"
 #include "schemas/inventory/batch_kind.hpp"
 #include "schemas/production/batch_run_kind.hpp"
 
@@ -22,48 +25,38 @@ bool is_used(std::string_view code) {
   return code != "batch.unknown" && code != "batch.material_mismatch";
 }
 
-void link(made& d, const po::InputLotT& input, const po::OutputLotT& output, context& ctx) {
-  lot::LinkOutputT tell;
-  tell.output = output.batch;
-  tell.material = output.material;
-  tell.order = ctx.id();
-  tell.operation = input.operation;
-  tell.report = input.report;
-  tell.quantity = input.quantity;
-  tell.unit = input.unit;
-  tell.basis = input.output.empty() ? lot::Basis::order : lot::Basis::reported;
-  tell.at = ctx.now();
-  tell.serials = input.serials;
-  tell.output_serials = input.output_serials;
-  tell.person = input.person;
-  d.tell<lot::schema>(input.batch, tell, Lane::hold);
+/// What the lot posted, in the report's unit: the reported quantity, unless it was corrected.
+decimal in_reported_unit(const po::MovementT& m, context& ctx) {
+  const auto* item = ctx.look_up<material>(m.material);
+  if (item == nullptr || item->base_unit == m.unit) return m.posted_quantity;
+  const auto expected = convert(*item, m.quantity, m.unit, item->base_unit);
+  // The lot rounds its running total, and may add a last millionth.
+  if (!expected || std::abs((*expected - m.posted_quantity).micros()) <= 2) return m.quantity;
+  return convert(*item, m.posted_quantity, item->base_unit, m.unit).value_or(m.quantity);
 }
 
-/// Links the input to outputs that have come since its lot was asked.
-void link_later_outputs(made& d, const po::StateT& state, const po::MovementT& m, decimal quantity,
-                        const std::string& unit, context& ctx) {
-  const auto input = input_of(m, quantity, unit);
-  for (std::size_t i = m.known; i < state.outputs.size(); ++i) {
-    const auto& output = state.outputs[i];
-    if (!output.removed && (m.output_batch.empty() || m.output_batch == output.batch))
-      link(d, input, output, ctx);
-  }
+/// What the posted movement adds to `total`, which is in `unit`.
+std::optional<decimal> increment_of(const po::MovementT& m, decimal total, const std::string& unit,
+                                    context& ctx) {
+  const auto* item = ctx.look_up<material>(m.material);
+  if (item == nullptr) return m.posted_quantity;
+  return convert_increment(*item, total, in_reported_unit(m, ctx), m.unit, unit);
 }
 
-decimal in_unit(std::string_view material_id, decimal quantity, const std::string& from,
-                const std::string& to, decimal otherwise, context& ctx) {
-  if (from == to) return quantity;
-  const auto* m = ctx.look_up<material>(material_id);
-  return (m ? convert(*m, quantity, from, to) : std::nullopt).value_or(otherwise);
-}
-
-millrace::production_confirmation::PostingT posting_of(po::ReportKind kind,
-                                                       const po::MovementT& m) {
+millrace::production_confirmation::PostingT posting_of(po::ReportKind kind, const po::MovementT& m,
+                                                       context& ctx) {
   millrace::production_confirmation::PostingT posting;
+  if (!ctx.bound(System::erp)) return posting;
   posting.kind = kind;
   posting.report = m.report;
   posting.reason = m.reason;
   posting.movement = std::make_unique<po::MovementT>(m);
+  posting.movement->posted_quantity = in_reported_unit(m, ctx);
+  posting.movement->posting_date = posting_date_of(ctx, m.posting_date, time_of(m));
+  if (in_force(ctx, feature::plant_data)) {
+    const auto* source = ctx.look_up_state<lot::schema>(m.batch);
+    posting.movement->batch_erp_id = source && !source->erp_id.empty() ? source->erp_id : m.batch;
+  }
   return posting;
 }
 
@@ -88,22 +81,43 @@ bool erp_backflushes(const po::ComponentT* component) {
   return component && component->issue == millrace::material::Issue::backflush_erp;
 }
 
+/// Quantity and unit as the lot posted them. A repeated answer has no event that says so.
+template <class Event, class Posted>
+void take_posted(Event& event, const std::optional<Posted>& posted, const po::MovementT& m,
+                 context& ctx) {
+  event.quantity = posted ? posted->quantity : m.quantity;
+  event.unit = posted && !posted->unit.empty() ? posted->unit : m.unit;
+  const auto* item = posted ? nullptr : ctx.look_up<material>(m.material);
+  if (item == nullptr) return;
+  event.quantity = convert(*item, m.quantity, m.unit, item->base_unit).value_or(m.quantity);
+  event.unit = item->base_unit;
+}
+
+bool is_awaited(const po::MovementT& m, const answer& a) {
+  return m.status == po::MovementStatus::reported && a.origin.given() && !m.backflush;
+}
+
 made consumed(const po::StateT& state, po::MovementT m, const answer& a, context& ctx) {
   const auto posted = a.event<lot::schema, lot::ConsumedT>();
   po::ComponentConsumedT event;
   event.report = m.report;
-  event.quantity = posted ? posted->quantity : m.quantity;
-  event.unit = posted && !posted->unit.empty() ? posted->unit : m.unit;
-  const auto* component = find_component(state, m.material);
-  event.planned_quantity = in_unit(m.material, event.quantity, event.unit,
-                                   component ? component->unit : m.unit, event.quantity, ctx);
-  made d;
-  if (!m.linked) link_later_outputs(d, state, m, event.quantity, event.unit, ctx);
+  take_posted(event, posted, m, ctx);
   m.posted_quantity = event.quantity;
+  if (in_force(ctx, feature::plant_data)) m.line = event.line = line_for(state, m);
+  const auto* component = component_for(state, m);
+  event.planned_quantity = increment_of(m, component ? component->consumed : decimal(),
+                                        component ? component->unit : m.unit, ctx)
+                               .value_or(event.quantity);
+  made d;
+  const bool linking =
+      !m.linked && link_to_outputs(d, state, input_of(m, event.quantity, event.unit), m.known, ctx);
+  if (!linking && is_awaited(m, a)) d.settle(a.origin);
+  if (m.material == state.material) free_serials(d, m, ctx);  // rework may produce them again
   tell_run(d, m, millrace::batch_run::MaterialStatus::posted, event.quantity, event.unit);
   // Exactly one party posts: what the ERP backflushes it has from the confirmation.
-  event.erp_status = erp_backflushes(component) ? po::PostingStatus::none
-                                                : post_to_erp(d, state, ctx, posting_of(m.kind, m));
+  event.erp_status = erp_backflushes(component)
+                         ? po::PostingStatus::none
+                         : post_to_erp(d, state, ctx, posting_of(m.kind, m, ctx));
   d.emit(std::move(event));
   return d;
 }
@@ -112,24 +126,16 @@ made produced(const po::StateT& state, po::MovementT m, const answer& a, context
   const auto posted = a.event<lot::schema, lot::ProducedT>();
   po::ProductProducedT event;
   event.report = m.report;
-  event.quantity = posted ? posted->quantity : m.quantity;
-  event.unit = posted && !posted->unit.empty() ? posted->unit : m.unit;
+  take_posted(event, posted, m, ctx);
+  m.posted_quantity = event.quantity;
   if (m.use == lot::MaterialUse::product && m.material == state.material)
     event.order_quantity =
-        in_unit(m.material, event.quantity, event.unit, state.unit, m.planned_quantity, ctx);
+        increment_of(m, state.delivered, state.unit, ctx).value_or(m.planned_quantity);
   event.delivered = delivery_progress(state, state.delivered + event.order_quantity);
   made d;
-  po::OutputLotT output;
-  output.batch = m.batch;
-  output.material = m.material;
-  for (std::size_t i = m.known; i < state.inputs.size(); ++i) {
-    const auto& input = state.inputs[i];
-    if (!input.removed && (input.output.empty() || input.output == m.batch))
-      link(d, input, output, ctx);
-  }
-  m.posted_quantity = event.quantity;
+  if (!link_to_inputs(d, state, m, m.known, ctx) && is_awaited(m, a)) d.settle(a.origin);
   tell_run(d, m, millrace::batch_run::MaterialStatus::posted, event.quantity, event.unit);
-  auto posting = posting_of(m.kind, m);
+  auto posting = posting_of(m.kind, m, ctx);
   if (m.recognised_at == lot::Recognition::final_confirmation) {
     posting.after_final = !is_final(state);
     if (is_final(state)) recognise(d, m.batch, m.recognised_at, {}, {}, ctx);
@@ -147,7 +153,7 @@ made parked(const po::StateT& state, const po::MovementT& m, po::MovementParkedT
   event.kind = m.kind;
   event.report = m.report;
   const bool used = m.kind == po::ReportKind::consumption && is_used(event.code);
-  if (used && !m.linked) link_later_outputs(d, state, m, m.quantity, m.unit, ctx);
+  if (used && !m.linked) link_to_outputs(d, state, input_of(m, m.quantity, m.unit), m.known, ctx);
   event.linked = m.linked || (used && !tells_at_once(state, m));
   d.emit(std::move(event));
   return d;
@@ -155,15 +161,12 @@ made parked(const po::StateT& state, const po::MovementT& m, po::MovementParkedT
 
 made on_report(const po::StateT& state, const po::MovementT& m, const answer& a, context& ctx) {
   const bool first = m.status == po::MovementStatus::reported;
-  const bool waited_for = first && a.origin.given() && !m.backflush;
+  const bool waited_for = is_awaited(m, a);
   if (!first && m.status != po::MovementStatus::parked)
     return {};  // posted already: an answer that came twice
-  if (a.outcome == engine::Outcome::accepted) {
-    auto d = m.kind == po::ReportKind::consumption ? consumed(state, m, a, ctx)
-                                                   : produced(state, m, a, ctx);
-    if (waited_for) d.settle(a.origin);
-    return d;
-  }
+  if (a.outcome == engine::Outcome::accepted)
+    return m.kind == po::ReportKind::consumption ? consumed(state, m, a, ctx)
+                                                 : produced(state, m, a, ctx);
   if (a.outcome == engine::Outcome::parked) {
     po::MovementParkedT event;
     event.code = a.code;
@@ -179,7 +182,9 @@ made on_report(const po::StateT& state, const po::MovementT& m, const answer& a,
   event.report = m.report;
   event.code = a.code;
   event.reason = a.detail;
+  event.withdrawn_from = withdrawn_line(state, m, ctx);
   d.emit(std::move(event));
+  if (m.kind == po::ReportKind::production) free_serials(d, m, ctx);
   tell_run(d, m, millrace::batch_run::MaterialStatus::refused, m.quantity, m.unit, a.code);
   // The exception's last reason: the lot may have come since it was raised.
   const bool at_lot = m.status == po::MovementStatus::parked && a.code != "batch.unknown";
@@ -189,6 +194,8 @@ made on_report(const po::StateT& state, const po::MovementT& m, const answer& a,
     reverse.report = m.report;
     reverse.reason = a.detail;
     d.tell<lot::schema>(m.batch, reverse, Lane::confirmation);
+  } else if (m.linked && in_force(ctx, feature::plant_data)) {
+    unlink_report(d, m.report, m.batch, ctx);
   }
   if (waited_for) d.settle_refused(a.origin, a.code, a.detail);
   return d;
@@ -197,7 +204,8 @@ made on_report(const po::StateT& state, const po::MovementT& m, const answer& a,
 made on_reversal(const po::StateT& state, po::ReportKind kind, const po::MovementT& m,
                  const answer& a, context& ctx) {
   if (m.status != po::MovementStatus::reversing) return {};
-  const bool first = m.reverse_exception.empty() && !m.backflush;
+  const bool cancelled = of_cancelled_confirmation(m, ctx);
+  const bool first = m.reverse_exception.empty() && !cancelled;
   made d;
   if (a.outcome == engine::Outcome::accepted) {
     po::MovementReversedT event;
@@ -209,10 +217,13 @@ made on_reversal(const po::StateT& state, po::ReportKind kind, const po::Movemen
     event.delivered = production ? delivery_progress(state, state.delivered - m.planned_quantity)
                                  : state.delivery;
     const bool silent = !production && (!m.posted_quantity.is_positive() ||
-                                        erp_backflushes(find_component(state, m.material)));
+                                        erp_backflushes(component_for(state, m)));
     event.erp_status =
-        silent ? po::PostingStatus::none : post_to_erp(d, state, ctx, posting_of(kind, m));
+        silent ? po::PostingStatus::none : post_to_erp(d, state, ctx, posting_of(kind, m, ctx));
+    event.withdrawn_from = withdrawn_line(state, m, ctx);
     d.emit(std::move(event));
+    if (production) free_serials(d, m, ctx);
+    if (cancelled) reserve_again(d, state, m, ctx);
     tell_run(d, m, millrace::batch_run::MaterialStatus::reversed, m.posted_quantity, m.unit);
     if (first && a.origin.given()) d.settle(a.origin);
     return d;

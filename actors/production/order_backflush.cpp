@@ -5,101 +5,263 @@
 #include <string>
 #include <utility>
 
+#include "actors/inventory/stock.hpp"
+#include "actors/production/lot_selection.hpp"
+#include "actors/production/order_lots.hpp"
 #include "actors/production/order_parts.hpp"
+#include "cluster/feature_level.hpp"
 
 namespace millrace::actors::order_parts {
 
 namespace {
 
-constexpr std::uint32_t consumptions_max = 200;  // of one confirmation: an entry has a limit
-
-std::string report_of(const std::string& confirmation, std::uint32_t number) {
-  return confirmation + '~' + std::to_string(number);
-}
-
-/// What the confirmation says was made at that operation, scrap included: it
-/// used components too.
-decimal made_at(const po::OperationConfirmedT& e, const std::string& operation) {
-  if (operation == e.operation || (operation.empty() && e.last_operation))
-    return e.yield + e.scrap + e.rework;
-  for (const auto& one : e.implied)
-    if (one.operation == operation) return one.yield;
-  return {};
-}
-
-bool stands_for(const po::ComponentT& component, const std::string& material) {
-  return component.material == material ||
-         std::ranges::find(component.alternatives, material) != component.alternatives.end();
-}
-
-/// So much of each lot set aside; the rest of no lot in particular.
-std::vector<po::SetAsideT> parts_of(const po::StateT& state, const po::ComponentT& component,
-                                    decimal quantity) {
-  std::vector<po::SetAsideT> out;
-  for (const auto& one : state.set_aside) {
-    if (!quantity.is_positive()) break;
-    if (!stands_for(component, one.material) || one.operation != component.operation ||
-        one.unit != component.unit || !one.quantity.is_positive())
-      continue;
-    auto& part = out.emplace_back(one);
-    part.quantity = std::min(one.quantity, quantity);
-    quantity -= part.quantity;
-  }
-  if (!quantity.is_positive()) return out;
-  po::SetAsideT rest;
-  rest.material = component.material;
-  rest.unit = component.unit;
-  rest.quantity = quantity;
-  if (!out.empty()) {
-    rest.material = out.back().material;
-    rest.batch = out.back().batch;
-  }
-  out.push_back(std::move(rest));
+/// What the confirmation says was made at each operation, scrap included: it used components too.
+/// Components without an operation follow the last one.
+std::vector<po::ProcessedT> processed_by(const po::StateT& state,
+                                         const po::OperationConfirmedT& e) {
+  std::vector<po::ProcessedT> out;
+  const auto add = [&](const std::string& name, const std::string& at, decimal quantity) {
+    const auto* operation = find_operation(state, at);
+    auto& one = out.emplace_back();
+    one.operation = name;
+    one.before = operation ? operation->yield + operation->scrap + operation->rework
+                           : state.yield + state.scrap + state.rework;
+    one.quantity = quantity;
+  };
+  add(e.operation, e.operation, e.yield + e.scrap + e.rework);
+  if (e.last_operation) add({}, e.operation, e.yield + e.scrap + e.rework);
+  for (const auto& one : e.implied) add(one.operation, one.operation, one.yield);
   return out;
+}
+
+bool is_backflushed(const po::ComponentT& component) {
+  return component.issue == millrace::material::Issue::backflush_platform && !component.unplanned;
+}
+
+/// The difference of two rounded totals, so that the parts add up to the planned quantity.
+decimal quantity_used(const po::StateT& state, const po::ComponentT& component,
+                      const po::BackflushT& job) {
+  const auto at = std::ranges::find(job.processed, component.operation, &po::ProcessedT::operation);
+  if (!is_backflushed(component) || at == job.processed.end() || !state.quantity.is_positive())
+    return {};
+  const auto total = [&](decimal output) {
+    return decimal::proportion(component.planned, output, state.quantity).value_or(decimal());
+  };
+  const auto after = total(at->before + at->quantity);
+  if (!component.fixed) return after - total(at->before);
+  return std::min(after, component.planned) - std::max(component.backflushed, component.consumed);
+}
+
+/// The consumptions that one decision posts for a confirmation.
+class backflush_page {
+ public:
+  backflush_page(made& d, const po::StateT& state, const po::ConfirmationT& row, context& ctx)
+      : d_(d),
+        state_(state),
+        row_(row),
+        ctx_(ctx),
+        paged_(in_force(ctx, feature::plant_data)),
+        parts_(row.backflushed),
+        parts_max_(parts_ + work_limit(ctx)) {}
+
+  /// Starts at component `first`, of which `left` is still to post (zero: all of it).
+  void post(const po::BackflushT& job, std::uint32_t first, decimal left) {
+    for (auto i = first; i < state_.components.size(); ++i, left = {}) {
+      if (!left.is_positive()) left = quantity_used(state_, state_.components[i], job);
+      if (!left.is_positive()) continue;
+      const bool full = parts_ >= parts_max_;
+      left = full ? decimal() : post_line(i + 1, left);
+      if (!full && !left.is_positive()) continue;
+      d_.continue_with("backflush/" + row_.confirmation,
+                       std::to_string(i) + '/' + std::to_string(left.micros()), Lane::confirmation);
+      ++steps_;
+      return;
+    }
+  }
+  [[nodiscard]] std::uint32_t parts() const { return parts_; }
+  /// Searches and continuations that this page started.
+  [[nodiscard]] int steps() const { return steps_; }
+
+ private:
+  po::MovementT movement(std::uint32_t line, decimal quantity) {
+    const auto& component = state_.components[line - 1];
+    po::MovementT m;
+    m.kind = po::ReportKind::consumption;
+    m.report = backflush_report(row_.confirmation, ++parts_);
+    m.operation = component.operation;
+    m.material = component.material;
+    m.quantity = quantity;
+    m.unit = component.unit;
+    m.occurred_at = row_.occurred_at;
+    m.posting_date = row_.posting_date;
+    m.received_at = ctx_.now();
+    m.backflush = true;
+    m.line = paged_ ? line : 0;
+    m.part = paged_ ? parts_ : 0;
+    return m;
+  }
+
+  const lot::StateT* lot_of(const po::SetAsideT& entry) {
+    return ctx_.look_up_state<lot::schema>(entry.batch);
+  }
+
+  /// How much of `wanted` the lot has: in stock, or with `free_only` beyond all reservations.
+  decimal in_lot(const po::SetAsideT& entry, decimal wanted, bool free_only) {
+    const auto* source = paged_ ? lot_of(entry) : nullptr;
+    if (source == nullptr) return wanted;
+    return covered_by(ctx_.look_up<material>(source->material),
+                      free_only ? source->allocatable : stock_total(*source), source->unit, wanted,
+                      entry.unit);
+  }
+
+  void take(std::uint32_t line, const po::SetAsideT& entry, decimal quantity) {
+    auto m = movement(line, quantity);
+    const auto* source = lot_of(entry);
+    m.material = source ? source->material : entry.material;
+    m.batch = entry.batch;
+    consume(d_, state_, std::move(m), ctx_);
+  }
+
+  /// Returns what did not fit on this page.
+  decimal post_line(std::uint32_t line, decimal left) {
+    const auto& component = state_.components[line - 1];
+    const po::SetAsideT* last = nullptr;
+    for (const auto& entry : state_.set_aside) {
+      const bool ours = entry.line != 0 ? entry.line == line
+                                        : stands_for(component, entry.material) &&
+                                              entry.operation == component.operation &&
+                                              entry.unit == component.unit;
+      if (!ours || !entry.quantity.is_positive()) continue;
+      if (parts_ >= parts_max_) return left;
+      auto part = std::min(entry.quantity, left);
+      if (!entry.returned) part = in_lot(entry, part, false);  // a reversal may still be on its way
+      if (!part.is_positive()) continue;
+      take(line, entry, part);
+      last = &entry;
+      left -= part;
+      if (left <= decimal::from_micros(1)) return {};  // rounding of partial releases
+    }
+    if (last != nullptr && in_lot(*last, left, true) == left) {
+      take(line, *last, left);
+    } else if (paged_) {
+      search_lot(d_, state_, movement(line, left), ctx_);
+      ++steps_;
+    } else {
+      consume(d_, state_, movement(line, left), ctx_);
+    }
+    return {};
+  }
+
+  made& d_;
+  const po::StateT& state_;
+  const po::ConfirmationT& row_;
+  context& ctx_;
+  bool paged_;
+  std::uint32_t parts_;
+  std::size_t parts_max_;
+  int steps_ = 0;
+};
+
+void record_job(made& d, po::BackflushT job, int steps) {
+  job.steps = static_cast<std::uint32_t>(std::max(steps, 0));
+  if (job.steps == 0 && job.command.given()) d.settle(job.command);
+  po::BackflushProgressedT event;
+  event.backflush = std::make_unique<po::BackflushT>(std::move(job));
+  d.emit(std::move(event));
 }
 
 }  // namespace
 
-std::uint32_t backflush(made& d, const po::StateT& state, const po::OperationConfirmedT& e,
-                        context& ctx) {
-  std::uint32_t number = 0;
-  for (const auto& component : state.components) {
-    if (component.issue != millrace::material::Issue::backflush_platform || component.unplanned)
-      continue;
-    const auto made_here = made_at(e, component.operation);
-    const auto used = state.quantity.is_positive()
-                          ? decimal::proportion(component.planned, made_here, state.quantity)
-                          : std::nullopt;
-    if (!used || !used->is_positive()) continue;
-    for (auto& part : parts_of(state, component, *used)) {
-      if (number == consumptions_max) return number;
-      po::MovementT m;
-      m.kind = po::ReportKind::consumption;
-      m.report = report_of(e.confirmation, ++number);
-      m.operation = component.operation;
-      m.material = part.material;
-      m.batch = part.batch;
-      m.quantity = part.quantity;
-      m.unit = part.unit;
-      m.occurred_at = e.occurred_at;
-      m.posting_date = e.posting_date;
-      m.received_at = ctx.now();
-      m.backflush = true;
-      consume(d, state, std::move(m), ctx);
-    }
-  }
-  return number;
+std::string backflush_report(const std::string& confirmation, std::uint32_t part) {
+  return confirmation + '~' + std::to_string(part);
 }
 
-void take_backflush_back(made& d, const po::ConfirmationT& row, context& ctx) {
-  for (std::uint32_t n = 1; n <= row.backflushed; ++n) {
-    const auto report = report_of(row.confirmation, n);
-    const auto m = movement_of(ctx, po::ReportKind::consumption, report);
-    if (!m || m->status == po::MovementStatus::refused ||
-        m->status >= po::MovementStatus::reversing)
-      continue;
-    take_consumption_back(d, *m, "confirmation cancelled", ctx);
+std::string confirmation_behind(const po::MovementT& m) {
+  return m.report.substr(0, m.report.rfind('~'));
+}
+
+bool is_set_aside_for(const po::SetAsideT& entry, const po::MovementT& m) {
+  return (entry.line != 0 ? entry.line == m.line : entry.operation == m.operation) &&
+         entry.batch == m.batch;
+}
+
+std::uint32_t backflush(made& d, const po::StateT& state, const po::OperationConfirmedT& e,
+                        context& ctx) {
+  if (std::ranges::none_of(state.components, is_backflushed)) return 0;
+  po::BackflushT job;
+  job.confirmation = e.confirmation;
+  job.processed = processed_by(state, e);
+  job.started_at = ctx.now();
+  const auto row = confirmation_of(e);
+  backflush_page page(d, state, row, ctx);
+  page.post(job, 0, {});
+  if (page.steps() == 0) return page.parts();
+  if (!ctx.reposting()) {
+    job.command = ctx.command_id();
+    d.wait();
   }
+  record_job(d, std::move(job), page.steps());
+  return page.parts();
+}
+
+made continue_backflush(const po::StateT& state, std::string_view confirmation,
+                        const continuation& c, context& ctx) {
+  made d;
+  const auto job = ctx.row<po::BackflushT>("backflushes", confirmation);
+  const auto row = ctx.row<po::ConfirmationT>("confirmations", confirmation);
+  if (!job || !row) return d;  // cancelled meanwhile
+  backflush_page page(d, state, *row, ctx);
+  page.post(*job, static_cast<std::uint32_t>(number_in(c.cursor)),
+            decimal::from_micros(number_in(split_local(c.cursor).second)));
+  count_steps(d, confirmation, page.steps() - 1, ctx);
+  return d;
+}
+
+void count_steps(made& d, std::string_view confirmation, int change, context& ctx) {
+  if (change == 0) return;
+  if (const auto job = ctx.row<po::BackflushT>("backflushes", confirmation))
+    record_job(d, *job, static_cast<int>(job->steps) + change);
+}
+
+void take_backflush_back(made& d, const po::ConfirmationT& row, context& ctx,
+                         std::string_view cursor) {
+  if (row.backflushed == 0) return;
+  if (const auto job = ctx.row<po::BackflushT>("backflushes", row.confirmation))
+    record_job(d, *job, 0);
+  const auto range = in_force(ctx, feature::plant_data)
+                         ? next_range(d, ctx, "cancel/" + row.confirmation, row.backflushed, cursor,
+                                      Lane::confirmation)
+                         : page_range{0, row.backflushed, false};
+  for (auto n = static_cast<std::uint32_t>(range.begin) + 1; n <= range.end; ++n) {
+    const auto m =
+        movement_of(ctx, po::ReportKind::consumption, backflush_report(row.confirmation, n));
+    if (!m || m->status >= po::MovementStatus::refused) continue;
+    if (awaits_lot(*m))
+      drop_backflush(d, *m, 0);
+    else
+      take_consumption_back(d, *m, "confirmation cancelled", ctx);
+  }
+}
+
+void reserve_again(made& d, const po::StateT& state, const po::MovementT& m, context& ctx) {
+  if (m.part == 0 || state.life > po::Life::released ||
+      (!m.exception.empty() && m.posted_quantity.is_zero()))
+    return;
+  lot::ReserveT again;
+  again.order = ctx.id();
+  again.unit = m.unit;
+  for (const auto& entry : state.set_aside)
+    if (is_set_aside_for(entry, m)) again.quantity += entry.quantity;
+  again.quantity = std::min(again.quantity, m.quantity);
+  if (again.quantity.is_positive()) d.tell<lot::schema>(m.batch, again, Lane::confirmation);
+}
+
+std::uint32_t withdrawn_line(const po::StateT& state, const po::MovementT& m, context& ctx) {
+  if ((!m.backflush && m.line == 0) || !in_force(ctx, feature::plant_data) ||
+      of_cancelled_confirmation(m, ctx))
+    return 0;
+  const auto line = line_for(state, m);
+  return line != 0 && is_backflushed(state.components[line - 1]) ? line : 0;
 }
 
 }  // namespace millrace::actors::order_parts

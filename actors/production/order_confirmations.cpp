@@ -8,8 +8,11 @@
 
 #include "actors/common/duration.hpp"
 #include "actors/masterdata/material.hpp"
+#include "actors/policy/plant_time.hpp"
 #include "actors/policy/rules.hpp"
+#include "actors/production/order_lots.hpp"
 #include "actors/production/order_parts.hpp"
+#include "cluster/feature_level.hpp"
 
 namespace millrace::actors::order_parts {
 
@@ -119,8 +122,8 @@ std::optional<made> invalid(const po::ConfirmOperationT& c) {
     if (!duration_seconds(*duration))
       return made::refuse_with("request.invalid",
                                '"' + *duration + "\" is not an ISO 8601 duration.");
-  if (!is_date(c.posting_date))
-    return made::refuse_with("request.invalid", '"' + c.posting_date + "\" is not a date.");
+  if (auto fault = posting_date_fault(c.posting_date))
+    return made::refuse_with("request.invalid", std::move(*fault));
   return std::nullopt;
 }
 
@@ -185,10 +188,14 @@ made confirm_operation(const po::StateT& state, const po::ConfirmOperationT& c, 
     posting.kind = po::ReportKind::confirmation;
     posting.report = c.confirmation;
     posting.confirmation = std::make_unique<po::ConfirmationT>(confirmation_of(event));
+    posting.confirmation->posting_date = posting_date_of(ctx, c.posting_date, c.occurred_at);
+    posting.confirmation->completes_order =
+        event.confirmed == po::Progress::final && in_force(ctx, feature::connectors);
     event.erp_status = post_to_erp(d, state, ctx, std::move(posting));
   }
   if (event.confirmed == po::Progress::final) recognise_outputs(d, state, ctx);
   d.emit(std::move(event));
+  d.outcome = backflushed.outcome;
   for (auto& one : backflushed.events) d.events.push_back(std::move(one));
   for (auto& one : backflushed.effects) d.effects.push_back(std::move(one));
   return d;
@@ -215,6 +222,7 @@ made cancel_confirmation(const po::StateT& state, const po::CancelConfirmationT&
   event.erp_status = post_to_erp(d, state, ctx, std::move(posting));
   d.emit(std::move(event));
   take_backflush_back(d, *row, ctx);
+  if (row->backflushed > work_limit(ctx) && !ctx.reposting()) d.wait();
   return d;
 }
 

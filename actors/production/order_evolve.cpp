@@ -42,7 +42,7 @@ void set_pending(po::StateT& state) {
   if (state.dispatch == po::Dispatch::waiting) state.dispatch = po::Dispatch::pending;
 }
 
-void released(po::StateT& state, const po::OrderReleasedT& e, timestamp stamp) {
+result<void> released(po::StateT& state, const po::OrderReleasedT& e, timestamp stamp) {
   state.life = e.life;
   state.mode = e.mode;
   state.release_waits = true;
@@ -62,6 +62,7 @@ void released(po::StateT& state, const po::OrderReleasedT& e, timestamp stamp) {
   state.set_aside.insert(state.set_aside.end(), e.set_aside.begin(), e.set_aside.end());
   state.blockers.clear();
   set_pending(state);
+  return {};
 }
 
 void changed(po::StateT& state, const po::SnapshotT& to) {
@@ -103,17 +104,19 @@ void cancelled(po::StateT& state) {
   state.blockers.clear();
 }
 
-void release_requested(po::StateT& state, const po::ReleaseRequestedT& e) {
+result<void> release_requested(po::StateT& state, const po::ReleaseRequestedT& e) {
   state.mode = e.mode;
   state.release_waits = true;
   state.release_command = e.command;
   state.blockers.clear();
   set_pending(state);
+  return {};
 }
 
-void blocked(po::StateT& state, const po::OrderBlockedT& e) {
+result<void> blocked(po::StateT& state, const po::OrderBlockedT& e) {
   state.blockers = e.blockers;
   state.release_command = {};
+  return {};
 }
 
 void change_ended(po::StateT& state) {
@@ -121,16 +124,37 @@ void change_ended(po::StateT& state) {
   state.change_command = {};
 }
 
+void replace_plan(po::StateT& state, const po::SnapshotT& to) {
+  state.operations = to.operations;
+  state.components = to.components;
+  if (!state.operations.empty()) state.yield = state.operations.back().yield;
+  if (state.life == po::Life::released ||
+      state.released_quantity >= std::min(state.quantity, to.quantity))
+    state.released_quantity = to.quantity;
+  for (const auto& one : state.operations)
+    if (one.confirmation_required && one.status != po::OperationStatus::confirmed)
+      state.confirmation = std::min(state.confirmation, po::Progress::partial);
+}
+
+result<void> order_changed(po::StateT& state, const po::OrderChangedT& e) {
+  if (!e.order) return missing("OrderChanged");
+  if (e.whole_plan) replace_plan(state, *e.order);
+  changed(state, *e.order);
+  change_ended(state);
+  return {};
+}
+
 void cancelling(po::StateT& state, const std::string& reason, hash128 command) {
   state.cancelling = reason;
   state.cancel_command = command;
 }
 
-void dispatched(po::StateT& state) {
+result<void> dispatched(po::StateT& state) {
   state.release_waits = false;
   state.blockers.clear();
   if (state.dispatch == po::Dispatch::waiting || state.dispatch == po::Dispatch::pending)
     state.dispatch = po::Dispatch::dispatched;
+  return {};
 }
 
 void dispatch_reported(po::StateT& state, const po::DispatchReportedT& e) {
@@ -147,6 +171,7 @@ result<void> change_requested(po::StateT& state, const po::ChangeRequestedT& e) 
 
 void completed_technically(po::StateT& state) {
   for (auto& output : state.outputs) output.unrecognised = false;
+  state.more_unrecognised = false;
   state.life_before = state.life;
   state.life = po::Life::technically_completed;
   state.blockers.clear();
@@ -186,21 +211,23 @@ result<void> order::evolve(schema::state& state, const schema::event& event, evo
     case Event::ReversalRefused:
     case Event::MovementReversed:
     case Event::ReportPosted:
+    case Event::ListsFilled:
+    case Event::ParkedInputLinked:
+    case Event::ParkedInputRemoved:
+    case Event::MovementAssigned:
+    case Event::BackflushProgressed:
+    case Event::SetAsideAdjusted:
       return order_parts::evolve_reports(state, event, evo);
     case Event::OrderCreated:
       return created(state, *event.AsOrderCreated());
     case Event::ReleaseRequested:
-      release_requested(state, *event.AsReleaseRequested());
-      return {};
+      return release_requested(state, *event.AsReleaseRequested());
     case Event::OrderReleased:
-      released(state, *event.AsOrderReleased(), evo.stamp());
-      return {};
+      return released(state, *event.AsOrderReleased(), evo.stamp());
     case Event::OrderBlocked:
-      blocked(state, *event.AsOrderBlocked());
-      return {};
+      return blocked(state, *event.AsOrderBlocked());
     case Event::OrderDispatched:
-      dispatched(state);
-      return {};
+      return dispatched(state);
     case Event::ReleaseEnded:
       release_ended(state, *event.AsReleaseEnded(), evo.stamp());
       return {};
@@ -210,9 +237,7 @@ result<void> order::evolve(schema::state& state, const schema::event& event, evo
     case Event::ChangeRequested:
       return change_requested(state, *event.AsChangeRequested());
     case Event::OrderChanged:
-      if (!event.AsOrderChanged()->order) return missing("OrderChanged");
-      changed(state, *event.AsOrderChanged()->order);
-      [[fallthrough]];
+      return order_changed(state, *event.AsOrderChanged());
     case Event::ChangeRefused:
       change_ended(state);
       return {};
@@ -236,12 +261,6 @@ result<void> order::evolve(schema::state& state, const schema::event& event, evo
     case Event::OrderHeld:
     case Event::OrderHoldReleased:
       return holds_changed(state, event);
-    case Event::ListsFilled:
-    case Event::ParkedInputLinked:
-    case Event::ParkedInputRemoved:
-    case Event::MovementAssigned:
-    case Event::BackflushProgressed:
-    case Event::SetAsideAdjusted:
     case Event::NONE:
       break;
   }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "actors/common/duration.hpp"
+#include "actors/production/order_lots.hpp"
 #include "actors/production/order_parts.hpp"
 
 namespace millrace::actors::order_parts {
@@ -46,8 +47,8 @@ po::OperationT* operation_of(po::StateT& state, std::string_view operation) {
   return nullptr;
 }
 
-po::ComponentT* component_of(po::StateT& state, std::string_view material) {
-  const auto* found = find_component(state, material);
+po::ComponentT* component_of(po::StateT& state, const po::MovementT& m) {
+  const auto* found = component_for(state, m);
   return found ? &state.components[static_cast<std::size_t>(found - state.components.data())]
                : nullptr;
 }
@@ -124,8 +125,10 @@ result<void> confirmed(po::StateT& state, const po::OperationConfirmedT& e, evol
     confirm_on_operation(*operation, e, e.occurred_at.given() ? e.occurred_at : evo.stamp());
   confirm_implied(state, e, e.occurred_at.given() ? e.occurred_at : evo.stamp());
   if (e.last_operation) state.yield += e.yield;
-  if (e.confirmed == po::Progress::final)
+  if (e.confirmed == po::Progress::final) {
     for (auto& output : state.outputs) output.unrecognised = false;
+    state.more_unrecognised = false;
+  }
   state.scrap += e.scrap;
   state.rework += e.rework;
   state.confirmation = e.confirmed;
@@ -176,11 +179,53 @@ result<void> confirmation_cancelled(po::StateT& state, const po::ConfirmationCan
 
 /// What was set aside of the lot is used, whether or not the lot can post it.
 void use_set_aside(po::StateT& state, const po::MovementT& m) {
+  auto left = m.quantity;
   for (auto& one : state.set_aside) {
-    if (one.batch != m.batch || one.operation != m.operation) continue;
-    one.quantity -= std::min(one.quantity, m.quantity);
+    if (!is_set_aside_for(one, m)) continue;
+    const auto used = std::min(one.quantity, left);
+    one.quantity -= used;
+    left -= used;
+    if (m.line == 0 || left.is_zero()) break;
+  }
+}
+
+/// Undoes the bookkeeping of a backflush whose confirmation is cancelled.
+void return_set_aside(po::StateT& state, const po::MovementT& m, evolution& evo) {
+  if (m.part == 0 || !of_cancelled_confirmation(m, evo)) return;
+  if (auto* component = component_of(state, m)) component->backflushed -= m.quantity;
+  for (auto& one : state.set_aside) {
+    if (!is_set_aside_for(one, m)) continue;
+    one.quantity += m.quantity;
+    one.returned = true;
     break;
   }
+}
+
+void withdraw(po::StateT& state, std::uint32_t line, const po::MovementT& m) {
+  if (line != 0 && line <= state.components.size())
+    state.components[line - 1].withdrawn += m.backflush ? m.quantity : m.planned_quantity;
+}
+
+/// Position of the movement's input; 0 if it has none.
+std::uint32_t input_position(const po::StateT& state, const po::MovementT& m) {
+  if (m.input != 0 || !m.linked) return m.input;
+  for (auto i = static_cast<std::uint32_t>(state.inputs.size()); i > 0; --i)
+    if (const auto& one = state.inputs[i - 1];
+        one.report == m.report && !one.removed && !one.parked)
+      return i;
+  return 0;
+}
+
+void list_input(po::StateT& state, po::MovementT& m, po::InputLotT input, std::uint32_t position,
+                evolution& evo) {
+  position = put_input(state, std::move(input), position, evo);
+  if (position > state.inputs.size()) m.input = position;
+}
+
+/// Stores a movement that its lot has not answered yet.
+void store_open(po::StateT& state, po::MovementT m, evolution& evo) {
+  if (m.linked) list_input(state, m, input_of(m, m.quantity, m.unit), 0, evo);
+  store(evo, std::move(m));
 }
 
 result<void> reported(po::StateT& state, const std::unique_ptr<po::MovementT>& movement,
@@ -188,7 +233,74 @@ result<void> reported(po::StateT& state, const std::unique_ptr<po::MovementT>& m
   if (!movement) return missing("a reported movement");
   ++state.movements_open;
   if (movement->backflush) use_set_aside(state, *movement);
-  store(evo, *movement);
+  if (auto* component = movement->line != 0 ? component_of(state, *movement) : nullptr) {
+    if (movement->backflush)
+      component->backflushed += movement->quantity;
+    else
+      component->withdrawn -= std::min(component->withdrawn, movement->planned_quantity);
+  }
+  if (movement->part != 0) {
+    auto row = evo.row<po::ConfirmationT>("confirmations", confirmation_behind(*movement));
+    if (!row) return missing("the confirmation of " + movement->report);
+    if (std::exchange(row->backflushed, movement->part) < movement->part)
+      evo.put_row("confirmations", row->confirmation, *row);
+  }
+  store_open(state, *movement, evo);
+  return {};
+}
+
+result<void> assigned(po::StateT& state, const po::MovementAssignedT& e, evolution& evo) {
+  const auto before = e.movement ? load(evo, e.movement->kind, e.movement->report) : std::nullopt;
+  if (!before) return missing("an assigned movement");
+  if (auto* component = before->backflush ? component_of(state, *before) : nullptr)
+    component->backflushed += e.movement->quantity - before->quantity;
+  store_open(state, *e.movement, evo);
+  return {};
+}
+
+result<void> backflush_progressed(const po::BackflushProgressedT& e, evolution& evo) {
+  if (!e.backflush) return missing("a backflush");
+  if (e.backflush->steps == 0)
+    evo.erase_row("backflushes", e.backflush->confirmation);
+  else
+    evo.put_row("backflushes", e.backflush->confirmation, *e.backflush);
+  return {};
+}
+
+result<void> parked_input_linked(po::StateT& state, const po::ParkedInputLinkedT& e,
+                                 evolution& evo) {
+  if (!e.input) return missing("a parked input");
+  po::ParkedInputRowT row;
+  row.input = std::make_unique<po::InputLotT>(*e.input);
+  row.position = put_input(state, *e.input, 0, evo);
+  evo.put_row("parked_inputs", parked_input_key(e.input->report, e.input->batch), row);
+  return {};
+}
+
+result<void> parked_input_removed(po::StateT& state, const po::ParkedInputRemovedT& e,
+                                  evolution& evo) {
+  const auto key = parked_input_key(e.report, e.batch);
+  const auto row = evo.row<po::ParkedInputRowT>("parked_inputs", key);
+  if (!row) return missing("parked input " + e.report);
+  row->input->removed = true;
+  put_input(state, *row->input, row->position, evo);
+  evo.erase_row("parked_inputs", key);
+  return {};
+}
+
+result<void> set_aside_adjusted(po::StateT& state, const po::SetAsideAdjustedT& e) {
+  for (const auto& step : e.set_aside) {
+    if (step.quantity.is_positive()) {
+      state.set_aside.push_back(step);
+      continue;
+    }
+    po::MovementT less;
+    less.batch = step.batch;
+    less.operation = step.operation;
+    less.line = step.line;
+    less.quantity = -step.quantity;
+    use_set_aside(state, less);
+  }
   return {};
 }
 
@@ -200,7 +312,8 @@ result<void> consumed(po::StateT& state, const po::ComponentConsumedT& e, evolut
   auto m = load(evo, po::ReportKind::consumption, e.report);
   if (!m) return missing("consumption " + e.report);
   close_movement(state);
-  auto* component = component_of(state, m->material);
+  m->line = e.line;
+  auto* component = component_of(state, *m);
   if (component == nullptr) {
     component = &state.components.emplace_back();
     component->material = m->material;
@@ -209,13 +322,8 @@ result<void> consumed(po::StateT& state, const po::ComponentConsumedT& e, evolut
     component->unplanned = true;
   }
   component->consumed += e.planned_quantity;
-  const auto input = input_of(*m, e.quantity, e.unit);
-  const auto linked = std::ranges::find_if(
-      state.inputs, [&](const auto& i) { return i.report == e.report && !i.removed; });
-  if (linked != state.inputs.end())
-    *linked = input;
-  else if (!tells_at_once(state, *m))
-    state.inputs.push_back(input);
+  if (const auto position = input_position(state, *m); position != 0 || !tells_at_once(state, *m))
+    list_input(state, *m, input_of(*m, e.quantity, e.unit), position, evo);
   m->status = po::MovementStatus::posted;
   m->posted_quantity = e.quantity;
   m->planned_quantity = e.planned_quantity;
@@ -231,20 +339,14 @@ result<void> produced(po::StateT& state, const po::ProductProducedT& e, evolutio
   close_movement(state);
   const bool waits =
       m->recognised_at == millrace::batch::Recognition::final_confirmation && !is_final(state);
-  const auto same = std::ranges::find_if(
-      state.outputs, [&](const auto& o) { return o.batch == m->batch && !o.removed; });
-  if (same != state.outputs.end()) {
-    same->quantity += e.quantity;
-    same->unrecognised |= waits;
-  } else {
-    auto& output = state.outputs.emplace_back();
-    output.batch = m->batch;
-    output.material = m->material;
-    output.quantity = e.quantity;
-    output.unit = e.unit;
-    output.use = m->use;
-    output.unrecognised = waits;
-  }
+  po::OutputLotT output;
+  output.batch = m->batch;
+  output.material = m->material;
+  output.quantity = e.quantity;
+  output.unit = e.unit;
+  output.use = m->use;
+  output.unrecognised = waits;
+  add_output(state, std::move(output), evo);
   state.delivered += e.order_quantity;
   state.delivery = e.delivered;
   m->status = po::MovementStatus::posted;
@@ -260,8 +362,8 @@ result<void> parked(po::StateT& state, const po::MovementParkedT& e, evolution& 
   auto m = load(evo, e.kind, e.report);
   if (!m) return missing("report " + e.report);
   if (e.linked && !m->linked) {
-    state.inputs.push_back(input_of(*m, m->quantity, m->unit));
-    m->known = static_cast<std::uint32_t>(state.outputs.size());
+    list_input(state, *m, input_of(*m, m->quantity, m->unit), 0, evo);
+    m->known = output_count(state);
   }
   m->linked = e.linked;
   m->status = po::MovementStatus::parked;
@@ -272,16 +374,24 @@ result<void> parked(po::StateT& state, const po::MovementParkedT& e, evolution& 
   return {};
 }
 
-void remove_input(po::StateT& state, std::string_view report) {
-  for (auto& input : state.inputs)
-    if (input.report == report) input.removed = true;
+void remove_input(po::StateT& state, po::MovementT& m, evolution& evo) {
+  if (m.input == 0) {
+    for (auto& input : state.inputs)
+      if (input.report == m.report && !input.parked) input.removed = true;
+    return;
+  }
+  auto input = input_of(m, m.quantity, m.unit);
+  input.removed = true;
+  put_input(state, std::move(input), std::exchange(m.input, 0), evo);
 }
 
 result<void> refused(po::StateT& state, const po::MovementRefusedT& e, evolution& evo) {
   auto m = load(evo, e.kind, e.report);
   if (!m) return missing("report " + e.report);
   close_movement(state);
-  if (e.kind == po::ReportKind::consumption) remove_input(state, e.report);
+  if (e.kind == po::ReportKind::consumption) remove_input(state, *m, evo);
+  withdraw(state, e.withdrawn_from, *m);
+  return_set_aside(state, *m, evo);
   m->linked = false;
   m->status = po::MovementStatus::refused;
   m->code = e.code;
@@ -290,9 +400,11 @@ result<void> refused(po::StateT& state, const po::MovementRefusedT& e, evolution
   return {};
 }
 
-result<void> reversal_requested(const po::ReversalRequestedT& e, evolution& evo) {
+result<void> reversal_requested(po::StateT& state, const po::ReversalRequestedT& e,
+                                evolution& evo) {
   auto m = load(evo, e.kind, e.report);
   if (!m) return missing("report " + e.report);
+  return_set_aside(state, *m, evo);
   m->status = po::MovementStatus::reversing;
   m->reason = e.reason;
   store(evo, std::move(*m));
@@ -310,15 +422,14 @@ result<void> reversal_refused(const po::ReversalRefusedT& e, evolution& evo) {
   return {};
 }
 
-void take_output_back(po::StateT& state, const po::MovementT& m, const po::MovementReversedT& e) {
+void take_output_back(po::StateT& state, const po::MovementT& m, const po::MovementReversedT& e,
+                      evolution& evo) {
   state.delivered -= e.planned_quantity;
   state.delivery = e.delivered;
-  for (auto& output : state.outputs) {
-    if (output.batch != m.batch || output.removed) continue;
-    output.quantity -= m.posted_quantity;
-    output.removed = !output.quantity.is_positive();
-    break;
-  }
+  po::OutputLotT less;
+  less.batch = m.batch;
+  less.quantity = -m.posted_quantity;
+  add_output(state, std::move(less), evo);
 }
 
 result<void> reversed(po::StateT& state, const po::MovementReversedT& e, evolution& evo) {
@@ -326,11 +437,11 @@ result<void> reversed(po::StateT& state, const po::MovementReversedT& e, evoluti
   if (!m) return missing("report " + e.report);
   if (!m->posted_quantity.is_positive()) close_movement(state);  // it had never been posted
   if (e.kind == po::ReportKind::reverse_consumption) {
-    remove_input(state, e.report);
-    if (auto* component = component_of(state, m->material))
-      component->consumed -= e.planned_quantity;
+    remove_input(state, *m, evo);
+    withdraw(state, e.withdrawn_from, *m);
+    if (auto* component = component_of(state, *m)) component->consumed -= e.planned_quantity;
   } else {
-    take_output_back(state, *m, e);
+    take_output_back(state, *m, e, evo);
   }
   m->status = po::MovementStatus::reversed;
   m->reverse_exception.clear();
@@ -383,10 +494,19 @@ result<void> evolve_reports(po::StateT& state, const po::schema::event& event, e
   if (const auto* e = event.AsProductProduced()) return produced(state, *e, evo);
   if (const auto* e = event.AsMovementParked()) return parked(state, *e, evo);
   if (const auto* e = event.AsMovementRefused()) return refused(state, *e, evo);
-  if (const auto* e = event.AsReversalRequested()) return reversal_requested(*e, evo);
+  if (const auto* e = event.AsReversalRequested()) return reversal_requested(state, *e, evo);
   if (const auto* e = event.AsReversalRefused()) return reversal_refused(*e, evo);
   if (const auto* e = event.AsMovementReversed()) return reversed(state, *e, evo);
   if (const auto* e = event.AsReportPosted()) return posted(state, *e, evo);
+  if (const auto* e = event.AsMovementAssigned()) return assigned(state, *e, evo);
+  if (const auto* e = event.AsBackflushProgressed()) return backflush_progressed(*e, evo);
+  if (const auto* e = event.AsParkedInputLinked()) return parked_input_linked(state, *e, evo);
+  if (const auto* e = event.AsParkedInputRemoved()) return parked_input_removed(state, *e, evo);
+  if (const auto* e = event.AsSetAsideAdjusted()) return set_aside_adjusted(state, *e);
+  if (event.type == Event::ListsFilled) {
+    state.lists_full = true;
+    return {};
+  }
   return error{"kind.fault", "no event of a report"};
 }
 

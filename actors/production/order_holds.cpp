@@ -7,6 +7,7 @@
 #include "actors/common/draft.hpp"
 #include "actors/inventory/stock.hpp"
 #include "actors/production/order_parts.hpp"
+#include "cluster/feature_level.hpp"
 #include "schemas/production/order_release_kind.hpp"
 
 namespace millrace::actors::order_parts {
@@ -46,7 +47,7 @@ made place_hold(const po::StateT& state, const po::PlaceHoldT& c, context& ctx) 
         "The order is " + std::string(po::EnumNameLife(state.life)) + " and cannot be held.");
   if (find_hold(state, c.hold))
     return made::refuse(po::Refusal::hold_exists, "Hold " + c.hold + " is open on this order.");
-  if (state.holds.size() >= holds_max)
+  if (state.holds.size() >= holds_max && !in_force(ctx, feature::plant_data))
     return made::refuse(po::Refusal::too_large, "Too many holds are open.");
   po::OrderHeldT event;
   event.hold = std::make_unique<po::OrderHoldT>();

@@ -8,6 +8,7 @@
 #include "actors/policy/rules.hpp"
 #include "actors/production/order_parts.hpp"
 #include "actors/production/order_plan.hpp"
+#include "cluster/feature_level.hpp"
 #include "schemas/production/order_release_kind.hpp"
 
 namespace millrace::actors::order_parts {
@@ -47,9 +48,9 @@ bool with_mes(const po::StateT& state) {
 }
 
 bool has_reports(const po::StateT& state) {
-  if (state.confirmations > 0 || state.movements_open > 0) return true;
+  if (state.confirmations > 0 || state.movements_open > 0 || state.more_in_force > 0) return true;
   for (const auto& lot : state.inputs)
-    if (!lot.removed) return true;
+    if (!lot.removed && !lot.parked) return true;
   for (const auto& lot : state.outputs)
     if (!lot.removed) return true;
   return false;
@@ -85,6 +86,42 @@ po::SnapshotT planned(const po::CreateT& c) {
   return out;
 }
 
+/// Orders from below feature level 3 do not say which lines are fixed; their revision does.
+void recall_fixed(po::SnapshotT& plan, context& ctx) {
+  const auto* product = ctx.look_up<material>(plan.material);
+  auto fresh = plan;
+  fresh.components.clear();
+  if (product == nullptr || !resolve_plan(fresh, *product, ctx)) return;
+  for (std::size_t i = 0; i < std::min(plan.components.size(), fresh.components.size()); ++i) {
+    auto& line = plan.components[i];
+    const auto& defined = fresh.components[i];
+    if (line.usage_per.is_zero() && line.material == defined.material &&
+        line.planned == defined.planned)
+      line.fixed |= defined.fixed;
+  }
+}
+
+/// Puts the change in force and has the release adjust the reservations of what is released.
+made apply_change(const po::StateT& state, release_process::ChangeT tell, const std::string& reason,
+                  context& ctx) {
+  made d;
+  tell.adjust = in_force(ctx, feature::plant_data);
+  if (tell.adjust && state.life == po::Life::partially_released) {
+    if (state.released_quantity < std::min(state.quantity, tell.order->quantity))
+      tell.quantity = state.released_quantity;
+    for (const auto& one : tell.order->operations)
+      if (one.status != po::OperationStatus::waiting) tell.operations.push_back(one.operation);
+  }
+  if (state.release_waits || (tell.adjust && state.life != po::Life::created))
+    d.tell<release_process::schema>(ctx.id(), tell, Lane::release);
+  po::OrderChangedT event;
+  event.order = std::move(tell.order);
+  event.reason = reason;
+  event.whole_plan = tell.adjust;
+  d.emit(std::move(event));
+  return d;
+}
+
 }  // namespace
 
 made create(const po::StateT&, const po::CreateT& c, context& ctx) {
@@ -98,7 +135,7 @@ made create(const po::StateT&, const po::CreateT& c, context& ctx) {
       return made::refuse(po::Refusal::unit_not_convertible,
                           "Material " + c.material + " knows no conversion from " + c.unit +
                               " to " + m->base_unit + '.');
-    if (!resolve_from_material(plan, *m))
+    if (!resolve_plan(plan, *m, ctx))
       return made::refuse(po::Refusal::revision_unknown,
                           "Material " + c.material + " has no revision " + c.revision + '.');
     if (!event.over_delivery_percent) event.over_delivery_percent = copy(m->over_delivery_percent);
@@ -111,6 +148,7 @@ made create(const po::StateT&, const po::CreateT& c, context& ctx) {
   if (!event.under_delivery_percent)
     if (const auto rule = decimal::parse(rule_of(ctx, "tolerance.under_delivery_percent")))
       event.under_delivery_percent = std::make_unique<decimal>(*rule);
+  fit_to_level(plan, ctx);
   event.order = std::make_unique<po::SnapshotT>(std::move(plan));
   made d;
   d.emit(std::move(event));
@@ -137,40 +175,46 @@ made change(const po::StateT& state, const po::ChangeT& c, context& ctx) {
     if (*quantity < state.delivered)
       return made::refuse(po::Refusal::quantity_too_small,
                           state.delivered.to_string() + ' ' + state.unit + " are delivered.");
-    rescale(wanted, *quantity);
+    if (*quantity != state.quantity) {
+      recall_fixed(wanted, ctx);
+      rescale(wanted, *quantity);
+    }
   }
+  const bool replanned = !c.operations.empty() || !c.components.empty();
+  if (replanned && !in_force(ctx, feature::plant_data))
+    return made::refuse_with(
+        "request.invalid", "Finish the cluster upgrade before changing operations or components.");
+  const auto one = decimal::from_units(1);
+  if (!c.operations.empty())
+    wanted.operations = plan_operations(c.operations, wanted.quantity, one);
+  if (!c.components.empty())
+    wanted.components = plan_components(c.components, wanted.quantity, one);
+  if (replanned) keep_progress(wanted, state);
+  fit_to_level(wanted, ctx);
   made d;
-  if (wanted.due == state.due && wanted.start == state.start && wanted.quantity == state.quantity)
-    return d;
-  const bool ask = with_mes(state) && ctx.bound(System::mes);
-  if (ask || state.release_waits) {
-    release_process::ChangeT tell;
-    tell.order = std::make_unique<po::SnapshotT>(wanted);
-    tell.ask_mes = ask;
-    d.tell<release_process::schema>(ctx.id(), tell, Lane::release);
-  }
-  if (ask) {
-    po::ChangeRequestedT event;
-    event.order = std::make_unique<po::SnapshotT>(std::move(wanted));
-    event.reason = c.reason;
-    event.command = ctx.command_id();
-    return std::move(d.emit(std::move(event)).wait());
-  }
-  po::OrderChangedT event;
-  event.order = std::make_unique<po::SnapshotT>(std::move(wanted));
+  if (pack_table(wanted) == pack_table(snapshot_of(state))) return d;
+  release_process::ChangeT tell;
+  tell.order = std::make_unique<po::SnapshotT>(std::move(wanted));
+  tell.replanned = replanned;
+  tell.ask_mes = with_mes(state) && ctx.bound(System::mes);
+  if (!tell.ask_mes) return apply_change(state, std::move(tell), c.reason, ctx);
+  d.tell<release_process::schema>(ctx.id(), tell, Lane::release);
+  po::ChangeRequestedT event;
+  event.order = std::move(tell.order);
   event.reason = c.reason;
-  d.emit(std::move(event));
-  return d;
+  event.command = ctx.command_id();
+  return std::move(d.emit(std::move(event)).wait());
 }
 
-made conclude_change(const po::StateT& state, const po::ConcludeChangeT& c) {
+made conclude_change(const po::StateT& state, const po::ConcludeChangeT& c, context& ctx) {
   made d;
   if (!state.change) return d;
   if (c.agreed) {
-    po::OrderChangedT event;
-    event.order = std::make_unique<po::SnapshotT>(*state.change);
-    event.reason = c.reason;
-    d.emit(std::move(event)).settle(state.change_command);
+    release_process::ChangeT tell;
+    tell.order = std::make_unique<po::SnapshotT>(*state.change);
+    keep_progress(*tell.order, state);
+    d = apply_change(state, std::move(tell), c.reason, ctx);
+    d.settle(state.change_command);
   } else {
     po::ChangeRefusedT event;
     event.reason = c.reason;

@@ -5,10 +5,15 @@
 #include <string>
 #include <utility>
 
+#include "actors/common/paging.hpp"
+#include "actors/common/row_keys.hpp"
 #include "actors/inventory/units.hpp"
 #include "actors/masterdata/material.hpp"
+#include "actors/policy/plant_time.hpp"
 #include "actors/policy/rules.hpp"
+#include "actors/production/order_lots.hpp"
 #include "actors/production/order_parts.hpp"
+#include "cluster/feature_level.hpp"
 #include "schemas/inventory/batch_kind.hpp"
 
 namespace millrace::actors::order_parts {
@@ -32,6 +37,9 @@ made known(po::MovementT before, const po::MovementT& now) {
   same.reason = before.reason;
   same.linked = before.linked;
   same.known = before.known;
+  same.line = before.line;
+  same.input = before.input;
+  same.inputs_follow = before.inputs_follow;
   same.recognised_at = before.recognised_at;
   if (same.batch_run.empty()) same.batch_run = before.batch_run;  // told through the run before
   if (before.batch_run.empty()) before.batch_run = same.batch_run;
@@ -87,10 +95,10 @@ lot::StockType taken_from(lot::Into stock) {
   return lot::StockType::unrestricted;
 }
 
-lot::ConsumeT consume_of(const po::StateT& state, const po::MovementT& m,
-                         std::string_view order_id) {
+/// Notes in `m` how many outputs the lot is told.
+lot::ConsumeT consume_of(const po::StateT& state, po::MovementT& m, context& ctx) {
   lot::ConsumeT out;
-  out.order = order_id;
+  out.order = ctx.id();
   out.operation = m.operation;
   out.report = m.report;
   out.material = m.material;
@@ -99,21 +107,20 @@ lot::ConsumeT consume_of(const po::StateT& state, const po::MovementT& m,
   out.location = m.location;
   out.stock = taken_from(m.stock);
   out.serials = m.serials;
-  out.occurred_at = m.occurred_at;
+  out.occurred_at = time_of(m);
   out.posting_date = m.posting_date;
   out.output_serials = m.output_serials;
   out.person = m.person;
   out.basis = m.output_batch.empty() ? lot::Basis::order : lot::Basis::reported;
-  for (const auto& output : state.outputs)
-    if (!output.removed && (m.output_batch.empty() || m.output_batch == output.batch))
-      out.outputs.push_back(output.batch);
+  const auto page = outputs_from(state, ctx, input_of(m, m.quantity, m.unit), 0);
+  for (const auto& output : page.entries) out.outputs.push_back(output.batch);
+  m.known = page.end;
   return out;
 }
 
-lot::ProduceT produce_of(const po::StateT& state, const po::MovementT& m,
-                         std::string_view order_id) {
+lot::ProduceT produce_of(const po::StateT& state, po::MovementT& m, context& ctx) {
   lot::ProduceT out;
-  out.order = order_id;
+  out.order = ctx.id();
   out.operation = m.operation;
   out.report = m.report;
   out.material = m.material;
@@ -126,20 +133,8 @@ lot::ProduceT produce_of(const po::StateT& state, const po::MovementT& m,
   out.occurred_at = m.occurred_at;
   out.posting_date = m.posting_date;
   out.recognised_at = m.recognised_at;
-  for (const auto& input : state.inputs) {
-    if (input.removed || (!input.output.empty() && input.output != m.batch)) continue;
-    auto& link = out.inputs.emplace_back();
-    link.batch = input.batch;
-    link.quantity = input.quantity;
-    link.unit = input.unit;
-    link.operation = input.operation;
-    link.report = input.report;
-    link.basis = input.output.empty() ? lot::Basis::order : lot::Basis::reported;
-    link.at = m.received_at;
-    link.serials = input.serials;
-    link.output_serials = input.output_serials;
-    link.person = input.person;
-  }
+  out.inputs = first_inputs(state, m, ctx);
+  out.inputs_follow = m.inputs_follow;
   return out;
 }
 
@@ -158,22 +153,40 @@ bool within_tolerance(const po::StateT& state, decimal more, context& ctx) {
   return !most || state.delivered + more <= *most;
 }
 
+void send_to_lot(made& d, const po::StateT& state, po::MovementT& movement, context& ctx) {
+  const auto tag = tag_of(movement.kind, movement.report);
+  if (movement.kind == po::ReportKind::production)
+    d.ask<lot::schema>(movement.batch, produce_of(state, movement, ctx), tag, Lane::confirmation);
+  else
+    d.ask<lot::schema>(movement.batch, consume_of(state, movement, ctx), tag, Lane::confirmation);
+}
+
 /// Asks the lot and notes the report; its answer ends it.
-template <class Event, class Ask>
-void ask_lot(made& d, po::MovementT movement, const Ask& ask) {
-  d.ask<lot::schema>(movement.batch, ask, tag_of(movement.kind, movement.report),
-                     Lane::confirmation);
+template <class Event>
+void ask_lot(made& d, const po::StateT& state, po::MovementT movement, context& ctx) {
+  send_to_lot(d, state, movement, ctx);
+  if (movement.linked && movement.known < output_count(state))
+    d.continue_with("link_outputs/" + movement.report, std::to_string(movement.known),
+                    Lane::confirmation);
   Event event;
   event.movement = std::make_unique<po::MovementT>(std::move(movement));
   d.emit(std::move(event));
 }
 
-template <class Event, class Ask>
-made report(po::MovementT movement, const Ask& ask, context& ctx) {
-  made d;
-  ask_lot<Event>(d, std::move(movement), ask);
-  if (!ctx.reposting()) d.wait();
-  return d;
+bool registers_serials(const po::MovementT& m, context& ctx) {
+  return !m.serials.empty() && in_force(ctx, feature::plant_data) &&
+         ctx.look_up<material>(m.material) != nullptr;
+}
+
+millrace::material::NoteSerialsT serial_note(const po::MovementT& m,
+                                             millrace::material::SerialNote what,
+                                             const context& ctx) {
+  millrace::material::NoteSerialsT note;
+  note.batch = m.batch;
+  note.serials = m.serials;
+  note.note = what;
+  if (m.kind == po::ReportKind::production) note.claim = std::string(ctx.id()) + '/' + m.report;
+  return note;
 }
 
 template <class Reverse>
@@ -280,8 +293,8 @@ std::optional<made> not_yet(const po::StateT& state, po::MovementT& movement, st
   if (auto before = movement_of(ctx, movement.kind, movement.report);
       before && (before->status != po::MovementStatus::refused || !before->exception.empty()))
     return known(std::move(*before), movement);
-  if (!is_date(movement.posting_date))
-    return made::refuse_with("request.invalid", '"' + movement.posting_date + "\" is not a date.");
+  if (auto fault = posting_date_fault(movement.posting_date))
+    return made::refuse_with("request.invalid", std::move(*fault));
   if (wrong_unit(movement.material, movement.unit, ctx))
     return made::refuse(
         po::Refusal::unit_not_convertible,
@@ -291,7 +304,9 @@ std::optional<made> not_yet(const po::StateT& state, po::MovementT& movement, st
   if (!choose_lot(movement, ctx))
     return made::park(po::Refusal::batch_missing,
                       "Material " + movement.material + " is managed in batches.");
-  if (lots >= lots_max) return made::park(po::Refusal::too_large, "The order has too many lots.");
+  if (lots >= lots_max && !in_force(ctx, feature::plant_data))
+    return made::park(po::Refusal::too_large,
+                      "The order has too many lots. Finish the cluster upgrade to post more.");
   return std::nullopt;
 }
 
@@ -300,6 +315,52 @@ std::size_t room_taken(const po::StateT& state) {
   auto room = state.inputs.size();
   for (const auto& one : state.inputs) room += (one.serials.size() + one.output_serials.size()) / 4;
   return room;
+}
+
+/// Parks a report for a backflushed line, unless it replaces a backflush that was withdrawn.
+std::optional<made> check_backflushed(const po::StateT& state, po::MovementT& m, context& ctx) {
+  const auto line = line_for(state, m);
+  if (line == 0) return std::nullopt;
+  const auto& component = state.components[line - 1];
+  if (component.issue != millrace::material::Issue::backflush_platform ||
+      component.planned.is_zero())
+    return std::nullopt;
+  if (!component.withdrawn.is_positive())
+    return made::park(po::Refusal::backflushed,
+                      "Confirmations post the consumption of " + component.material +
+                          ". Discard this report, or reverse the backflush that it replaces.");
+  const auto* item = ctx.look_up<material>(m.material);
+  m.line = line;
+  m.planned_quantity = (item ? convert(*item, m.quantity, m.unit, component.unit) : std::nullopt)
+                           .value_or(m.quantity);
+  return std::nullopt;
+}
+
+/// A backflush that found no stock waits as a report without a lot; nullopt for any other report.
+std::optional<made> name_backflush_lot(const po::StateT& state, const po::ReportConsumptionT& c,
+                                       context& ctx) {
+  auto m = movement_of(ctx, po::ReportKind::consumption, c.report);
+  if (!m || m->part == 0) return std::nullopt;
+  if (!awaits_lot(*m))
+    return ctx.reposting() || c.batch.empty() || c.batch == m->batch ? std::optional(made())
+                                                                     : std::nullopt;
+  if (c.batch.empty() || m->status != po::MovementStatus::parked)
+    return made::park(po::Refusal::batch_missing, m->reason);
+  const auto* source = ctx.look_up_state<lot::schema>(c.batch);
+  if (source == nullptr)
+    return made::park(po::Refusal::batch_missing, "There is no lot " + c.batch + '.');
+  if (source->material != c.material && !stands_for(*component_for(state, *m), source->material))
+    return made::refuse_with("batch.material_mismatch",
+                             "Lot " + c.batch + " is of material " + source->material + '.');
+  if (c.unit != m->unit)
+    return made::refuse(po::Refusal::unit_not_convertible, "Give the quantity in " + m->unit + '.');
+  m->batch = c.batch;
+  m->material = source->material;
+  m->quantity = c.quantity;
+  m->location = c.location;
+  made d;
+  assign_lot(d, state, std::move(*m), ctx);
+  return d;
 }
 
 }  // namespace
@@ -317,15 +378,33 @@ made report_consumption(const po::StateT& state, const po::ReportConsumptionT& c
     return made::refuse_with("request.invalid",
                              "Name one unit that all went into, or one for each of serials.");
   auto movement = movement_from(c, ctx.now());
-  const auto lots = tells_at_once(state, movement) ? 0 : room_taken(state);
-  if (auto answered = not_yet(state, movement, lots, ctx)) return std::move(*answered);
-  if (const auto* component = find_component(state, movement.material);
-      component && component->issue == millrace::material::Issue::backflush_platform)
-    return made::park(po::Refusal::backflushed,
-                      "Confirmations post the consumption of " + component->material + '.');
-  movement.known = static_cast<std::uint32_t>(state.outputs.size());
-  const auto ask = consume_of(state, movement, ctx.id());
-  return report<po::ConsumptionReportedT>(std::move(movement), ask, ctx);
+  const bool unbounded = in_force(ctx, feature::plant_data);
+  if (unbounded && c.report.find('~') != std::string::npos)
+    if (auto answered = name_backflush_lot(state, c, ctx)) return std::move(*answered);
+  const auto lots = unbounded || tells_at_once(state, movement) ? 0 : room_taken(state);
+  auto answered = not_yet(state, movement, lots, ctx);
+  if (!answered) answered = check_backflushed(state, movement, ctx);
+  if (answered) {
+    if (answered->outcome == engine::Outcome::parked && choose_lot(movement, ctx))
+      link_parked(*answered, state, movement, ctx);
+    return std::move(*answered);
+  }
+  made d;
+  if (unbounded && (ctx.reposting() || ctx.parked_count<po::schema, po::ReportConsumptionT>() > 0))
+    movement.linked = take_over_parked(d, movement, ctx);
+  ask_lot<po::ConsumptionReportedT>(d, state, std::move(movement), ctx);
+  if (!ctx.reposting()) d.wait();
+  return d;
+}
+
+made discard_consumption(const po::ReportConsumptionT& c, context& ctx) {
+  made d;
+  auto movement = movement_from(c, ctx.now());
+  if (const auto open = movement_of(ctx, movement.kind, c.report); open && awaits_lot(*open))
+    drop_backflush(d, *open, open->line);
+  else if (choose_lot(movement, ctx))
+    unlink_parked(d, movement, ctx);
+  return d;
 }
 
 made report_production(const po::StateT& state, const po::ReportProductionT& c, context& ctx) {
@@ -336,7 +415,9 @@ made report_production(const po::StateT& state, const po::ReportProductionT& c, 
     auto more = std::optional(movement.quantity);
     if (movement.unit != state.unit) {
       const auto* m = ctx.look_up<material>(state.material);
-      more = m ? convert(*m, movement.quantity, movement.unit, state.unit) : std::nullopt;
+      more =
+          m ? convert_increment(*m, state.delivered, movement.quantity, movement.unit, state.unit)
+            : std::nullopt;
     }
     if (!more)
       return made::refuse(po::Refusal::unit_not_convertible,
@@ -347,9 +428,54 @@ made report_production(const po::StateT& state, const po::ReportProductionT& c, 
     movement.planned_quantity = *more;
   }
   movement.recognised_at = recognition_of(ctx);
-  movement.known = static_cast<std::uint32_t>(state.inputs.size());
-  const auto ask = produce_of(state, movement, ctx.id());
-  return report<po::ProductionReportedT>(std::move(movement), ask, ctx);
+  made d;
+  if (!ctx.reposting()) d.wait();
+  if (!registers_serials(movement, ctx)) {
+    ask_lot<po::ProductionReportedT>(d, state, std::move(movement), ctx);
+    return d;
+  }
+  d.ask<material::schema>(movement.material,
+                          serial_note(movement, millrace::material::SerialNote::claimed, ctx),
+                          "serials/" + movement.report, Lane::confirmation);
+  po::ProductionReportedT event;
+  event.movement = std::make_unique<po::MovementT>(std::move(movement));
+  d.emit(std::move(event));
+  return d;
+}
+
+made on_serials_claimed(const po::StateT& state, std::string_view report_id, const answer& a,
+                        context& ctx) {
+  auto m = movement_of(ctx, po::ReportKind::production, report_id);
+  if (!m || !a.granted())
+    return on_movement_answer(state, po::ReportKind::production, report_id, a, ctx);
+  if (const auto noted = a.event<material::schema, millrace::material::SerialsNotedT>())
+    m->serials = noted->serials;  // the exception may have been corrected
+  made d;
+  ask_lot<po::MovementAssignedT>(d, state, std::move(*m), ctx);
+  return d;
+}
+
+void free_serials(made& d, const po::MovementT& m, context& ctx) {
+  if (registers_serials(m, ctx))
+    d.tell<material::schema>(m.material,
+                             serial_note(m, millrace::material::SerialNote::withdrawn, ctx),
+                             Lane::confirmation);
+}
+
+made resume_movements(const po::StateT& state, std::string_view rows, const continuation& c,
+                      context& ctx) {
+  made d;
+  // Both row tables have the same layout.
+  for (auto& row : next_rows<po::ConsumptionRowT>(d, ctx, c.task, rows, {}, c.cursor).rows) {
+    auto& m = *row.second.movement;
+    if (m.status != po::MovementStatus::reported || m.batch.empty()) continue;
+    const auto* what = m.kind == po::ReportKind::consumption ? "consume" : "produce";
+    // A lot that has posted the report only answers again.
+    if (ctx.look_up_row<lot::schema, lot::MovementRowT>(m.batch, "movements",
+                                                        actors::key_of(what, ctx.id(), m.report)))
+      send_to_lot(d, state, m, ctx);
+  }
+  return d;
 }
 
 void consume(made& d, const po::StateT& state, po::MovementT movement, context& ctx) {
@@ -357,9 +483,16 @@ void consume(made& d, const po::StateT& state, po::MovementT movement, context& 
   // A lot that nobody names is waited for under the material's name, where a
   // person sees it.
   if (movement.batch.empty()) movement.batch = movement.material;
-  movement.known = static_cast<std::uint32_t>(state.outputs.size());
-  const auto ask = consume_of(state, movement, ctx.id());
-  ask_lot<po::ConsumptionReportedT>(d, std::move(movement), ask);
+  movement.linked = can_be_linked(movement, ctx);
+  ask_lot<po::ConsumptionReportedT>(d, state, std::move(movement), ctx);
+}
+
+void assign_lot(made& d, const po::StateT& state, po::MovementT movement, context& ctx) {
+  movement.status = po::MovementStatus::reported;
+  movement.code.clear();
+  movement.reason.clear();
+  movement.linked = can_be_linked(movement, ctx);
+  ask_lot<po::MovementAssignedT>(d, state, std::move(movement), ctx);
 }
 
 void take_consumption_back(made& d, const po::MovementT& movement, const std::string& reason,

@@ -18,7 +18,7 @@ using made = decision<po::schema>;
 // order_life.cpp
 made create(const po::StateT& state, const po::CreateT& c, context& ctx);
 made change(const po::StateT& state, const po::ChangeT& c, context& ctx);
-made conclude_change(const po::StateT& state, const po::ConcludeChangeT& c);
+made conclude_change(const po::StateT& state, const po::ConcludeChangeT& c, context& ctx);
 made cancel(const po::StateT& state, const po::CancelT& c, context& ctx);
 made conclude_cancel(const po::StateT& state, const po::ConcludeCancelT& c, context& ctx);
 made complete_technically(const po::StateT& state, const po::CompleteTechnicallyT& c, context& ctx);
@@ -51,6 +51,7 @@ void recognise(made& d, const std::string& batch, millrace::batch::Recognition u
                std::string_view report, std::string_view document, const context& ctx);
 /// The order's confirmation is final: lots and ERP are told what has waited for it.
 void recognise_outputs(made& d, const po::StateT& state, const context& ctx);
+made continue_recognition(const continuation& c, context& ctx);
 
 // order_confirmations.cpp
 made confirm_operation(const po::StateT& state, const po::ConfirmOperationT& c, context& ctx);
@@ -69,12 +70,73 @@ made reverse_production(const po::StateT& state, const po::ReverseProductionT& c
 void consume(made& d, const po::StateT& state, po::MovementT movement, context& ctx);
 void take_consumption_back(made& d, const po::MovementT& movement, const std::string& reason,
                            context& ctx);
+/// Gives an open backflush its lot and asks that lot to post it.
+void assign_lot(made& d, const po::StateT& state, po::MovementT movement, context& ctx);
+made on_serials_claimed(const po::StateT& state, std::string_view report_id, const answer& a,
+                        context& ctx);
+/// Tells the material that the report's serial numbers may be produced again.
+void free_serials(made& d, const po::MovementT& m, context& ctx);
+made discard_consumption(const po::ReportConsumptionT& c, context& ctx);
+/// Asks again for movements whose answer was lost when the order's state was at its size limit.
+made resume_movements(const po::StateT& state, std::string_view rows, const continuation& c,
+                      context& ctx);
+
+// order_links.cpp. A bool result of link_to_* means that a continuation does the rest.
+bool link_to_outputs(made& d, const po::StateT& state, const po::InputLotT& input,
+                     std::uint32_t after, context& ctx);
+bool link_to_inputs(made& d, const po::StateT& state, const po::MovementT& m, std::uint32_t after,
+                    context& ctx);
+made continue_links(const po::StateT& state, std::string_view task, std::string_view subject,
+                    const continuation& c, context& ctx);
+/// The inputs that go with a production to its lot. Notes in `m` where the rest starts.
+[[nodiscard]] std::vector<millrace::batch::InputT> first_inputs(const po::StateT& state,
+                                                                po::MovementT& m, context& ctx);
+/// Whether the consumption's lot exists and is of the reported material.
+[[nodiscard]] bool can_be_linked(const po::MovementT& m, context& ctx);
+void unlink_report(made& d, const std::string& report_id, const std::string& lot_id, context& ctx);
+void link_parked(made& d, const po::StateT& state, const po::MovementT& m, context& ctx);
+void unlink_parked(made& d, const po::MovementT& m, context& ctx);
+/// Removes the parked inputs of a report that posts now. True if their links still apply.
+[[nodiscard]] bool take_over_parked(made& d, const po::MovementT& m, context& ctx);
+[[nodiscard]] std::string parked_input_key(const std::string& report_id, const std::string& lot_id);
+
+// order_backflush_search.cpp
+/// Records a backflush that has no lot yet and starts the search for one.
+void search_lot(made& d, const po::StateT& state, po::MovementT m, context& ctx);
+made on_lots_found(const po::StateT& state, std::string_view subject, const answer& a,
+                   context& ctx);
+made on_lot_reserved(const po::StateT& state, std::string_view report_id, const answer& a,
+                     context& ctx);
+made search_again(const po::StateT& state, std::string_view report_id, context& ctx);
+[[nodiscard]] bool awaits_lot(const po::MovementT& m);
+/// Ends a backflush that never got a lot.
+void drop_backflush(made& d, const po::MovementT& m, std::uint32_t withdrawn_from);
 
 // order_backflush.cpp
 /// Consumptions of what the platform backflushes by this confirmation; how many they are.
 [[nodiscard]] std::uint32_t backflush(made& d, const po::StateT& state,
                                       const po::OperationConfirmedT& e, context& ctx);
-void take_backflush_back(made& d, const po::ConfirmationT& row, context& ctx);
+void take_backflush_back(made& d, const po::ConfirmationT& row, context& ctx,
+                         std::string_view cursor = {});
+made continue_backflush(const po::StateT& state, std::string_view confirmation,
+                        const continuation& c, context& ctx);
+/// Changes the number of steps in progress. The confirmation is answered when none is left.
+void count_steps(made& d, std::string_view confirmation, int change, context& ctx);
+/// Restores the reservation that a cancelled confirmation had used.
+void reserve_again(made& d, const po::StateT& state, const po::MovementT& m, context& ctx);
+/// The backflushed line that lacks this movement once it is discarded or reversed; 0 = none.
+[[nodiscard]] std::uint32_t withdrawn_line(const po::StateT& state, const po::MovementT& m,
+                                           context& ctx);
+[[nodiscard]] bool is_set_aside_for(const po::SetAsideT& entry, const po::MovementT& m);
+[[nodiscard]] std::string backflush_report(const std::string& confirmation, std::uint32_t part);
+[[nodiscard]] std::string confirmation_behind(const po::MovementT& m);
+/// `Rows` is a context or an evolution.
+template <class Rows>
+[[nodiscard]] bool of_cancelled_confirmation(const po::MovementT& m, Rows& rows) {
+  if (!m.backflush) return false;
+  const auto row = rows.template row<po::ConfirmationT>("confirmations", confirmation_behind(m));
+  return row && row->cancelled;
+}
 
 // order_answers.cpp
 made on_movement_answer(const po::StateT& state, po::ReportKind kind, std::string_view report,
@@ -93,6 +155,16 @@ result<void> evolve_reports(po::StateT& state, const po::schema::event& event, e
 /// The component that this material is, or stands in for.
 [[nodiscard]] const po::ComponentT* find_component(const po::StateT& state,
                                                    std::string_view material);
+[[nodiscard]] bool stands_for(const po::ComponentT& component, const std::string& material_id);
+/// The line, from 1, that fits a consumption best; 0 if its material is not planned.
+[[nodiscard]] std::uint32_t line_for(const po::StateT& state, const po::MovementT& m);
+/// The movement's line, or the first line of its material if it has none.
+[[nodiscard]] const po::ComponentT* component_for(const po::StateT& state, const po::MovementT& m);
+[[nodiscard]] inline timestamp time_of(const po::MovementT& m) {
+  return m.occurred_at.given() ? m.occurred_at : m.received_at;
+}
+/// The decimal number that `text` starts with, or 0.
+[[nodiscard]] std::int64_t number_in(std::string_view text);
 /// The order's entry for what that report consumed.
 [[nodiscard]] po::InputLotT input_of(const po::MovementT& m, decimal quantity,
                                      std::string_view unit);
@@ -112,7 +184,5 @@ po::PostingStatus post_to_erp(made& d, const po::StateT& state, context& ctx,
 [[nodiscard]] po::ConfirmationT confirmation_of(const po::OperationConfirmedT& e);
 /// "order.<name>".
 [[nodiscard]] std::string code_of(po::Refusal why);
-/// True for a date "2026-11-24", and for none.
-[[nodiscard]] bool is_date(std::string_view text);
 
 }  // namespace millrace::actors::order_parts

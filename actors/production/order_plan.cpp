@@ -3,8 +3,13 @@
 // nothing here.
 #include "actors/production/order_plan.hpp"
 
+#include <algorithm>
+#include <map>
+
 #include "actors/common/duration.hpp"
+#include "actors/common/row_keys.hpp"
 #include "actors/masterdata/material.hpp"
+#include "cluster/feature_level.hpp"
 
 namespace millrace::actors {
 
@@ -35,11 +40,12 @@ std::vector<po::ComponentT> plan_components(
   std::vector<po::ComponentT> out;
   out.reserve(components.size());
   for (const auto& part : components) {
-    auto needed = part.fixed
-                      ? part.quantity
-                      : decimal::proportion(part.quantity, quantity, base).value_or(part.quantity);
-    if (part.scrap_percent.is_positive())
-      needed = decimal::proportion(needed, hundred + part.scrap_percent, hundred).value_or(needed);
+    const auto with_scrap = [&](decimal net) {
+      return decimal::proportion(net, hundred + part.scrap_percent, hundred).value_or(net);
+    };
+    const auto needed = with_scrap(
+        part.fixed ? part.quantity
+                   : decimal::proportion(part.quantity, quantity, base).value_or(part.quantity));
     auto& component = out.emplace_back();
     component.material = part.material;
     component.unit = part.unit;
@@ -47,12 +53,39 @@ std::vector<po::ComponentT> plan_components(
     component.operation = part.operation;
     component.issue = part.issue;
     component.alternatives = part.alternatives;
+    component.fixed = part.fixed;
+    if (part.fixed) continue;
+    component.usage = with_scrap(part.quantity);
+    component.usage_per = base;
   }
   return out;
 }
 
 bool resolve_from_material(po::SnapshotT& order, const millrace::material::StateT& material) {
+  return resolve_from_revision(order, material, find_revision(material, order.revision));
+}
+
+bool resolve_plan(po::SnapshotT& order, const millrace::material::StateT& material, context& ctx) {
   const auto* revision = find_revision(material, order.revision);
+  std::optional<millrace::material::RevisionRowT> row;
+  if (revision && revision->archived && (order.operations.empty() || order.components.empty())) {
+    row = ctx.look_up_row<millrace::material::schema, millrace::material::RevisionRowT>(
+        order.material, archived_revisions, revision->revision);
+    revision = row ? row->revision.get() : nullptr;
+  }
+  return resolve_from_revision(order, material, revision);
+}
+
+void fit_to_level(po::SnapshotT& order, const context& ctx) {
+  if (in_force(ctx, feature::plant_data)) return;
+  for (auto& component : order.components) {
+    component.fixed = false;
+    component.usage = component.usage_per = {};
+  }
+}
+
+bool resolve_from_revision(po::SnapshotT& order, const millrace::material::StateT& material,
+                           const millrace::material::RevisionT* revision) {
   const auto in_base = convert(material, order.quantity, order.unit, material.base_unit);
   if (revision == nullptr || !in_base) return false;
   order.revision = revision->revision;
@@ -60,8 +93,10 @@ bool resolve_from_material(po::SnapshotT& order, const millrace::material::State
     order.operations = plan_operations(revision->routing, *in_base, revision->base_quantity);
     for (auto& operation : order.operations) operation.planned = order.quantity;
   }
-  if (order.components.empty())
-    order.components = plan_components(revision->components, *in_base, revision->base_quantity);
+  if (!order.components.empty()) return true;
+  order.components = plan_components(revision->components, *in_base, revision->base_quantity);
+  for (auto& component : order.components)
+    if (*in_base != order.quantity) component.usage = component.usage_per = {};
   return true;
 }
 
@@ -71,10 +106,74 @@ void rescale(po::SnapshotT& order, decimal quantity) {
     operation.labour_time = duration_scaled(operation.labour_time, quantity, order.quantity);
     operation.planned = quantity;
   }
-  for (auto& component : order.components)
-    component.planned = decimal::proportion(component.planned, quantity, order.quantity)
+  for (auto& component : order.components) {
+    if (component.fixed || component.planned.is_zero()) continue;
+    // Scale from the original ratio, so that repeated changes do not accumulate rounding.
+    if (!component.usage_per.is_positive() ||
+        decimal::proportion(component.usage, order.quantity, component.usage_per) !=
+            component.planned) {
+      component.usage = component.planned;
+      component.usage_per = order.quantity;
+    }
+    component.planned = decimal::proportion(component.usage, quantity, component.usage_per)
                             .value_or(component.planned);
+  }
   order.quantity = quantity;
+}
+
+static std::vector<po::OperationT> merged_operations(const po::StateT& state,
+                                                     std::vector<po::OperationT> wanted) {
+  std::vector<po::OperationT> out;
+  for (const auto& old : state.operations)
+    if (old.status >= po::OperationStatus::started &&
+        std::ranges::count(wanted, old.operation, &po::OperationT::operation) == 0)
+      out.emplace_back(old).confirmation_required = false;
+  for (auto& one : wanted) {
+    const auto old = std::ranges::find(state.operations, one.operation, &po::OperationT::operation);
+    if (old != state.operations.end()) {
+      one.status = old->status;
+      one.yield = old->yield;
+      one.scrap = old->scrap;
+      one.rework = old->rework;
+      one.labour = old->labour;
+      one.machine = old->machine;
+      one.started = old->started;
+      one.finished = old->finished;
+      one.confirmations = old->confirmations;
+    } else if (state.life == po::Life::released) {
+      one.status = po::OperationStatus::released;
+    }
+    out.push_back(std::move(one));
+  }
+  return out;
+}
+
+void keep_progress(po::SnapshotT& wanted, const po::StateT& state) {
+  if (state.life == po::Life::created && !state.release_waits) return;
+  wanted.operations = merged_operations(state, std::move(wanted.operations));
+  const auto name_of = [](const po::ComponentT& c) {
+    return key_of(c.material, c.operation, c.unit);
+  };
+  auto lines = state.components;
+  std::multimap<std::string, std::size_t> unmatched;
+  for (std::size_t i = 0; i < lines.size(); ++i) {
+    unmatched.emplace(name_of(lines[i]), i);
+    lines[i].planned = {};
+  }
+  for (auto& one : wanted.components) {
+    const auto [first, last] = unmatched.equal_range(name_of(one));
+    if (first == last) {
+      lines.push_back(std::move(one));
+      continue;
+    }
+    auto& line = lines[first->second];
+    one.consumed = line.consumed;
+    one.backflushed = line.backflushed;
+    one.withdrawn = line.withdrawn;
+    line = std::move(one);
+    unmatched.erase(first);
+  }
+  wanted.components = std::move(lines);
 }
 
 po::SnapshotT snapshot_of(const po::StateT& state) {

@@ -26,8 +26,21 @@ namespace millrace::actors {
 [[nodiscard]] bool resolve_from_material(millrace::order::SnapshotT& order,
                                          const millrace::material::StateT& material);
 
-/// Planned amounts for another quantity; what is fixed per order cannot be told apart and scales
-/// too.
+/// The same from a revision that the caller has read; null = not defined.
+[[nodiscard]] bool resolve_from_revision(millrace::order::SnapshotT& order,
+                                         const millrace::material::StateT& material,
+                                         const millrace::material::RevisionT* revision);
+/// The same within a decision, which can also read an archived revision.
+[[nodiscard]] bool resolve_plan(millrace::order::SnapshotT& order,
+                                const millrace::material::StateT& material, context& ctx);
+/// Clears the fields that the feature level in force does not know.
+void fit_to_level(millrace::order::SnapshotT& order, const context& ctx);
+
+/// Carries what was confirmed and consumed over to a changed plan. Once a release has started,
+/// lines keep their positions: a removed line stays with nothing planned, and new lines go last.
+void keep_progress(millrace::order::SnapshotT& wanted, const millrace::order::StateT& state);
+
+/// Planned amounts for another quantity. Fixed components stay.
 void rescale(millrace::order::SnapshotT& order, decimal quantity);
 
 /// The order's data as its processes know it.

@@ -2,6 +2,7 @@
 // with the report; the lot holds it back until the order says that its moment has come.
 #include <string>
 
+#include "actors/common/paging.hpp"
 #include "actors/policy/rules.hpp"
 #include "actors/production/order_parts.hpp"
 #include "schemas/inventory/batch_kind.hpp"
@@ -35,7 +36,8 @@ void recognise(made& d, const std::string& batch, lot::Recognition until, std::s
 }
 
 void recognise_outputs(made& d, const po::StateT& state, const context& ctx) {
-  bool any = false;
+  bool any = state.more_unrecognised;
+  if (any) d.continue_with("recognise", {}, Lane::confirmation);
   for (const auto& output : state.outputs) {
     if (!output.unrecognised) continue;
     any = true;
@@ -44,6 +46,15 @@ void recognise_outputs(made& d, const po::StateT& state, const context& ctx) {
   if (any && ctx.bound(System::erp))
     d.tell<millrace::production_confirmation::schema>(
         ctx.id(), millrace::production_confirmation::SendWaitingT(), Lane::confirmation);
+}
+
+made continue_recognition(const continuation& c, context& ctx) {
+  made d;
+  for (const auto& row :
+       next_rows<po::OutputRowT>(d, ctx, c.task, "more_outputs", {}, c.cursor, Lane::confirmation)
+           .rows)
+    recognise(d, row.second.output->batch, lot::Recognition::final_confirmation, {}, {}, ctx);
+  return d;
 }
 
 }  // namespace millrace::actors::order_parts

@@ -8,6 +8,7 @@
 
 #include "actors/masterdata/material.hpp"
 #include "actors/policy/rules.hpp"
+#include "actors/production/lot_selection.hpp"
 #include "actors/production/order_release_parts.hpp"
 
 namespace millrace::actors {
@@ -46,14 +47,9 @@ made start(const pr::StateT& state, const pr::StartT& c, context& ctx) {
 }
 
 made recheck(const pr::StateT& state, const std::string& cause, context& ctx) {
+  if (state.recheck && state.status == pr::Status::checking) return {};
   draft work(state, ctx);
-  if (state.status == pr::Status::parked) {
-    begin_round(work);
-  } else if (state.status == pr::Status::checking && !state.recheck) {
-    pr::RecheckNotedT event;
-    event.cause = cause;
-    work.emit(std::move(event));
-  }
+  check_again(work, cause);
   return std::move(work).done();
 }
 
@@ -113,13 +109,7 @@ made time_out(const pr::StateT& state, context& ctx) {
 /// A grant that came too late for anyone to want it goes back.
 made late_grant(const answer& a, context& ctx) {
   made d;
-  const auto granted =
-      a.granted() ? a.event<millrace::batch::schema, millrace::batch::ReservedT>() : std::nullopt;
-  if (!granted) return d;
-  millrace::batch::UnreserveT back;
-  back.order = ctx.id();
-  back.quantity = std::make_unique<decimal>(granted->quantity);
-  d.tell<millrace::batch::schema>(split_local(a.from).second, back, Lane::release);
+  return_grant(d, a, ctx);
   return d;
 }
 
@@ -148,15 +138,29 @@ bool awaits(const pr::NeedT& need, std::string_view what, std::string_view from)
   return !need.asking.empty() && split_local(from).second == need.asking;
 }
 
-/// What the need does next: asks a lot, looks for another material, or has what it could get.
-void plan_next(pr::NeedT& need) {
-  need.asking.clear();
-  need.searching = false;
-  if (need.reserved >= need.quantity) return;
-  if (!need.candidates.empty())
-    need.asking = need.candidates.front();
-  else
-    need.searching = need.searched < need.materials.size();
+bool is_searching(const pr::StateT& state) {
+  return state.status == pr::Status::checking || state.adjusting;
+}
+
+result<void> take(pr::StateT& state, const pr::OrderUpdatedT& e) {
+  if (!e.order) return error{"kind.fault", "OrderUpdated without an order"};
+  state.order = std::make_unique<po::SnapshotT>(*e.order);
+  state.change = e.change;
+  if (!e.adjust) return {};
+  state.adjusting =
+      state.status == pr::Status::dispatching || state.status == pr::Status::completed;
+  state.adjust_operations = e.operations;
+  state.adjust_quantity = e.quantity;
+  return {};
+}
+
+result<void> take(pr::StateT& state, const pr::ReservationsAdjustedT& e) {
+  state.needs = e.needs;
+  state.adjusting = !e.needs.empty();
+  state.recheck = false;
+  ++state.round;
+  for (auto& need : state.needs) plan_next(need);
+  return {};
 }
 
 result<void> take(pr::StateT& state, const pr::ChecksBegunT& e) {
@@ -173,31 +177,15 @@ result<void> take(pr::StateT& state, const pr::ChecksBegunT& e) {
 
 result<void> take(pr::StateT& state, const pr::StockFoundT& e) {
   if (e.need >= state.needs.size()) return error{"kind.fault", "StockFound for no need"};
-  auto& need = state.needs[e.need];
-  need.candidates = e.batches;
-  ++need.searched;
-  plan_next(need);
+  update_need(state.needs[e.need], e);
   return {};
 }
 
 result<void> take(pr::StateT& state, const pr::StockAnsweredT& e) {
   if (e.need >= state.needs.size()) return error{"kind.fault", "StockAnswered for no need"};
   auto& need = state.needs[e.need];
-  std::erase(need.candidates, e.batch);
-  need.reserved += e.granted;
-  plan_next(need);
-  if (!e.granted.is_positive()) {
-    if (!e.reason.empty())
-      need.reason += (need.reason.empty() ? "" : ", ") + e.batch + ": " + e.reason;
-    return {};
-  }
-  auto& reservation = state.reservations.emplace_back();
-  reservation.batch = e.batch;
-  reservation.material = need.material;
-  reservation.quantity = e.granted;
-  reservation.unit = e.unit;
-  reservation.operation = need.operation;
-  reservation.run = state.runs;
+  update_need(need, e);
+  if (e.granted.is_positive()) state.reservations.push_back(reservation_of(need, e, state.runs));
   return {};
 }
 
@@ -266,11 +254,7 @@ result<void> apply(pr::StateT& state, const pr::schema::event& event, timestamp 
       if (!state.dispatched_at.given()) state.dispatched_at = stamp;
       return {};
     case Event::OrderUpdated:
-      if (!event.AsOrderUpdated()->order)
-        return error{"kind.fault", "OrderUpdated without an order"};
-      state.order = std::make_unique<po::SnapshotT>(*event.AsOrderUpdated()->order);
-      state.change = event.AsOrderUpdated()->change;
-      return {};
+      return take(state, *event.AsOrderUpdated());
     case Event::CancelAsked:
       state.cancel = pr::Call::sent;
       return {};
@@ -292,7 +276,10 @@ result<void> apply(pr::StateT& state, const pr::schema::event& event, timestamp 
       state.holds = event.AsHoldsNoted()->holds;
       return {};
     case Event::ReservationsAdjusted:
+      return take(state, *event.AsReservationsAdjusted());
     case Event::ReservationsReduced:
+      state.reservations = event.AsReservationsReduced()->reservations;
+      return {};
     case Event::NONE:
       break;
   }
@@ -325,25 +312,26 @@ decision<order_release::schema> order_release::decide(const schema::state& state
                                                       context& ctx) {
   using namespace release_parts;
   using pr::Command;
-  draft work(state, ctx);
+  const auto drafted = [&](auto step, const auto* c) {
+    release_parts::draft work(state, ctx);
+    step(work, *c);
+    return std::move(work).done();
+  };
   switch (command.type) {
     case Command::Start:
       return start(state, *command.AsStart(), ctx);
     case Command::Recheck:
       return recheck(state, command.AsRecheck()->cause, ctx);
     case Command::Change:
-      ask_change(work, *command.AsChange());
-      return std::move(work).done();
+      return drafted(ask_change, command.AsChange());
     case Command::Cancel:
-      cancel(work, *command.AsCancel());
-      return std::move(work).done();
+      return drafted(cancel, command.AsCancel());
     case Command::ReservationRevoked:
       return revoked(state, *command.AsReservationRevoked(), ctx);
     case Command::GiveBack:
       return give_back_reservations(state, ctx);
     case Command::NoteHolds:
-      note_holds(work, *command.AsNoteHolds());
-      return std::move(work).done();
+      return drafted(note_holds, command.AsNoteHolds());
     case Command::NONE:
       break;
   }
@@ -357,16 +345,19 @@ decision<order_release::schema> order_release::on_answer(const schema::state& st
   std::uint32_t round = 0;
   std::uint32_t need = 0;
   if (!read_tag(a.tag, what, round, need)) return made::fault("an answer to no question");
-  const bool wanted =
-      state.status == pr::Status::checking && round == state.round && need < state.needs.size();
+  const bool wanted = is_searching(state) && round == state.round && need < state.needs.size();
   if (!wanted) return what == "reserve" ? late_grant(a, ctx) : made();
   if (!awaits(state.needs[need], what, a.from)) return made();  // heard before
-  draft work(state, ctx);
-  if (what == "find")
-    on_found(work, need, a);
-  else
-    on_reserved(work, need, a);
-  return std::move(work).done();
+  return what == "find" ? on_found(state, need, a, ctx) : on_reserved(state, need, a, ctx);
+}
+
+decision<order_release::schema> order_release::on_continue(const schema::state& state,
+                                                           const continuation& c, context& ctx) {
+  using namespace release_parts;
+  made d;
+  if (is_searching(state) && c.task == "search/" + std::to_string(state.round))
+    start_searches(d, state, c.cursor, ctx);
+  return d;
 }
 
 decision<order_release::schema> order_release::on_timer(const schema::state& state,

@@ -16,6 +16,8 @@ struct order_release {
                                  context& ctx);
   static result<void> evolve(schema::state& state, const schema::event& event, evolution& evo);
   static decision<schema> on_answer(const schema::state& state, const answer& a, context& ctx);
+  static decision<schema> on_continue(const schema::state& state, const continuation& c,
+                                      context& ctx);
   static decision<schema> on_timer(const schema::state& state, std::string_view name, context& ctx);
   static decision<schema> on_delivered(const schema::state& state, const delivered& d,
                                        context& ctx);

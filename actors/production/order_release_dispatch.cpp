@@ -5,6 +5,7 @@
 #include <set>
 
 #include "actors/production/order_release_parts.hpp"
+#include "cluster/feature_level.hpp"
 
 namespace millrace::actors::release_parts {
 
@@ -21,8 +22,7 @@ bool selected(const pr::StateT& state, const std::string& operation) {
 
 /// The order in the MES's form: operations with labour standards, material
 /// requirements with the lots set aside.
-pr::DispatchT dispatch_of(const pr::StateT& state, const context& ctx) {
-  const auto& order = *state.order;
+pr::DispatchT dispatch_of(const pr::StateT& state, const po::SnapshotT& order, const context& ctx) {
   pr::DispatchT out;
   out.order = ctx.id();
   out.erp_id = order.erp_id;
@@ -47,8 +47,10 @@ pr::DispatchT dispatch_of(const pr::StateT& state, const context& ctx) {
     operation.milestone = one.milestone;
     operation.quantity = out.quantity;
   }
-  for (const auto& one : order.components) {
-    if (one.unplanned || !selected(state, one.operation)) continue;
+  const auto lines = reservations_by_line(state, order, false);
+  for (std::size_t i = 0; i < lines.size(); ++i) {
+    const auto& one = order.components[i];
+    if (one.unplanned || one.planned.is_zero() || !selected(state, one.operation)) continue;
     auto& required = out.materials.emplace_back();
     required.material = one.material;
     required.quantity =
@@ -58,14 +60,13 @@ pr::DispatchT dispatch_of(const pr::StateT& state, const context& ctx) {
     required.unit = one.unit;
     required.operation = one.operation;
     required.issue = one.issue;
-    for (const auto& reserved : state.reservations) {
-      if (reserved.run != state.runs || reserved.material != one.material ||
-          reserved.operation != one.operation)
-        continue;
+    for (const auto position : lines[i]) {
+      const auto& reserved = state.reservations[position];
       auto& lot = required.lots.emplace_back();
       lot.batch = reserved.batch;
       lot.quantity = reserved.quantity;
       lot.unit = reserved.unit;
+      if (reserved.material != one.material) lot.material = reserved.material;
     }
   }
   return out;
@@ -74,22 +75,10 @@ pr::DispatchT dispatch_of(const pr::StateT& state, const context& ctx) {
 /// Lots of this run's reservations that the order's confirmations will use up.
 std::vector<po::SetAsideT> to_backflush(const pr::StateT& state) {
   std::vector<po::SetAsideT> out;
-  for (const auto& component : state.order->components) {
-    if (component.issue != millrace::material::Issue::backflush_platform) continue;
-    for (const auto& one : state.reservations) {
-      const bool alternative =
-          std::ranges::find(component.alternatives, one.material) != component.alternatives.end();
-      if (one.run != state.runs || one.operation != component.operation ||
-          (one.material != component.material && !alternative))
-        continue;
-      auto& lot = out.emplace_back();
-      lot.material = one.material;
-      lot.operation = one.operation;
-      lot.batch = one.batch;
-      lot.quantity = one.quantity;
-      lot.unit = one.unit;
-    }
-  }
+  const auto lines = reservations_by_line(state, *state.order, false);
+  for (std::size_t i = 0; i < lines.size(); ++i)
+    for (const auto position : lines[i])
+      add_set_aside(out, state.order->components[i], state.reservations[position]);
   return out;
 }
 
@@ -133,6 +122,22 @@ void deliver_cancel(draft& work, const std::string& reason, std::string_view tag
   work.d.deliver(System::mes, key_of(work.ctx), call, tag, Lane::release);
 }
 
+void deliver_change(draft& work, const pr::ChangeT& c, std::string_view tag) {
+  pr::ChangeOrderT call;
+  call.order = work.ctx.id();
+  call.mes_id = c.order->mes_id;
+  call.quantity = c.order->quantity;
+  call.unit = c.order->unit;
+  call.due = c.order->due;
+  call.start = c.order->start;
+  if (c.replanned) {
+    auto plan = dispatch_of({}, *c.order, work.ctx);
+    call.operations = std::move(plan.operations);
+    call.materials = std::move(plan.materials);
+  }
+  work.d.deliver(System::mes, key_of(work.ctx), call, tag, Lane::release);
+}
+
 void block(draft& work, const char* check, const std::string& reason) {
   po::BlockerT blocker;
   blocker.check = check;
@@ -163,8 +168,8 @@ void pass(draft& work, std::vector<pr::CheckT> checks) {
   tell.set_aside = to_backflush(work.state);
   work.d.tell<po::schema>(work.ctx.id(), tell, Lane::release);
   if (to_mes)
-    work.d.deliver(System::mes, key_of(work.ctx), dispatch_of(work.state, work.ctx), "dispatch",
-                   Lane::release);
+    work.d.deliver(System::mes, key_of(work.ctx),
+                   dispatch_of(work.state, *work.state.order, work.ctx), "dispatch", Lane::release);
   if (to_erp) call_erp(work);
   work.d.cancel_timer(timeout_timer);
   pr::PassedT event;
@@ -176,6 +181,7 @@ void pass(draft& work, std::vector<pr::CheckT> checks) {
 }
 
 void give_back(draft& work) {
+  if (work.state.adjusting) work.emit(pr::ReservationsAdjustedT());
   if (work.state.reservations.empty()) return;
   std::set<std::string> batches;
   for (const auto& one : work.state.reservations) batches.insert(one.batch);
@@ -188,26 +194,19 @@ void give_back(draft& work) {
 }
 
 void ask_change(draft& work, const pr::ChangeT& c) {
+  // Reservations follow the order in force, so a change counts here only once the MES has agreed.
+  const bool proposed = c.ask_mes && in_force(work.ctx, feature::plant_data);
   pr::OrderUpdatedT event;
-  event.order = std::make_unique<po::SnapshotT>(*c.order);
-  event.change = c.ask_mes ? pr::Call::sent : pr::Call::none;
+  event.order = std::make_unique<po::SnapshotT>(proposed ? *work.state.order : *c.order);
+  event.change = c.ask_mes ? pr::Call::sent : work.state.change;
+  event.adjust = c.adjust;
+  event.operations = c.operations;
+  event.quantity = c.quantity;
   work.emit(std::move(event));
-  if (c.ask_mes) {
-    pr::ChangeOrderT call;
-    call.order = work.ctx.id();
-    call.mes_id = c.order->mes_id;
-    call.quantity = c.order->quantity;
-    call.unit = c.order->unit;
-    call.due = c.order->due;
-    call.start = c.order->start;
-    work.d.deliver(System::mes, key_of(work.ctx), call, "change", Lane::release);
-  } else if (work.state.status == pr::Status::parked) {
-    begin_round(work);
-  } else if (work.state.status == pr::Status::checking) {
-    pr::RecheckNotedT note;
-    note.cause = "order changed";
-    work.emit(std::move(note));
-  }
+  if (c.ask_mes) return deliver_change(work, c, "change");
+  if (work.state.mes == pr::Call::sent)
+    deliver_change(work, c, "change_notice");  // it follows the dispatch
+  check_again(work, "order changed");
 }
 
 void cancel(draft& work, const pr::CancelT& c) {

@@ -49,8 +49,39 @@ inline constexpr std::string_view recheck_timer = "recheck";
 
 // order_release_round.cpp: one round of checks
 void begin_round(draft& work);
-void on_found(draft& work, std::uint32_t need, const answer& a);
-void on_reserved(draft& work, std::uint32_t need, const answer& a);
+/// The same after the pass, for the reservations alone: they follow a change of the order.
+void begin_adjustment(draft& work);
+/// Ends the round when no need waits for an answer any more.
+void conclude(draft& work);
+/// Starts a round if one is due, or notes that the running one has to be repeated.
+void check_again(draft& work, const std::string& cause);
+
+// order_release_search.cpp: finding and reserving the lots of one need
+void start_searches(made& d, const pr::StateT& state, std::string_view cursor, context& ctx);
+made on_found(const pr::StateT& state, std::uint32_t index, const answer& a, context& ctx);
+made on_reserved(const pr::StateT& state, std::uint32_t index, const answer& a, context& ctx);
+/// What the need does next: asks a lot, looks for another material, or has what it could get.
+void plan_next(pr::NeedT& need);
+void update_need(pr::NeedT& need, const pr::StockFoundT& e);
+void update_need(pr::NeedT& need, const pr::StockAnsweredT& e);
+[[nodiscard]] inline bool is_busy(const pr::NeedT& need) {
+  return need.searching || !need.asking.empty();
+}
+
+// order_release_reservations.cpp
+[[nodiscard]] pr::ReservationT reservation_of(const pr::NeedT& need, const pr::StockAnsweredT& e,
+                                              std::uint32_t run);
+/// Positions in `state.reservations` for each of the order's components: those of the current
+/// release, or of all partial releases.
+[[nodiscard]] std::vector<std::vector<std::size_t>> reservations_by_line(const pr::StateT& state,
+                                                                         const po::SnapshotT& plan,
+                                                                         bool all_runs);
+/// The needs of `plan` with what is reserved for each. Gives back what exceeds them.
+[[nodiscard]] std::vector<pr::NeedT> match_reservations(draft& work, const po::SnapshotT& plan,
+                                                        bool adjusting);
+/// Appends the reservation if the platform backflushes its component.
+void add_set_aside(std::vector<po::SetAsideT>& to, const po::ComponentT& component,
+                   const pr::ReservationT& reservation);
 
 // order_release_dispatch.cpp: after the pass, and the way back
 void pass(draft& work, std::vector<pr::CheckT> checks);

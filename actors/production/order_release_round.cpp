@@ -26,51 +26,6 @@ struct lot_reference {
 
 release_rules rules_of(context& ctx) { return {rule_of(ctx, "references.must_exist") == "true"}; }
 
-std::string tag_of(std::string_view what, const draft& work, std::size_t need) {
-  return std::string(what) + '/' + std::to_string(work.state.round) + '/' + std::to_string(need);
-}
-
-decimal reserved_before(const pr::StateT& state, const component_need& need) {
-  decimal sum;
-  for (const auto& one : state.reservations)
-    if (one.run == state.runs && one.material == need.material && one.operation == need.operation)
-      sum += one.quantity;
-  return sum;
-}
-
-void search(draft& work, std::size_t index) {
-  const auto& need = work.state.needs[index];
-  work.d.find("batch", {{"material", need.materials[need.searched]}}, tag_of("find", work, index),
-              1000);
-}
-
-void ask(draft& work, std::size_t index) {
-  const auto& need = work.state.needs[index];
-  millrace::batch::ReserveT ask;
-  ask.order = work.ctx.id();
-  ask.quantity = need.quantity - need.reserved;
-  ask.unit = need.unit;
-  ask.material = need.materials[need.searched - 1];
-  work.d.ask<millrace::batch::schema>(need.asking, ask, tag_of("reserve", work, index),
-                                      Lane::release);
-}
-
-std::vector<component_stock> stock_of(draft& work) {
-  std::vector<component_stock> out;
-  for (const auto& need : work.state.needs) {
-    auto& stock = out.emplace_back();
-    stock.material = need.material;
-    stock.operation = need.operation;
-    stock.available = need.reserved;
-    stock.blocked = need.reason;
-    for (const auto& one : work.state.reservations)
-      if (one.material == need.material && one.operation == need.operation)
-        if (const auto* lot = work.ctx.look_up<lot_reference>(one.batch))
-          stock.suppliers.push_back(lot->supplier);
-  }
-  return out;
-}
-
 supplier_states suppliers_of(draft& work, const std::vector<component_stock>& stock) {
   supplier_states out;
   for (const auto& one : stock)
@@ -123,7 +78,25 @@ void await_changes(draft& work) {
   }
 }
 
+/// Checks of what the needs have got, and of the suppliers of the reserved lots.
+std::vector<pr::CheckT> check_stock(draft& work) {
+  std::vector<component_need> needs;
+  std::vector<component_stock> stock;
+  for (const auto& one : work.state.needs) {
+    const auto number = static_cast<std::uint32_t>(needs.size()) + 1;
+    needs.push_back({one.material, one.operation, one.quantity, one.unit, {}, number});
+    stock.push_back({one.material, one.operation, one.reserved, {}, one.reason, number});
+  }
+  if (stock.empty()) return {};
+  for (const auto& one : work.state.reservations)
+    if (const auto* source = work.ctx.look_up<lot_reference>(one.batch))
+      add_suppliers(stock.front().suppliers, *source);  // suppliers are checked for the whole order
+  return check_components(needs, stock, suppliers_of(work, stock), rules_of(work.ctx));
+}
+
+/// An adjustment shows its blockers in the same way, but the order stays released.
 void park(draft& work, std::vector<pr::CheckT> checks) {
+  constexpr std::size_t reasons_max = 20;  // in the summary; the checks have them all
   std::vector<po::BlockerT> blockers;
   pr::ParkedT event;
   for (const auto& check : checks) {
@@ -131,46 +104,44 @@ void park(draft& work, std::vector<pr::CheckT> checks) {
     auto& blocker = blockers.emplace_back();
     blocker.check = check.check;
     blocker.reason = check.reason;
-    event.reason += (event.reason.empty() ? "" : " ") + check.reason;
+    if (blockers.size() <= reasons_max)
+      event.reason += (event.reason.empty() ? "" : " ") + check.reason;
   }
+  if (blockers.size() > reasons_max)
+    event.reason += " (" + std::to_string(blockers.size() - reasons_max) + " more checks failed)";
   event.checks = std::move(checks);
-  work.emit(std::move(event));
+  if (!work.state.adjusting) work.emit(std::move(event));
   tell_blocked(work, std::move(blockers));
   await_changes(work);
   work.d.timer(recheck_timer, work.ctx.now().plus_ms(recheck_ms));
 }
 
-/// Ends the round when no need waits for an answer any more.
-void conclude(draft& work) {
-  for (const auto& need : work.state.needs)
-    if (need.searching || !need.asking.empty()) return;
-  if (work.state.recheck) return begin_round(work);
-  std::vector<component_need> needs;
-  for (const auto& one : work.state.needs)
-    needs.push_back({one.material, one.operation, one.quantity, one.unit, one.materials});
-  auto checks = work.state.checks;
-  for (const auto& hold : work.state.holds) checks.push_back(check_hold(hold));
-  const auto stock = stock_of(work);
-  for (auto& check : check_components(needs, stock, suppliers_of(work, stock), rules_of(work.ctx)))
-    checks.push_back(std::move(check));
-  if (passes(checks))
-    pass(work, std::move(checks));
-  else
-    park(work, std::move(checks));
-}
-
-/// Takes the need's next step; without one it has what it could get.
-void advance(draft& work, std::size_t index) {
-  const auto& need = work.state.needs[index];
-  if (!need.asking.empty())
-    ask(work, index);
-  else if (need.searching)
-    search(work, index);
-  else
-    conclude(work);
+void end_adjustment(draft& work) {
+  work.emit(pr::ReservationsAdjustedT());
+  po::MarkReleasedT tell;
+  tell.adjusts = true;
+  work.d.tell<po::schema>(work.ctx.id(), tell, Lane::release);
 }
 
 }  // namespace
+
+void conclude(draft& work) {
+  if (std::ranges::any_of(work.state.needs, is_busy)) return;
+  const bool adjusting = work.state.adjusting;
+  if (work.state.recheck) return adjusting ? begin_adjustment(work) : begin_round(work);
+  std::vector<pr::CheckT> checks;
+  if (!adjusting) {
+    checks = work.state.checks;
+    for (const auto& hold : work.state.holds) checks.push_back(check_hold(hold));
+  }
+  for (auto& check : check_stock(work)) checks.push_back(std::move(check));
+  if (!passes(checks))
+    park(work, std::move(checks));
+  else if (adjusting)
+    end_adjustment(work);
+  else
+    pass(work, std::move(checks));
+}
 
 void begin_round(draft& work) {
   auto& state = work.state;
@@ -178,57 +149,36 @@ void begin_round(draft& work) {
   pr::ChecksBegunT event;
   event.order = std::make_unique<po::SnapshotT>(*state.order);
   if (known != nullptr)
-    static_cast<void>(resolve_from_material(*event.order, *known));  // else its check fails
+    static_cast<void>(resolve_plan(*event.order, *known, work.ctx));  // else its check fails
+  fit_to_level(*event.order, work.ctx);
   event.checks = check_references(
       *event.order, work.ctx.look_up<plant>(work.ctx.plant()), known,
       [&](const std::string& id) { return work.ctx.look_up<work_center>(id); }, work.ctx.now(),
       rules_of(work.ctx));
-  for (const auto& one : release_needs(*event.order, known, state.operations, state.quantity)) {
-    auto& need = event.needs.emplace_back();
-    need.material = one.material;
-    need.operation = one.operation;
-    need.unit = one.unit;
-    need.quantity = one.quantity;
-    need.materials = one.materials;
-    need.reserved = reserved_before(state, one);
-  }
+  event.needs = match_reservations(work, *event.order, false);
   if (state.status == pr::Status::parked) work.d.cancel_timer(recheck_timer);
   work.emit(std::move(event));
-  for (std::size_t i = 0; i < state.needs.size(); ++i)
-    if (state.needs[i].searching) search(work, i);
+  start_searches(work.d, state, {}, work.ctx);
   conclude(work);
 }
 
-void on_found(draft& work, std::uint32_t need, const answer& a) {
-  pr::StockFoundT event;
-  event.need = need;
-  for (const auto id : a.found) event.batches.emplace_back(id);
+void begin_adjustment(draft& work) {
+  pr::ReservationsAdjustedT event;
+  event.needs = match_reservations(work, *work.state.order, true);
+  if (event.needs.empty()) return end_adjustment(work);
   work.emit(std::move(event));
-  advance(work, need);
+  start_searches(work.d, work.state, {}, work.ctx);
+  conclude(work);
 }
 
-void on_reserved(draft& work, std::uint32_t need, const answer& a) {
-  const auto batch = std::string(split_local(a.from).second);
-  pr::StockAnsweredT event;
-  event.need = need;
-  event.batch = batch;
-  event.reason = a.code;
-  const auto granted =
-      a.granted() ? a.event<millrace::batch::schema, millrace::batch::ReservedT>() : std::nullopt;
-  if (granted) {
-    const auto& wanted = work.state.needs[need];
-    event.unit = wanted.unit;
-    event.granted = granted->quantity;
-    event.material = wanted.materials[wanted.searched - 1];
-    if (!granted->unit.empty() && granted->unit != wanted.unit) {
-      const auto* m = work.ctx.look_up<material>(event.material);
-      event.granted =
-          (m ? convert(*m, granted->quantity, granted->unit, wanted.unit) : std::nullopt)
-              .value_or(decimal());
-    }
-  }
+void check_again(draft& work, const std::string& cause) {
+  const auto& state = work.state;
+  if (state.status == pr::Status::parked) return begin_round(work);
+  if (state.adjusting && std::ranges::none_of(state.needs, is_busy)) return begin_adjustment(work);
+  if (state.recheck || (state.status != pr::Status::checking && !state.adjusting)) return;
+  pr::RecheckNotedT event;
+  event.cause = cause;
   work.emit(std::move(event));
-  advance(work, need);
 }
 
 }  // namespace millrace::actors::release_parts

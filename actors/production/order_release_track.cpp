@@ -60,6 +60,24 @@ po::OrderReleasedT released_event(const po::StateT& state, po::Mode mode,
   return event;
 }
 
+/// Without increments, the message says that the reservations match the changed order.
+made take_adjustment(const po::StateT& state, const po::MarkReleasedT& c) {
+  made d;
+  if (!c.set_aside.empty()) {
+    po::SetAsideAdjustedT event;
+    event.set_aside = c.set_aside;
+    d.emit(std::move(event));
+    return d;
+  }
+  po::OrderBlockedT event;
+  event.blockers = state.blockers;
+  const auto is_solved = [](const auto& b) {
+    return b.check == "component" || b.check == "supplier";
+  };
+  if (std::erase_if(event.blockers, is_solved) > 0) d.emit(std::move(event));
+  return d;
+}
+
 }  // namespace
 
 made request_release(const po::StateT& state, const po::RequestReleaseT& c, context& ctx) {
@@ -117,6 +135,7 @@ made mark_released(const po::StateT& state, const po::MarkReleasedT& c, context&
                                             Lane::release);
     return d;
   }
+  if (c.adjusts) return take_adjustment(state, c);
   const bool resolved = state.operations.empty() != c.operations.empty() ||
                         state.components.empty() != c.components.empty();
   const bool open = state.life != po::Life::released && state.mode == po::Mode::gate;

@@ -9,6 +9,7 @@
 #include "actors/common/acted_before.hpp"
 #include "actors/common/by_whom.hpp"
 #include "actors/policy/rules.hpp"
+#include "cluster/feature_level.hpp"
 
 namespace millrace::actors {
 
@@ -17,7 +18,8 @@ namespace {
 using namespace millrace::recipe;  // the kind's own tables; this file has no others
 using made = decision<schema>;
 
-constexpr std::size_t revisions_max = 16;
+constexpr std::size_t revisions_max = 200;
+constexpr std::size_t revisions_max_level_2 = 16;
 
 bool effectivity_sound(timestamp from, timestamp to) { return !to.given() || from < to; }
 
@@ -83,8 +85,10 @@ made define(const StateT& state, const DefineT& c, context& ctx) {
                                           [&](const auto& r) { return r.revision == c.revision; });
   if (known != state.revisions.end() && known->status != Status::draft)
     return made::refuse(Refusal::approved, "Revision " + c.revision + " is approved.");
-  if (known == state.revisions.end() && state.revisions.size() >= revisions_max)
-    return made::refuse(Refusal::revisions_full, "At most 16 revisions are in force or drafted.");
+  const auto limit = in_force(ctx, feature::plant_data) ? revisions_max : revisions_max_level_2;
+  if (known == state.revisions.end() && state.revisions.size() >= limit)
+    return made::refuse(Refusal::revisions_full,
+                        "At most " + std::to_string(limit) + " revisions are in force or drafted.");
   if (!effectivity_sound(c.effective_from, c.effective_to)) return bad_effectivity();
   if (auto bad = check_phases(c)) return std::move(*bad);
   if (auto bad = check_parameters(c)) return std::move(*bad);

@@ -166,6 +166,7 @@ std::vector<component_need> release_needs(const po::SnapshotT& order,
     need.operation = component.operation;
     need.quantity = needed;
     need.unit = component.unit;
+    need.line = static_cast<std::uint32_t>(&component - plan.components.data()) + 1;
     need.materials.push_back(component.material);
     need.materials.insert(need.materials.end(), component.alternatives.begin(),
                           component.alternatives.end());
@@ -194,11 +195,14 @@ std::vector<CheckT> check_components(const std::vector<component_need>& needs,
                                      const supplier_states& suppliers, const release_rules& rules) {
   std::vector<CheckT> out;
   std::set<std::string> used;
+  std::map<std::string_view, std::vector<const component_stock*>> by_material;
+  for (const auto& one : stock) by_material[one.material].push_back(&one);
   for (const auto& need : needs) {
     decimal available;
     std::string blocked;
-    for (const auto& one : stock) {
-      if (one.material != need.material || one.operation != need.operation) continue;
+    for (const auto* found : by_material[need.material]) {
+      const auto& one = *found;
+      if ((one.line != 0 && one.line != need.line) || one.operation != need.operation) continue;
       available += one.available;
       if (!one.blocked.empty()) blocked += (blocked.empty() ? "" : ", ") + one.blocked;
       used.insert(one.suppliers.begin(), one.suppliers.end());
@@ -231,6 +235,11 @@ std::vector<CheckT> check_release(const po::StateT& order, const millrace::plant
     out.push_back(std::move(check));
   for (const auto& one : order.holds) out.push_back(check_hold(one.hold));
   return out;
+}
+
+void add_suppliers(std::vector<std::string>& to, const millrace::batch::StateT& source) {
+  if (!source.supplier.empty()) to.push_back(source.supplier);
+  to.insert(to.end(), source.other_suppliers.begin(), source.other_suppliers.end());
 }
 
 CheckT check_hold(const std::string& hold) {

@@ -25,6 +25,7 @@ struct component_need {
   decimal quantity;
   std::string unit;
   std::vector<std::string> materials;
+  std::uint32_t line = 0;  // position in the order's components, from 1
 };
 
 /// What there is for a need, in the need's unit: allocatable or already reserved for this order.
@@ -36,6 +37,7 @@ struct component_stock {
   decimal available;
   std::vector<std::string> suppliers;
   std::string blocked;
+  std::uint32_t line = 0;  // of its need; 0 = every need of that material and operation
 };
 
 /// The plant's copies of the suppliers of what was found, by id; who is not in it is not known
@@ -80,6 +82,12 @@ using work_centers = std::function<const millrace::work_center::StateT*(const st
     const millrace::material::StateT* material, const work_centers& find_work_center,
     const std::vector<component_stock>& stock, const supplier_states& suppliers, timestamp now,
     const release_rules& rules = {});
+
+/// Appends the suppliers of all receipts into the lot.
+void add_suppliers(std::vector<std::string>& to, const millrace::batch::StateT& source);
+
+/// How many lots a shortage names with the reason why they cannot be used.
+inline constexpr std::size_t blocked_lots_named = 10;
 
 /// The failed check that an open hold of the order is.
 [[nodiscard]] millrace::order_release::CheckT check_hold(const std::string& hold);

@@ -1,18 +1,11 @@
 // check-release: every check of an order's release with its verdict, without changing anything.
 // Reads what the release process would read and asks the same pure functions
-// (actors/release_checks).
-#include "actors/production/release_checks.hpp"
-
-#include <flatbuffers/flatbuffers.h>
-
-#include <algorithm>
+// (actors/production/release_preview).
 #include <chrono>
 #include <map>
-#include <set>
+#include <optional>
 
-#include "actors/inventory/stock.hpp"
-#include "actors/policy/rules.hpp"
-#include "actors/production/order_plan.hpp"
+#include "actors/production/release_preview.hpp"
 #include "nodes/common/json_text.hpp"
 #include "nodes/common/json_value.hpp"
 #include "nodes/gateway/core.hpp"
@@ -20,35 +13,26 @@
 namespace millrace::gateway {
 namespace {
 
-template <class State>
-std::unique_ptr<typename State::NativeTableType> unpacked(const actor_view& view) {
-  auto out = std::make_unique<typename State::NativeTableType>();
-  flatbuffers::GetRoot<State>(view.state.data())->UnPackTo(out.get());
-  return out;
-}
-
-/// Step after step: order, plant, material; then for every need the lots of its materials.
+/// Reads, step after step, what the preview asks for.
 struct checking : std::enable_shared_from_this<checking> {
   core& g;
   call_ptr c;
   address where;
   std::uint64_t sequence = 0;
-  std::unique_ptr<millrace::order::StateT> order;
-  std::unique_ptr<millrace::plant::StateT> plant;
-  std::unique_ptr<millrace::material::StateT> material;   // the order's product
-  std::unique_ptr<millrace::material::StateT> component;  // the one whose lots are being read
-  std::vector<actors::component_need> needs;
-  std::vector<actors::component_stock> stock;
-  std::vector<std::string> work_centers;
-  std::map<std::string, std::unique_ptr<millrace::work_center::StateT>> found_work_centers;
-  std::size_t need = 0;
-  std::size_t choice = 0;       // among the need's materials
-  std::set<std::string> asked;  // suppliers that have been read
-  std::map<std::string, std::unique_ptr<millrace::supplier::StateT>> suppliers;
+  actors::release_preview::sources sources;
+  std::optional<actors::release_preview> preview;
+  std::string component;            // whose lots are being read
+  std::vector<std::string> unread;  // work centers, then suppliers
+  std::map<std::string, millrace::work_center::StateT> work_centers;
+  std::map<std::string, millrace::supplier::StateT> suppliers;
 
   checking(core& core_, call_ptr call_, address a)
       : g(core_), c(std::move(call_)), where(std::move(a)) {}
 
+  template <class State>
+  static std::optional<State> state_in(const actor_view* view) {
+    return view ? std::optional(unpack_table<State>(view->state)) : std::nullopt;
+  }
   /// Reads an actor; `then` gets nullptr when there is none.
   void read(const char* kind, const std::string& id, void (checking::*then)(const actor_view*)) {
     g.engine.read(
@@ -61,106 +45,97 @@ struct checking : std::enable_shared_from_this<checking> {
   void start() { read("order", where.id, &checking::take_order); }
   void take_order(const actor_view* view) {
     if (view == nullptr) return c->fail({"actor.unknown", "no order " + where.id});
-    order = unpacked<millrace::order::State>(*view);
+    sources.order_id = where.id;
+    sources.order = unpack_table<millrace::order::StateT>(view->state);
+    sources.configured = {g.options.references_must_exist};
     sequence = view->sequence;
+    read("order_release", where.id, &checking::take_release);
+  }
+  void take_release(const actor_view* view) {
+    sources.release = state_in<millrace::order_release::StateT>(view);
     read("plant", where.plant, &checking::take_plant);
   }
   void take_plant(const actor_view* view) {
-    if (view != nullptr) plant = unpacked<millrace::plant::State>(*view);
-    read("material", order->material, &checking::take_material);
+    sources.plant = state_in<millrace::plant::StateT>(view);
+    read("material", sources.order.material, &checking::take_material);
   }
   void take_material(const actor_view* view) {
-    if (view != nullptr) material = unpacked<millrace::material::State>(*view);
-    needs = actors::release_needs(actors::snapshot_of(*order), material.get());
-    for (const auto& n : needs) {
-      actors::component_stock s;
-      s.material = n.material;
-      s.operation = n.operation;
-      stock.push_back(std::move(s));
-    }
-    work_centers = actors::work_centers_of(actors::snapshot_of(*order), material.get());
-    next_work_center();
+    sources.product = state_in<millrace::material::StateT>(view);
+    const auto* revision =
+        view ? actors::find_revision(*sources.product, sources.order.revision) : nullptr;
+    if (revision == nullptr || !revision->archived) return begin_preview();
+    auto before = revision->revision;  // sorts directly before the key: UTF-8 has no byte 0xff
+    --before.back();
+    g.engine.rows(view->where, std::string(actors::archived_revisions), before + '\xff', 1,
+                  on_thread_of<std::vector<row_view>>(
+                      c, [self = shared_from_this()](result<std::vector<row_view>> rows) {
+                        if (!rows) return self->c->fail(rows.error());
+                        if (!rows->empty() && rows->front().key == self->sources.order.revision)
+                          self->sources.archived =
+                              unpack_table<millrace::material::RevisionRowT>(rows->front().row);
+                        self->begin_preview();
+                      }));
   }
-  void next_work_center() {
-    const auto at = found_work_centers.size();
-    if (at >= work_centers.size()) return next();
-    read("work_center", work_centers[at], &checking::take_work_center);
+  void begin_preview() {
+    unread = preview.emplace(std::move(sources)).work_center_ids();
+    take_work_center(nullptr);
+  }
+  std::string next_unread() {
+    auto id = std::move(unread.back());
+    unread.pop_back();
+    return id;
   }
   void take_work_center(const actor_view* view) {
-    found_work_centers[work_centers[found_work_centers.size()]] =
-        view == nullptr ? nullptr : unpacked<millrace::work_center::State>(*view);
-    next_work_center();
+    if (view != nullptr)
+      work_centers[view->where.id] = unpack_table<millrace::work_center::StateT>(view->state);
+    if (unread.empty()) return next();
+    read("work_center", next_unread(), &checking::take_work_center);
   }
   void next() {
-    while (need < needs.size() && choice >= needs[need].materials.size()) {
-      ++need;
-      choice = 0;
-    }
-    if (need >= needs.size()) return next_supplier();
-    read("material", needs[need].materials[choice], &checking::take_component);
+    component = preview->next_material();
+    if (!component.empty()) return read("material", component, &checking::take_component);
+    unread = preview->supplier_ids();
+    take_supplier(nullptr);
   }
   void take_component(const actor_view* view) {
-    component = view == nullptr ? nullptr : unpacked<millrace::material::State>(*view);
-    list({});
-  }
-  void list(std::string after) {
+    auto state = state_in<millrace::material::StateT>(view);
     list_query q;
     q.plant = where.plant;
     q.kind = "batch";
-    q.filters = {{"material", needs[need].materials[choice]}};
-    q.after = std::move(after);
+    q.filters = {{actors::stock_index(state ? &*state : nullptr), component}};
     q.limit = 500;
-    g.engine.list(std::move(q),
-                  on_thread_of<list_page>(c, [self = shared_from_this()](result<list_page> page) {
-                    if (!page) return self->c->fail(page.error());
-                    for (const auto& lot : page->items) self->add_lot(lot);
-                    if (!page->next.empty()) return self->list(page->next);
-                    ++self->choice;
-                    self->next();
-                  }));
+    preview->add_material(component, std::move(state));
+    list(q);
   }
-  void add_lot(const actor_view& view) {
-    const auto lot = unpacked<millrace::batch::State>(view);
-    auto& s = stock[need];
-    const auto free = actors::available_of(*lot, where.id, needs[need].unit, component.get());
-    if (free && free->is_positive()) {
-      s.available += *free;
-      if (!lot->supplier.empty()) s.suppliers.push_back(lot->supplier);
-      return;
-    }
-    if (!actors::stock_total(*lot).is_positive()) return;
-    for (const auto& b : actors::availability_of(*lot).blockers)
-      s.blocked += (s.blocked.empty() ? "" : ", ") + view.where.id + ": " + b.code;
-  }
-  /// As the plant has adopted it, else as this node is configured.
-  [[nodiscard]] bool references_must_exist() const {
-    constexpr std::string_view rule = "references.must_exist";
-    if (plant == nullptr) return g.options.references_must_exist;
-    const auto in_force = actors::rule_at(*plant, rule);
-    return in_force.level == "default" ? g.options.references_must_exist : in_force.value == "true";
-  }
-  void next_supplier() {
-    for (const auto& s : stock)
-      for (const auto& id : s.suppliers)
-        if (asked.insert(id).second) return read("supplier", id, &checking::take_supplier);
-    finish();
+  void list(const list_query& q) {
+    g.engine.list(
+        q, on_thread_of<list_page>(c, [self = shared_from_this(), q](result<list_page> page) {
+          if (!page) return self->c->fail(page.error());
+          for (const auto& one : page->items)
+            self->preview->add_lot(one.where.id, unpack_table<millrace::batch::StateT>(one.state));
+          if (page->next.empty()) return self->next();
+          auto further = q;
+          further.after = page->next;
+          self->list(further);
+        }));
   }
   void take_supplier(const actor_view* view) {
-    if (view != nullptr) suppliers[view->where.id] = unpacked<millrace::supplier::State>(*view);
-    next_supplier();
+    if (view != nullptr)
+      suppliers[view->where.id] = unpack_table<millrace::supplier::StateT>(view->state);
+    if (unread.empty()) return finish();
+    read("supplier", next_unread(), &checking::take_supplier);
   }
   void finish() {
     actors::supplier_states known;
-    for (const auto& [id, state] : suppliers) known[id] = state.get();
+    for (const auto& [id, state] : suppliers) known[id] = &state;
     const auto now = timestamp::from_micros(std::chrono::duration_cast<std::chrono::microseconds>(
                                                 std::chrono::system_clock::now().time_since_epoch())
                                                 .count());
     const auto find_work_center = [this](const std::string& id) {
-      const auto at = found_work_centers.find(id);
-      return at == found_work_centers.end() ? nullptr : at->second.get();
+      const auto at = work_centers.find(id);
+      return at == work_centers.end() ? nullptr : &at->second;
     };
-    const auto checks = actors::check_release(*order, plant.get(), material.get(), find_work_center,
-                                              stock, known, now, {references_must_exist()});
+    const auto checks = preview->checks(find_work_center, known, now);
     std::string out;
     {
       json_object o(out);

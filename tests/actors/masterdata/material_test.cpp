@@ -97,6 +97,7 @@ BOOST_AUTO_TEST_CASE(contradicting_definitions_are_refused) {
 
 BOOST_AUTO_TEST_CASE(revisions_are_bounded) {
   auto g = defined();
+  g.rule("feature_level", "2");
   for (int i = 1; i < 32; ++i)
     g.when(define(("R" + std::to_string(i)).c_str()), System::erp).then_accepted();
   g.when(define("one more"), System::erp).then_refused("material.revisions_full");

@@ -489,6 +489,7 @@ BOOST_AUTO_TEST_CASE(closing_wakes_or_starts_the_releases_of_what_it_made) {
 
 BOOST_AUTO_TEST_CASE(a_run_that_is_full_parks_what_more_is_reported) {
   auto g = in({Status::running});
+  g.rule("feature_level", "2");
   ReportMilestoneT milestone;
   for (int n = 0; n < 200; ++n) {
     milestone.report = milestone.milestone = "M-" + std::to_string(n);
@@ -505,6 +506,8 @@ BOOST_AUTO_TEST_CASE(a_run_that_is_full_parks_what_more_is_reported) {
   auto more = temperature("one more", "1");
   more.parameter = "one more";
   g.when(more, System::mes).then_parked("batch_run.too_large");
+  g.rule("feature_level", "3").when(more, System::mes).then_accepted();
+  g.when(milestone, System::mes).then_accepted();
   g.when(temperature("T-1", "90"), System::mes).then_accepted();
 }
 

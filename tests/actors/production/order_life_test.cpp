@@ -251,8 +251,10 @@ BOOST_AUTO_TEST_CASE(facts_of_a_held_order_still_count) {
 
 BOOST_AUTO_TEST_CASE(an_order_has_so_many_holds_and_no_more) {
   auto g = created();
+  g.rule("feature_level", "2");
   for (int n = 0; n < 50; ++n) g.when(hold("OH-" + std::to_string(n)), System::mes).then_accepted();
   g.when(hold("OH-50"), System::mes).then_refused("order.too_large");
+  g.rule("feature_level", "3").when(hold("OH-50"), System::mes).then_accepted();
 }
 
 // ---- milestones and backflushing ----

@@ -172,6 +172,7 @@ BOOST_AUTO_TEST_CASE(an_obsolete_revision_leaves_the_state_for_a_row) {
 
 BOOST_AUTO_TEST_CASE(the_state_keeps_sixteen_revisions) {
   given<subject> g;
+  g.rule("feature_level", "2");
   for (int i = 0; i < 16; ++i)
     g.when(define(std::to_string(i).c_str()), System::plm).then_accepted();
   g.when(define("16"), System::plm).then_refused("recipe.revisions_full");

@@ -1,0 +1,105 @@
+// What a material knows across its lots: which lot has each serial number, and whether all lots
+// are indexed. An order claims serial numbers here before it produces them, so two orders cannot
+// both win.
+#include "actors/common/paging.hpp"
+#include "actors/masterdata/material_rows.hpp"
+#include "schemas/inventory/batch_kind.hpp"
+
+namespace millrace::actors::materials {
+
+namespace mt = millrace::material;
+
+namespace {
+
+/// SerialRow.claim: the lot that the units are claimed for, and the report.
+std::string claim_of(const std::string& lot_id, const std::string& report) {
+  return lot_id + '\x1f' + report;
+}
+
+/// The other lot that has this serial number; empty if it is free. A unit that an order consumed
+/// may be produced again (rework), and a unit that has left may be received again (a return).
+std::string lot_with(const std::string& serial, const mt::NoteSerialsT& c, context& ctx) {
+  const auto row = ctx.row<mt::SerialRowT>("serials", serial);
+  if (!row) return {};
+  const auto other =
+      row->claim.empty() ? row->batch : row->claim.substr(0, row->claim.find('\x1f'));
+  if (other == c.batch) return {};
+  if (!row->claim.empty()) return other;
+  const auto unit = ctx.look_up_row<millrace::batch::schema, millrace::batch::SerialRowT>(
+      other, "serials", serial);
+  const bool is_free = !unit || !unit->order.empty() || unit->gone == "production reversed" ||
+                       (!unit->gone.empty() && c.note == mt::SerialNote::received);
+  return is_free ? std::string() : other;
+}
+
+void find_own_lots(made& d, std::string_view after, context& ctx) {
+  d.find_page("batch", {{"material", std::string(ctx.id())}}, "index/" + std::string(after), after,
+              page_size(ctx));
+}
+
+}  // namespace
+
+made note_serials(const mt::NoteSerialsT& c, context& ctx) {
+  if (c.note == mt::SerialNote::claimed || c.note == mt::SerialNote::received)
+    for (const auto& serial : c.serials)
+      if (const auto other = lot_with(serial, c, ctx); !other.empty())
+        return made::park(mt::Refusal::serial_exists,
+                          "Serial number " + serial + " belongs to lot " + other +
+                              " and was reported for lot " + c.batch +
+                              ". Correct or discard this report, or reverse the other.");
+  mt::SerialsNotedT event;
+  event.batch = c.batch;
+  event.serials = c.serials;
+  event.note = c.note;
+  event.claim = c.claim;
+  made d;
+  d.emit(std::move(event));
+  return d;
+}
+
+void serials_noted(const mt::SerialsNotedT& e, evolution& evo) {
+  mt::SerialRowT arrived;
+  arrived.batch = e.batch;
+  arrived.at = evo.stamp();
+  const auto claim = claim_of(e.batch, e.claim);
+  for (const auto& serial : e.serials) {
+    if (e.note == mt::SerialNote::arrived || e.note == mt::SerialNote::received) {
+      evo.put_row("serials", serial, arrived);
+      continue;
+    }
+    auto row = evo.row<mt::SerialRowT>("serials", serial).value_or(arrived);
+    if (e.note == mt::SerialNote::withdrawn && row.claim != claim) continue;
+    row.claim = e.note == mt::SerialNote::claimed ? claim : std::string();
+    evo.put_row("serials", serial, row);
+  }
+}
+
+made start_indexing(const mt::StateT& state, context& ctx) {
+  made d;
+  if (state.lots_indexed || state.indexing) return d;
+  d.emit(mt::LotsIndexedT());
+  find_own_lots(d, {}, ctx);
+  return d;
+}
+
+made index_lots(const answer& a, context& ctx) {
+  made d;
+  if (!a.granted()) return d;  // searches go on reading all lots
+  for (const auto id : a.found) {
+    const auto* one = ctx.look_up_state<millrace::batch::schema>(id);
+    if (one != nullptr && !one->indexed && !one->stock.empty())
+      d.tell<millrace::batch::schema>(id, millrace::batch::ReindexT());
+  }
+  if (!d.effects.empty()) {
+    find_own_lots(d, split_local(a.tag).second, ctx);  // the same page, until it is all indexed
+  } else if (a.truncated && !a.found.empty()) {
+    find_own_lots(d, a.found.back(), ctx);
+  } else {
+    mt::LotsIndexedT event;
+    event.finished = true;
+    d.emit(std::move(event));
+  }
+  return d;
+}
+
+}  // namespace millrace::actors::materials

@@ -1,0 +1,64 @@
+// Ranking of lots, and quantities between a lot's unit and a component's.
+// An offer is advice: the lot alone decides what it grants.
+#include "actors/production/lot_selection.hpp"
+
+#include <algorithm>
+#include <tuple>
+
+#include "actors/policy/rules.hpp"
+
+namespace millrace::actors {
+
+lot_offer offer_of(std::string_view id, const millrace::batch::StateT& state,
+                   std::string_view order_id) {
+  const auto* concession = state.quality == millrace::batch::Quality::conditionally_released
+                               ? state.concession.get()
+                               : nullptr;
+  const bool for_others = concession != nullptr && concession->order != order_id &&
+                          (!concession->order.empty() || !concession->customer.empty());
+  return {std::string(id), for_others ? decimal() : state.allocatable, state.unit, state.expires,
+          state.received_at};
+}
+
+bool taken_before(const lot_offer& a, const lot_offer& b, std::string_view rule) {
+  if (a.usable.is_positive() != b.usable.is_positive()) return a.usable.is_positive();
+  if (rule == "earliest_expiry" && a.expires != b.expires)
+    return std::tuple(!a.expires.given(), a.expires) < std::tuple(!b.expires.given(), b.expires);
+  if (rule != "lot_id" && a.received_at != b.received_at)
+    return (a.received_at < b.received_at) != (rule == "newest_receipt");
+  return a.batch < b.batch;
+}
+
+std::vector<lot_offer> ranked_offers(context& ctx, const std::vector<std::string_view>& ids) {
+  std::vector<lot_offer> out;
+  for (const auto id : ids) {
+    const auto* state = ctx.look_up_state<millrace::batch::schema>(id);
+    if (state == nullptr)
+      out.emplace_back().batch = id;
+    else if (!state->stock.empty())
+      out.push_back(offer_of(id, *state, ctx.id()));
+  }
+  const auto rule = rule_of(ctx, lot_selection_rule);
+  std::ranges::sort(out, [&](const auto& a, const auto& b) { return taken_before(a, b, rule); });
+  return out;
+}
+
+decimal covered_by(const millrace::material::StateT* item, decimal stock,
+                   std::string_view stock_unit, decimal wanted, std::string_view unit) {
+  if (stock_unit.empty() || stock_unit == unit) return std::min(stock, wanted);
+  const auto needed = item ? convert(*item, wanted, unit, stock_unit) : std::nullopt;
+  if (!needed || !stock.is_positive()) return {};
+  // Each earlier reservation of the lot may have been rounded up by half a millionth.
+  const auto rounding = std::clamp<std::int64_t>(needed->micros() / 10'000, 1, 10);
+  if (*needed - stock <= decimal::from_micros(rounding)) return wanted;
+  return std::min(wanted, convert(*item, stock, stock_unit, unit).value_or(decimal()));
+}
+
+decimal granted_by(const answer& a, const millrace::material::StateT* item, decimal wanted,
+                   std::string_view unit) {
+  const auto reserved =
+      a.granted() ? a.event<millrace::batch::schema, millrace::batch::ReservedT>() : std::nullopt;
+  return reserved ? covered_by(item, reserved->quantity, reserved->unit, wanted, unit) : decimal();
+}
+
+}  // namespace millrace::actors

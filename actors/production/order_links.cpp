@@ -1,0 +1,183 @@
+// Links an order's inputs to its outputs in the genealogy, a page per decision. A consumption that
+// is parked is linked too: the material is in the product whether or not it can be posted.
+#include <algorithm>
+
+#include "actors/production/order_lots.hpp"
+#include "cluster/feature_level.hpp"
+#include "schemas/inventory/batch_kind.hpp"
+
+namespace millrace::actors::order_parts {
+
+namespace {
+
+namespace lot = millrace::batch;
+
+void link(made& d, const po::InputLotT& input, const po::OutputLotT& output, context& ctx) {
+  lot::LinkOutputT tell;
+  tell.output = output.batch;
+  tell.material = output.material;
+  tell.order = ctx.id();
+  tell.operation = input.operation;
+  tell.report = input.report;
+  tell.quantity = input.quantity;
+  tell.unit = input.unit;
+  tell.basis = input.output.empty() ? lot::Basis::order : lot::Basis::reported;
+  tell.at = ctx.now();
+  tell.serials = input.serials;
+  tell.output_serials = input.output_serials;
+  tell.person = input.person;
+  d.tell<lot::schema>(input.batch, tell, Lane::hold);
+}
+
+/// Whether a confirmation that came before `at` has not chosen all its lots yet.
+bool backflushes_since(timestamp at, context& ctx) {
+  return std::ranges::any_of(ctx.rows<po::BackflushT>("backflushes", {}, {}, work_limit(ctx)),
+                             [&](const auto& job) { return job.second.started_at <= at; });
+}
+
+void remove_parked_input(made& d, const po::InputLotT& input) {
+  po::ParkedInputRemovedT event;
+  event.report = input.report;
+  event.batch = input.batch;
+  d.emit(std::move(event));
+}
+
+std::vector<lot::InputT> inputs_for_lot(const std::vector<po::InputLotT>& inputs, timestamp at) {
+  std::vector<lot::InputT> out;
+  for (const auto& input : inputs) {
+    auto& one = out.emplace_back();
+    one.batch = input.batch;
+    one.quantity = input.quantity;
+    one.unit = input.unit;
+    one.operation = input.operation;
+    one.report = input.report;
+    one.basis = input.output.empty() ? lot::Basis::order : lot::Basis::reported;
+    one.at = at;
+    one.serials = input.serials;
+    one.output_serials = input.output_serials;
+    one.person = input.person;
+  }
+  return out;
+}
+
+}  // namespace
+
+std::string parked_input_key(const std::string& report_id, const std::string& lot_id) {
+  return report_id + '\x1f' + lot_id;
+}
+
+bool can_be_linked(const po::MovementT& m, context& ctx) {
+  if (m.batch.empty() || !in_force(ctx, feature::plant_data)) return false;
+  const auto* source = ctx.look_up_state<lot::schema>(m.batch);
+  return source != nullptr && source->material == m.material;
+}
+
+bool link_to_outputs(made& d, const po::StateT& state, const po::InputLotT& input,
+                     std::uint32_t after, context& ctx) {
+  const auto page = outputs_from(state, ctx, input, after);
+  for (const auto& output : page.entries) link(d, input, output, ctx);
+  if (page.more)
+    d.continue_with(input.parked ? "link_parked/" + parked_input_key(input.report, input.batch)
+                                 : "link_outputs/" + input.report,
+                    std::to_string(page.end), Lane::confirmation);
+  return page.more;
+}
+
+std::vector<lot::InputT> first_inputs(const po::StateT& state, po::MovementT& m, context& ctx) {
+  const bool paged = in_force(ctx, feature::plant_data);
+  const bool linked = paged && is_output(state, ctx, m.batch);
+  const auto page = inputs_into(state, ctx, m.batch, linked ? input_count(state) : 0);
+  m.known = page.end;
+  m.inputs_follow = page.more || (paged && !linked && backflushes_since(m.received_at, ctx));
+  return inputs_for_lot(page.entries, m.received_at);
+}
+
+bool link_to_inputs(made& d, const po::StateT& state, const po::MovementT& m, std::uint32_t after,
+                    context& ctx) {
+  auto page = inputs_into(state, ctx, m.batch, after);
+  if (m.inputs_follow) {
+    page.more = page.more || backflushes_since(m.received_at, ctx);
+    lot::AddInputsT add;
+    add.order = ctx.id();
+    add.inputs = inputs_for_lot(page.entries, m.received_at);
+    add.last = !page.more;
+    if (add.last || !add.inputs.empty()) d.tell<lot::schema>(m.batch, add, Lane::confirmation);
+  } else {
+    po::OutputLotT output;
+    output.batch = m.batch;
+    output.material = m.material;
+    for (const auto& input : page.entries) link(d, input, output, ctx);
+  }
+  if (page.more)
+    d.continue_with("link_inputs/" + m.report, std::to_string(page.end), Lane::confirmation);
+  return page.more;
+}
+
+made continue_links(const po::StateT& state, std::string_view task, std::string_view subject,
+                    const continuation& c, context& ctx) {
+  made d;
+  auto after = static_cast<std::uint32_t>(number_in(c.cursor));
+  if (task == "link_parked") {
+    if (const auto row = ctx.row<po::ParkedInputRowT>("parked_inputs", subject))
+      link_to_outputs(d, state, *row->input, after, ctx);
+    return d;
+  }
+  const bool of_output = task == "link_inputs";
+  const auto m = movement_of(
+      ctx, of_output ? po::ReportKind::production : po::ReportKind::consumption, subject);
+  if (!m) return made::fault("links of report " + std::string(subject) + ", which is not known");
+  bool more = false;
+  if (of_output) {
+    if (!is_output(state, ctx, m->batch)) after = input_count(state);  // reversed meanwhile
+    more = link_to_inputs(d, state, *m, after, ctx);
+  } else if (m->status < po::MovementStatus::refused) {
+    more = link_to_outputs(d, state, input_of(*m, m->quantity, m->unit), after, ctx);
+  }
+  if (!more && !m->backflush && m->posted_quantity.is_positive() && c.origin.given())
+    d.settle(c.origin);
+  return d;
+}
+
+void unlink_report(made& d, const std::string& report_id, const std::string& lot_id, context& ctx) {
+  lot::ReverseConsumeT reverse;
+  reverse.order = ctx.id();
+  reverse.report = report_id;
+  reverse.reason = "the report was corrected or discarded";
+  reverse.links_only = true;
+  d.tell<lot::schema>(lot_id, reverse, Lane::confirmation);
+}
+
+void link_parked(made& d, const po::StateT& state, const po::MovementT& m, context& ctx) {
+  if (ctx.has_row("parked_inputs", parked_input_key(m.report, m.batch)) || !can_be_linked(m, ctx))
+    return;
+  po::ParkedInputLinkedT event;
+  event.input = std::make_unique<po::InputLotT>(input_of(m, m.quantity, m.unit));
+  event.input->parked = true;
+  link_to_outputs(d, state, *event.input, 0, ctx);
+  d.emit(std::move(event));
+}
+
+bool take_over_parked(made& d, const po::MovementT& m, context& ctx) {
+  bool kept = false;
+  for (const auto& row : ctx.rows<po::ParkedInputRowT>(
+           "parked_inputs", parked_input_key(m.report, {}), {}, UINT16_MAX)) {
+    const auto& input = *row.second.input;
+    remove_parked_input(d, input);
+    if (input.batch == m.batch && input.output == m.output_batch && input.quantity == m.quantity &&
+        input.serials == m.serials && input.output_serials == m.output_serials)
+      kept = true;
+    else
+      unlink_report(d, input.report, input.batch, ctx);
+  }
+  return kept;
+}
+
+void unlink_parked(made& d, const po::MovementT& m, context& ctx) {
+  const auto row =
+      ctx.row<po::ParkedInputRowT>("parked_inputs", parked_input_key(m.report, m.batch));
+  if (!row) return;
+  remove_parked_input(d, *row->input);
+  unlink_report(d, m.report, m.batch, ctx);
+}
+
+}  // namespace millrace::actors::order_parts
