@@ -51,7 +51,7 @@ millrace::production_confirmation::PostingT posting_of(po::ReportKind kind, cons
   posting.report = m.report;
   posting.reason = m.reason;
   posting.movement = std::make_unique<po::MovementT>(m);
-  posting.movement->posted_quantity = in_reported_unit(m, ctx);
+  posting.movement->quantity = posting.movement->posted_quantity = in_reported_unit(m, ctx);
   posting.movement->posting_date = posting_date_of(ctx, m.posting_date, time_of(m));
   if (in_force(ctx, feature::plant_data)) {
     const auto* source = ctx.look_up_state<lot::schema>(m.batch);
@@ -212,7 +212,7 @@ made on_reversal(const po::StateT& state, po::ReportKind kind, const po::Movemen
     event.kind = kind;
     event.report = m.report;
     event.reason = m.reason;
-    event.planned_quantity = m.planned_quantity;
+    if (m.posted_quantity.is_positive()) event.planned_quantity = m.planned_quantity;
     const bool production = kind == po::ReportKind::reverse_production;
     event.delivered = production ? delivery_progress(state, state.delivered - m.planned_quantity)
                                  : state.delivery;

@@ -35,6 +35,20 @@ bool backflushes_since(timestamp at, context& ctx) {
                              [&](const auto& job) { return job.second.started_at <= at; });
 }
 
+/// A link from the lot to itself has it judge its expiry for a report that has not reached it.
+void report_late_use(made& d, const po::MovementT& m, context& ctx) {
+  const auto expires = ctx.look_up_state<lot::schema>(m.batch)->expires;
+  if (!expires.given() || expires > time_of(m)) return;
+  lot::LinkOutputT used;
+  used.output = m.batch;
+  used.order = ctx.id();
+  used.report = m.report;
+  used.quantity = m.quantity;
+  used.unit = m.unit;
+  used.at = time_of(m);
+  d.tell<lot::schema>(m.batch, used, Lane::hold);
+}
+
 void remove_parked_input(made& d, const po::InputLotT& input) {
   po::ParkedInputRemovedT event;
   event.report = input.report;
@@ -153,6 +167,7 @@ void link_parked(made& d, const po::StateT& state, const po::MovementT& m, conte
   po::ParkedInputLinkedT event;
   event.input = std::make_unique<po::InputLotT>(input_of(m, m.quantity, m.unit));
   event.input->parked = true;
+  report_late_use(d, m, ctx);
   link_to_outputs(d, state, *event.input, 0, ctx);
   d.emit(std::move(event));
 }

@@ -503,7 +503,12 @@ void take_consumption_back(made& d, const po::MovementT& movement, const std::st
 
 made reverse_consumption(const po::StateT& state, const po::ReverseConsumptionT& c, context& ctx) {
   const auto movement = movement_of(ctx, po::ReportKind::consumption, c.report);
-  if (auto answered = reversal_answer(state, movement, c.report)) return std::move(*answered);
+  // A lot can also take back what it has parked, which ends the exception.
+  const bool parked_at_lot =
+      movement && movement->status == po::MovementStatus::parked && can_be_linked(*movement, ctx);
+  if (auto answered =
+          parked_at_lot ? unpostable(state) : reversal_answer(state, movement, c.report))
+    return std::move(*answered);
   return ask_reversal<lot::ReverseConsumeT>(po::ReportKind::reverse_consumption, *movement,
                                             c.reason, ctx);
 }

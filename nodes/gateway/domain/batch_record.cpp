@@ -61,7 +61,9 @@ struct exporting : std::enable_shared_from_this<exporting> {
       after = row.key;
     }
     if (entries.size() > record_bytes_max)
-      return c->fail({"request.too_large", "the record is larger than 64 MB"});
+      return c->fail(
+          {"request.too_large",
+           "the record is larger than 64 MB; read it in pages from the run's rows `record`"});
     if (rows.size() == rows_a_page && count < run.entries) return next();
     finish();
   }
