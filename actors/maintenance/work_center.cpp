@@ -11,6 +11,7 @@
 #include "actors/inventory/stock.hpp"
 #include "actors/policy/keep_owned.hpp"
 #include "actors/policy/rules.hpp"
+#include "cluster/feature_level.hpp"
 #include "schemas/masterdata/master_data_sync_kind.hpp"
 
 namespace millrace::actors {
@@ -20,8 +21,14 @@ namespace {
 using namespace millrace::work_center;  // the kind's own tables; this file has no others
 using made = decision<schema>;
 
-constexpr std::size_t downs_max = 100;
-constexpr std::size_t maintenance_max = 200;
+/// A further downtime is parked until one ends, and the work center is down meanwhile.
+std::size_t downs_max(const context& ctx) {
+  return in_force(ctx, feature::plant_data) ? 2'000 : 100;
+}
+
+std::string downs_full(const context& ctx) {
+  return "At most " + std::to_string(downs_max(ctx)) + " downtimes are open at once.";
+}
 
 /// The system that a report is of: maintenance where the sender speaks for both.
 System reporter(const context& ctx) {
@@ -139,8 +146,7 @@ made report_down(const StateT& state, const ReportDownT& c, context& ctx) {
     return made::refuse(Refusal::downtime_differs,
                         "Downtime " + c.downtime + " was reported before with another content.");
   }
-  if (state.downs.size() >= downs_max)
-    return made::park(Refusal::downs_full, "At most 100 downtimes are open at once.");
+  if (state.downs.size() >= downs_max(ctx)) return made::park(Refusal::downs_full, downs_full(ctx));
   made d;
   DownT down;
   down.downtime = c.downtime;
@@ -209,7 +215,8 @@ made plan(const StateT& state, const PlanMaintenanceT& c, context& ctx) {
     return made::refuse(Refusal::maintenance_exists, "Maintenance order " + c.order + " exists.");
   if (c.start.given() && c.end.given() && c.end < c.start)
     return made::refuse(Refusal::times_invalid, "The maintenance would end before it begins.");
-  if (state.maintenance.size() >= maintenance_max)
+  if (state.maintenance.size() >= work_center::maintenance_in_state_max &&
+      !in_force(ctx, feature::plant_data))
     return made::refuse(Refusal::maintenance_full, "At most 200 maintenance orders are open.");
   made d;
   MaintenancePlannedT event;
@@ -223,9 +230,12 @@ made plan(const StateT& state, const PlanMaintenanceT& c, context& ctx) {
 }
 
 /// The open order of that id when it is in that status; else the refusal.
-const MaintenanceT* expect(const StateT& state, const std::string& order, MaintenanceStatus status,
-                           made& refusal) {
+std::optional<MaintenanceT> expect(const StateT& state, const std::string& order,
+                                   MaintenanceStatus status, made& refusal, context& ctx) {
   const auto* found = find_maintenance(state.maintenance, order);
+  const auto row = ctx.row<MaintenanceRowT>("maintenance", order);
+  if (row && row->maintenance && row->maintenance->status <= MaintenanceStatus::in_progress)
+    found = row->maintenance.get();
   if (found == nullptr)
     refusal =
         made::refuse(Refusal::maintenance_unknown, "No maintenance order " + order + " is open.");
@@ -233,15 +243,15 @@ const MaintenanceT* expect(const StateT& state, const std::string& order, Mainte
     refusal = made::refuse(
         Refusal::maintenance_status,
         "Maintenance order " + order + " is " + EnumNameMaintenanceStatus(found->status) + '.');
-  return found != nullptr && found->status == status ? found : nullptr;
+  return found != nullptr && found->status == status ? std::optional(*found) : std::nullopt;
 }
 
 made start(const StateT& state, const StartMaintenanceT& c, context& ctx) {
   made d;
-  const auto* order = expect(state, c.order, MaintenanceStatus::planned, d);
-  if (order == nullptr) return d;
-  if (state.downs.size() >= downs_max)
-    return made::refuse(Refusal::downs_full, "At most 100 downtimes are open at once.");
+  const auto order = expect(state, c.order, MaintenanceStatus::planned, d, ctx);
+  if (!order) return d;
+  if (state.downs.size() >= downs_max(ctx))
+    return made::refuse(Refusal::downs_full, downs_full(ctx));
   if (ctx.has_row("downtimes", c.order))
     return made::refuse(Refusal::downtime_differs, "A downtime has the id " + c.order + '.');
   MaintenanceStartedT event;
@@ -261,7 +271,7 @@ made start(const StateT& state, const StartMaintenanceT& c, context& ctx) {
 
 made complete(const StateT& state, const CompleteMaintenanceT& c, context& ctx) {
   made d;
-  if (expect(state, c.order, MaintenanceStatus::in_progress, d) == nullptr) return d;
+  if (!expect(state, c.order, MaintenanceStatus::in_progress, d, ctx)) return d;
   const auto* down = find_down(state.downs, c.order);
   const auto at = c.occurred_at.given() ? c.occurred_at : ctx.now();
   if (down != nullptr && at < down->since)
@@ -275,9 +285,9 @@ made complete(const StateT& state, const CompleteMaintenanceT& c, context& ctx) 
   return d;
 }
 
-made cancel(const StateT& state, const CancelMaintenanceT& c) {
+made cancel(const StateT& state, const CancelMaintenanceT& c, context& ctx) {
   made d;
-  if (expect(state, c.order, MaintenanceStatus::planned, d) == nullptr) return d;
+  if (!expect(state, c.order, MaintenanceStatus::planned, d, ctx)) return d;
   MaintenanceCancelledT event;
   event.order = c.order;
   event.reason = c.reason;
@@ -320,7 +330,7 @@ decision<work_center::schema> work_center::decide(const schema::state& state,
     case Command::CompleteMaintenance:
       return complete(state, *command.AsCompleteMaintenance(), ctx);
     case Command::CancelMaintenance:
-      return cancel(state, *command.AsCancelMaintenance());
+      return cancel(state, *command.AsCancelMaintenance(), ctx);
     case Command::AwaitChange:
       return await_change(state, *command.AsAwaitChange());
     case Command::TakeMaster:

@@ -9,6 +9,8 @@ namespace millrace::actors {
 
 struct work_center {
   using schema = millrace::work_center::schema;
+  /// Further open maintenance orders are kept in the "maintenance" rows, with their status.
+  static constexpr std::size_t maintenance_in_state_max = 200;
   static decision<schema> decide(const schema::state& state, const schema::command& command,
                                  context& ctx);
   static result<void> evolve(schema::state& state, const schema::event& event, evolution& evo);

@@ -73,10 +73,30 @@ void reversed(StateT& state, const DowntimeReversedT& e, evolution& evo) {
   settle(state, evo.stamp());
 }
 
+void maintenance_planned(StateT& state, const MaintenanceT& order, evolution& evo) {
+  if (state.maintenance.size() < work_center::maintenance_in_state_max)
+    return state.maintenance.push_back(order);
+  MaintenanceRowT row;
+  row.maintenance = std::make_unique<MaintenanceT>(order);
+  row.at = evo.stamp();
+  evo.put_row("maintenance", order.order, row);
+}
+
+/// For an order that is not in the state.
+void update_maintenance_row(const std::string& order, MaintenanceStatus status,
+                            const std::string& result, evolution& evo) {
+  auto row = evo.row<MaintenanceRowT>("maintenance", order);
+  if (!row || !row->maintenance) return;
+  row->maintenance->status = status;
+  row->result = result;
+  row->at = evo.stamp();
+  evo.put_row("maintenance", order, *row);
+}
+
 void maintenance_over(StateT& state, const std::string& order, MaintenanceStatus status,
                       const std::string& result, evolution& evo) {
   const auto* found = find_maintenance(state, order);
-  if (found == nullptr) return;
+  if (found == nullptr) return update_maintenance_row(order, status, result, evo);
   MaintenanceRowT row;
   row.maintenance = std::make_unique<MaintenanceT>(*found);
   row.maintenance->status = status;
@@ -126,11 +146,14 @@ result<void> work_center::evolve(schema::state& state, const schema::event& even
     case Event::MaintenancePlanned:
       if (!event.AsMaintenancePlanned()->maintenance)
         return error{"kind.fault", "MaintenancePlanned without an order"};
-      state.maintenance.push_back(*event.AsMaintenancePlanned()->maintenance);
+      maintenance_planned(state, *event.AsMaintenancePlanned()->maintenance, evo);
       return {};
     case Event::MaintenanceStarted:
       if (auto* m = find_maintenance(state, event.AsMaintenanceStarted()->order))
         m->status = MaintenanceStatus::in_progress;
+      else
+        update_maintenance_row(event.AsMaintenanceStarted()->order, MaintenanceStatus::in_progress,
+                               "", evo);
       return {};
     case Event::MaintenanceCompleted:
       maintenance_over(state, event.AsMaintenanceCompleted()->order, MaintenanceStatus::completed,

@@ -189,6 +189,7 @@ BOOST_AUTO_TEST_CASE(maintenance_steps_out_of_order_are_refused) {
       .when(maintenance<StartMaintenanceT>(), System::cmms)
       .then_refused("work_center.maintenance_unknown");
   auto planned = known();
+  planned.rule("feature_level", "2");
   planned.when(maintenance<PlanMaintenanceT>(), System::cmms);
   planned.when(maintenance<PlanMaintenanceT>(), System::cmms)
       .then_refused("work_center.maintenance_exists");
@@ -211,6 +212,7 @@ BOOST_AUTO_TEST_CASE(maintenance_steps_out_of_order_are_refused) {
 
 BOOST_AUTO_TEST_CASE(what_is_open_has_its_limits) {
   auto g = known();
+  g.rule("feature_level", "2");
   for (int i = 0; i < 100; ++i)
     g.when(report_down(("D-" + std::to_string(i)).c_str()), System::mes).then_accepted();
   g.when(report_down("D-100"), System::mes).then_parked("work_center.downs_full");
@@ -222,6 +224,26 @@ BOOST_AUTO_TEST_CASE(what_is_open_has_its_limits) {
     planned.when(maintenance<PlanMaintenanceT>(("M-" + std::to_string(i)).c_str()), System::cmms);
   planned.when(maintenance<PlanMaintenanceT>("M-200"), System::cmms)
       .then_refused("work_center.maintenance_full");
+}
+
+BOOST_AUTO_TEST_CASE(maintenance_beyond_the_state_runs_its_course) {
+  auto g = known();
+  for (int i = 0; i < 202; ++i)
+    g.when(maintenance<PlanMaintenanceT>(("M-" + std::to_string(i)).c_str()), System::cmms)
+        .then_accepted();
+  g.when(maintenance<PlanMaintenanceT>("M-200"), System::cmms)
+      .then_refused("work_center.maintenance_exists");
+  for (int i = 0; i < 101; ++i)
+    g.when(report_down(("D-" + std::to_string(i)).c_str()), System::mes).then_accepted();
+  g.when(maintenance<StartMaintenanceT>("M-200"), System::cmms)
+      .then_event_names({"MaintenanceStarted", "WentDown"});
+  g.when(maintenance<CancelMaintenanceT>("M-200"), System::cmms)
+      .then_refused("work_center.maintenance_status");
+  g.when(maintenance<CompleteMaintenanceT>("M-200"), System::cmms)
+      .then_event_names({"MaintenanceCompleted", "CameUp"});
+  g.when(maintenance<CancelMaintenanceT>("M-201"), System::cmms).then_accepted();
+  g.when(maintenance<StartMaintenanceT>("M-201"), System::cmms)
+      .then_refused("work_center.maintenance_unknown");
 }
 
 BOOST_AUTO_TEST_CASE(releases_that_wait_hear_once_that_it_is_back) {
