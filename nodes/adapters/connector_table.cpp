@@ -2,7 +2,11 @@
 // To add one, include its header and add one line to the table.
 #include <algorithm>
 
+#include "nodes/adapters/b2mml/b2mml_connector.hpp"
 #include "nodes/adapters/connector.hpp"
+#include "nodes/adapters/documents/documents_connector.hpp"
+#include "nodes/adapters/file/file_connector.hpp"
+#include "nodes/adapters/idoc/idoc_connector.hpp"
 #include "nodes/adapters/rest/rest_connector.hpp"
 #include "nodes/adapters/tryton/tryton_connector.hpp"
 
@@ -10,8 +14,8 @@ namespace millrace::connectors {
 
 std::span<const connector> all_connectors() {
   static const std::vector<connector> table = {
-      tryton_connector(),
-      rest_connector(),
+      tryton_connector(), idoc_connector(),      b2mml_connector(),
+      file_connector(),   documents_connector(), rest_connector(),
   };
   return table;
 }

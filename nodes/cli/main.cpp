@@ -7,6 +7,7 @@
 #include "nodes/cli/bench_command.hpp"
 #include "nodes/cli/cluster_command.hpp"
 #include "nodes/cli/demo_command.hpp"
+#include "nodes/cli/ingest_command.hpp"
 #include "nodes/cli/journal_command.hpp"
 #include "nodes/cli/mapping_command.hpp"
 #include "nodes/cli/node_command.hpp"
@@ -35,6 +36,7 @@ int main(int argc, char** argv) {
   millrace::cli::add_plant_command(app, exit_code);
   millrace::cli::add_mapping_command(app, exit_code);
   millrace::cli::add_region_command(app, exit_code);
+  millrace::cli::add_ingest_command(app, exit_code);
   millrace::cli::add_journal_command(app, exit_code);
   millrace::cli::add_audit_command(app, exit_code);
   millrace::cli::add_simulator_command(app, exit_code);

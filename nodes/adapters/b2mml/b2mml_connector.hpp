@@ -1,0 +1,11 @@
+// The connector for B2MML (ISA-95) messages.
+// See docs/connectors/b2mml.md.
+#pragma once
+
+#include "nodes/adapters/connector.hpp"
+
+namespace millrace::connectors {
+
+[[nodiscard]] connector b2mml_connector();
+
+}  // namespace millrace::connectors

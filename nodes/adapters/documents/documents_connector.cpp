@@ -1,0 +1,52 @@
+// Any client can pass this connector's settings in a query, so it declares only those that affect
+// how a document is read, and none that names a path.
+#include "nodes/adapters/documents/documents_connector.hpp"
+
+#include "nodes/adapters/b2mml/b2mml_message.hpp"
+#include "nodes/adapters/documents/xml_input.hpp"
+#include "nodes/adapters/idoc/idoc_reader.hpp"
+#include "schemas/model.hpp"
+
+namespace millrace::connectors {
+namespace {
+
+const documents::xml_format& format_of_document(documents::element document) {
+  return document.name() == "IDOC" ? documents::idoc::format : documents::b2mml::format;
+}
+
+constexpr documents::xml_format detected_format{
+    "an IDoc or a supported B2MML message", is_known_document,
+    [](documents::element document, std::size_t ordinal) {
+      return format_of_document(document).key_of(document, ordinal);
+    },
+    [](documents::translation& t, documents::element document) {
+      format_of_document(document).translate(t, document);
+    }};
+
+}  // namespace
+
+bool is_known_document(std::string_view name, std::string_view parent) {
+  return documents::idoc::format.is_document(name, parent) ||
+         documents::b2mml::format.is_document(name, parent);
+}
+
+connector documents_connector() {
+  connector out{"documents", "Reads IDoc XML and B2MML over HTTP and detects the format."};
+  for (auto& one : documents::xml_input_settings())
+    if (documents::is_one_of(one.name,
+                             {"encoding", "decimal_comma", "sites", "time_zone", "units"}))
+      out.settings.push_back(std::move(one));
+  for (const auto& more : {documents::idoc::reader_settings(), documents::b2mml::reader_settings()})
+    out.settings.insert(out.settings.end(), more.begin(), more.end());
+  out.settings.push_back({.name = "system",
+                          .help = "The sending system. Default: the owner of each command.",
+                          .choices = {"erp", "mes", "qms", "wms", "plm"}});
+  out.open_input = [](endpoint_context endpoint) {
+    if (const auto system = system_number(endpoint.settings.text("system")))
+      endpoint.system = static_cast<System>(*system);
+    return documents::open_xml_input(endpoint, detected_format);
+  };
+  return out;
+}
+
+}  // namespace millrace::connectors

@@ -1,0 +1,13 @@
+// The connector behind POST /v1/plants/{plant}/documents, which detects the format.
+// See docs/guides/ingest-documents.md.
+#pragma once
+
+#include "nodes/adapters/connector.hpp"
+
+namespace millrace::connectors {
+
+[[nodiscard]] connector documents_connector();
+/// The `document_test` for all formats that it detects.
+[[nodiscard]] bool is_known_document(std::string_view name, std::string_view parent);
+
+}  // namespace millrace::connectors

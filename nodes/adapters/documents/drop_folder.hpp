@@ -1,0 +1,75 @@
+// An input that takes files from a folder. A finished file is renamed into .processing/, and moves
+// on to the archive or error folder only after the outcome of each of its records is committed.
+#pragma once
+
+#include <chrono>
+#include <deque>
+#include <filesystem>
+#include <map>
+#include <optional>
+
+#include "nodes/adapters/documents/folders.hpp"
+
+namespace millrace::documents {
+
+/// A format adds `split`, `translate` and `is_complete`. Without the `directory` setting the input
+/// only takes pushed messages.
+class drop_folder_input : public connectors::input {
+ public:
+  explicit drop_folder_input(connectors::endpoint_context served);
+
+  result<connectors::input_page> poll(const std::string& cursor) final;
+  result<void> acknowledge(const connectors::input_page& page,
+                           std::span<const connectors::record_outcome> outcomes) final;
+  result<connectors::mapped_record> map(const connectors::input_record& record) final;
+
+ protected:
+  /// As `input::map`. A file that `split` refused arrives here as one record.
+  virtual result<connectors::mapped_record> translate(const connectors::input_record& record) = 0;
+  /// False if the content looks cut off.
+  [[nodiscard]] virtual bool is_complete(const std::string& content) const = 0;
+  [[nodiscard]] const connectors::endpoint_context& endpoint() const { return endpoint_; }
+
+ private:
+  using clock = std::chrono::steady_clock;
+  using path = std::filesystem::path;
+  struct file_version {
+    std::filesystem::file_time_type modified;
+    std::uintmax_t size = 0;
+    bool operator==(const file_version&) const = default;
+  };
+  struct sighting {
+    file_version version;
+    clock::time_point since;
+    bool cut_off = false;
+  };
+  struct claimed_file {
+    path location;
+    std::string name;
+    std::deque<connectors::input_record> records = {};  // those without a committed outcome
+    std::string rejections = {};
+  };
+
+  [[nodiscard]] static std::optional<file_version> version_of(const path& file);
+  [[nodiscard]] result<void> scan();
+  [[nodiscard]] bool is_finished(const path& file);
+  [[nodiscard]] result<void> claim(const path& file);
+  /// Per endpoint, since several may read one folder with different patterns.
+  [[nodiscard]] path claims() const;
+  void load(const path& location);
+  [[nodiscard]] result<void> retire_finished();
+
+  connectors::endpoint_context endpoint_;
+  path directory_;
+  std::map<path, sighting> seen_;
+  clock::time_point scanned_at_;
+  std::deque<path> candidates_;
+  std::deque<claimed_file> claimed_;
+};
+
+/// A rejected record with that reason.
+[[nodiscard]] inline connectors::mapped_record rejection(std::string reason) {
+  return {connectors::mapped_record::action::reject, {}, std::move(reason)};
+}
+
+}  // namespace millrace::documents

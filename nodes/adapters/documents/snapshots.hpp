@@ -1,0 +1,32 @@
+// IDocs and B2MML messages describe an order or a material as it is now, not what happened to it.
+// These functions compare such a snapshot with the plant and send the commands that close the gap.
+#pragma once
+
+#include <string>
+
+#include "nodes/adapters/documents/translation.hpp"
+
+namespace millrace::documents {
+
+enum class order_status { unstated, created, released, completed, closed, cancelled };
+
+struct order_snapshot {
+  std::string id;
+  json_value fields = json_value::make_object();  // of the `create` command; may be partial
+  order_status status = order_status::unstated;
+  json_value::array released_operations = {};  // empty = all
+  bool locked = false;
+};
+
+void apply_order(translation& t, order_snapshot order);
+
+/// `fields` are those of the `define` command. Absent ones keep their value, and so do the routing
+/// and the components. A conversion without factors is removed. `batch_managed` is the default for
+/// a new material.
+void apply_material(translation& t, const std::string& id, const json_value& fields,
+                    bool batch_managed, bool deleted);
+
+/// The members of `object` with these names.
+[[nodiscard]] json_value members_of(const json_value& object, names wanted);
+
+}  // namespace millrace::documents

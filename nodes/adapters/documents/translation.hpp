@@ -1,0 +1,83 @@
+// The translation of one document into commands: reads values and plant state, and collects the
+// result. The first fault decides the outcome, so a reader need not check after every field.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "nodes/adapters/connector.hpp"
+#include "nodes/adapters/documents/xml_tree.hpp"
+#include "nodes/tables/values.hpp"
+
+namespace millrace::documents {
+
+[[nodiscard]] bool is_one_of(std::string_view value, names choices);
+/// Sets the member unless the value is empty.
+void set_given(json_value& object, std::string_view key, const std::string& value);
+/// The items of an array member; none if it is absent.
+[[nodiscard]] const json_value::array& items_of(const json_value& object, std::string_view key);
+/// 128 bits of the SHA-256, in hexadecimal.
+[[nodiscard]] std::string fingerprint(std::string_view text);
+/// The UN/ECE Recommendation 20 code for a unit as ERPs write it ("KG", "St"); empty if unknown.
+/// Entries "FROM=TO" of the `units` setting come first.
+[[nodiscard]] std::string unit_code_of(const std::string& written,
+                                       const connectors::setting_values& settings);
+
+class translation {
+ public:
+  /// `endpoint` outlives the translation. With System::none as its system, each command is sent as
+  /// the system that owns it.
+  translation(const connectors::endpoint_context& endpoint, std::string record_key);
+
+  [[nodiscard]] const connectors::setting_values& settings() const { return endpoint_.settings; }
+  [[nodiscard]] const std::string& key() const { return key_; }
+  [[nodiscard]] const std::string& time_zone();
+  [[nodiscard]] bool speaks_for(System system) const;
+  /// False if the `sites` setting excludes that site. An empty site is never excluded.
+  [[nodiscard]] bool serves(const std::string& site) const;
+  /// An actor's state; null if it does not exist.
+  [[nodiscard]] json_value state(std::string_view kind, const std::string& id);
+  /// The id of the only actor whose indexed field has that value; empty if there is none.
+  [[nodiscard]] std::string find(std::string_view kind, std::string_view field,
+                                 const std::string& value);
+
+  /// The first of these children that has text. Rejects the document if there is none.
+  element required(element parent, names wanted);
+  /// These three give zero or "" for an empty field, and reject the document for a malformed one.
+  [[nodiscard]] decimal number(element field);
+  [[nodiscard]] std::string unit(element field);
+  [[nodiscard]] std::string time(element field,
+                                 tables::date_means date_only = tables::date_means::start_of_day);
+
+  /// The reference is valid until the next call.
+  connectors::input_command& send(System owner, std::string kind, std::string id,
+                                  std::string command, json_value body = json_value::make_object());
+  [[nodiscard]] bool has_commands() const { return !out_.commands.empty(); }
+  void summarize(std::string summary) { out_.summary = std::move(summary); }
+  /// Marks the document as a snapshot of `subject`; see `mapped_record::version`.
+  void snapshot_of(std::string subject, std::string version);
+  /// Tells the operator about a part that was not applied.
+  void note(const std::string& sentence);
+
+  void reject(std::string reason) { stop(action::reject, std::move(reason)); }
+  void reject(element where, const std::string& reason);
+  void filter(std::string reason) { stop(action::filter, std::move(reason)); }
+  void wait(std::string reason) { stop(action::wait, std::move(reason)); }
+  [[nodiscard]] bool stopped() const { return out_.what != action::submit || outage_.has_value(); }
+
+  /// An error if the plant could not be read.
+  [[nodiscard]] result<connectors::mapped_record> finish() &&;
+
+ private:
+  using action = connectors::mapped_record::action;
+  void stop(action what, std::string reason);
+
+  const connectors::endpoint_context& endpoint_;
+  std::string key_;
+  std::string time_zone_;
+  connectors::mapped_record out_;
+  std::optional<error> outage_;
+};
+
+}  // namespace millrace::documents

@@ -1,0 +1,165 @@
+// libxml2 without network access and without output on stderr.
+// Its messages become the detail of an error.
+#include "nodes/adapters/documents/xml_tree.hpp"
+
+#include <libxml/parser.h>
+#include <libxml/xmlschemas.h>
+
+#include <algorithm>
+#include <mutex>
+
+#include "schemas/text.hpp"
+
+namespace millrace::documents {
+namespace {
+
+/// Keeps the first error that libxml2 reports on this thread while the object lives.
+class libxml_errors {
+ public:
+  libxml_errors() {
+    static std::once_flag started;
+    std::call_once(started, [] {
+      xmlInitParser();
+      xmlSetExternalEntityLoader(xmlNoNetExternalEntityLoader);
+    });
+    // `auto`: the parameter became const in libxml2 2.12.
+    xmlSetStructuredErrorFunc(&first_, [](void* to, auto* problem) {
+      auto& kept = *static_cast<std::string*>(to);
+      if (kept.empty() && problem->level >= XML_ERR_ERROR && problem->message != nullptr)
+        kept = problem->message;
+    });
+  }
+  ~libxml_errors() { xmlSetStructuredErrorFunc(nullptr, nullptr); }
+  libxml_errors(const libxml_errors&) = delete;
+  libxml_errors& operator=(const libxml_errors&) = delete;
+
+  [[nodiscard]] std::string first() const {
+    const auto line = first_.substr(0, first_.find('\n'));
+    return is_utf8(line) ? line : "syntax error";
+  }
+
+ private:
+  std::string first_;
+};
+
+std::string_view chars_of(const xmlChar* text) {
+  return text == nullptr ? "" : reinterpret_cast<const char*>(text);
+}
+
+std::string text_of_nodes(const xmlNode* first) {
+  std::string out;
+  for (const auto* node = first; node != nullptr; node = node->next)
+    if (node->type == XML_TEXT_NODE || node->type == XML_CDATA_SECTION_NODE)
+      out += chars_of(node->content);
+  return to_nfc(trim_blanks(out));
+}
+
+}  // namespace
+
+std::string_view element::name() const {
+  if (node_ == nullptr) return {};
+  const auto written = chars_of(node_->name);  // an undeclared prefix is still part of it
+  return written.substr(written.rfind(':') + 1);
+}
+
+std::string element::text() const { return node_ == nullptr ? "" : text_of_nodes(node_->children); }
+
+std::string element::attribute(const char* wanted) const {
+  const auto* found = xmlHasProp(node_, reinterpret_cast<const xmlChar*>(wanted));
+  return found == nullptr ? "" : text_of_nodes(found->children);
+}
+
+element element::parent() const {
+  const bool has_one = node_ != nullptr && node_->parent->type == XML_ELEMENT_NODE;
+  return element(has_one ? node_->parent : nullptr);
+}
+
+element element::operator[](std::string_view wanted) const {
+  if (node_ == nullptr) return {};
+  for (const auto* child = node_->children; child != nullptr; child = child->next)
+    if (child->type == XML_ELEMENT_NODE && element(child).name() == wanted) return element(child);
+  return {};
+}
+
+element element::first_of(names wanted) const {
+  for (const auto one : wanted)
+    if (const auto child = (*this)[one]; !child.text().empty()) return child;
+  return {};
+}
+
+std::vector<element> element::children(names wanted) const {
+  std::vector<element> out;
+  if (node_ == nullptr) return out;
+  for (const auto* child = node_->children; child != nullptr; child = child->next)
+    if (child->type == XML_ELEMENT_NODE &&
+        (wanted.size() == 0 || std::ranges::count(wanted, element(child).name()) > 0))
+      out.emplace_back(child);
+  return out;
+}
+
+element element::find(document_test test) const {
+  if (test(name(), parent().name())) return *this;
+  for (const auto child : children())
+    if (const auto found = child.find(test)) return found;
+  return {};
+}
+
+std::string element::path() const {
+  std::string out;
+  auto step = *this;
+  for (int left = 4; left > 0 && step; --left, step = step.parent()) {
+    std::string part(step.name());
+    if (const auto same = step.parent().children({step.name()}); same.size() > 1) {
+      const auto position = std::ranges::find(same, step.node_, &element::node_) - same.begin();
+      part += '[' + std::to_string(position + 1) + ']';
+    }
+    out = out.empty() ? part : part + '/' + out;
+  }
+  return out;
+}
+
+std::string element::canonical() const {
+  auto content = text() + attribute("OtherValue") + attribute("actionCode");
+  for (const auto child : children()) content += child.canonical();
+  // XML cannot contain these separators.
+  return content.empty() ? content : '\1' + std::string(name()) + '\2' + content + '\3';
+}
+
+result<xml_tree> xml_tree::parse(const xml_fragment& fragment) {
+  const auto& text = fragment.text;
+  if (static_cast<std::size_t>(std::ranges::count(text, '<')) > tags_per_document_max)
+    return error{"document.invalid",
+                 "The document has more than " + std::to_string(tags_per_document_max) + " tags."};
+  libxml_errors errors;
+  xml_tree tree;
+  tree.document_.reset(xmlReadMemory(text.data(), static_cast<int>(text.size()), nullptr, nullptr,
+                                     XML_PARSE_NONET | XML_PARSE_NOBLANKS | XML_PARSE_COMPACT),
+                       xmlFreeDoc);
+  if (!tree.document_)
+    return error{"document.invalid", "The XML is not well-formed: " + errors.first()};
+  return tree;
+}
+
+element xml_tree::root() const { return element(xmlDocGetRootElement(document_.get())); }
+
+result<xml_schema> xml_schema::load(const std::string& path) {
+  if (!path.starts_with('/')) return error{"config.invalid", "`schema` must be an absolute path."};
+  libxml_errors errors;
+  const std::shared_ptr<xmlSchemaParserCtxt> parser(xmlSchemaNewParserCtxt(path.c_str()),
+                                                    xmlSchemaFreeParserCtxt);
+  xml_schema loaded;
+  loaded.schema_.reset(xmlSchemaParse(parser.get()), xmlSchemaFree);
+  if (!loaded.schema_)
+    return error{"config.invalid", "Cannot read the schema " + path + ": " + errors.first()};
+  return loaded;
+}
+
+result<void> xml_schema::validate(const xml_tree& tree) const {
+  libxml_errors errors;
+  const std::shared_ptr<xmlSchemaValidCtxt> validator(xmlSchemaNewValidCtxt(schema_.get()),
+                                                      xmlSchemaFreeValidCtxt);
+  if (xmlSchemaValidateDoc(validator.get(), tree.document_.get()) == 0) return {};
+  return error{"document.invalid", "The document violates the schema: " + errors.first()};
+}
+
+}  // namespace millrace::documents

@@ -1,0 +1,25 @@
+// A table file as records. Each record is a small file of its own, the header and one row in their
+// original bytes, so that an operator can correct it in the form that the sender wrote.
+#pragma once
+
+#include <functional>
+
+#include "nodes/adapters/connector.hpp"
+
+namespace millrace::documents {
+
+/// Receives a record without its key, and the row's cells by column (null for a faulty row).
+using row_handler = std::function<result<void>(connectors::input_record, const json_value&)>;
+
+/// Errors: csv.invalid, document.invalid, and those of `handler`.
+[[nodiscard]] result<void> split_csv(const std::string& content,
+                                     const connectors::setting_values& settings,
+                                     const row_handler& handler);
+
+/// The row as an object of strings without its empty cells. Typed columns are in the form of the
+/// HTTP API. An error names the column and the cause.
+[[nodiscard]] result<json_value> read_csv_record(const connectors::input_record& record,
+                                                 const connectors::setting_values& settings,
+                                                 std::string_view time_zone);
+
+}  // namespace millrace::documents

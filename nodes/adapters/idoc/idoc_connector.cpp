@@ -1,0 +1,21 @@
+// The idoc connector has an input only.
+// Postings to SAP go through another endpoint of the same system.
+#include "nodes/adapters/idoc/idoc_connector.hpp"
+
+#include "nodes/adapters/documents/folders.hpp"
+#include "nodes/adapters/idoc/idoc_reader.hpp"
+
+namespace millrace::connectors {
+
+connector idoc_connector() {
+  connector out{"idoc", "Reads SAP IDoc XML (LOIPRO, MATMAS, LOIWCS) over HTTP or from a folder.",
+                documents::xml_input_settings()};
+  for (auto& one : documents::idoc::reader_settings()) out.settings.push_back(std::move(one));
+  out.open_input = [](const endpoint_context& endpoint) {
+    return documents::open_xml_input(endpoint, documents::idoc::format);
+  };
+  out.check = documents::check_folders;
+  return out;
+}
+
+}  // namespace millrace::connectors

@@ -1,0 +1,230 @@
+// The node reads the documents. The command only cuts a large XML file into requests that finish
+// within the HTTP time limit, and repeats a request whose outcome is unknown.
+#include "nodes/cli/ingest_command.hpp"
+
+#include <cstdio>
+#include <thread>
+
+#include "nodes/adapters/documents/documents_connector.hpp"
+#include "nodes/adapters/documents/folders.hpp"
+#include "nodes/adapters/documents/translation.hpp"
+#include "nodes/cli/plant_parts.hpp"
+#include "nodes/common/exit_codes.hpp"
+#include "nodes/http/http_client.hpp"
+#include "schemas/model.hpp"
+
+namespace millrace::cli {
+namespace {
+
+constexpr std::size_t documents_per_request = 200;
+constexpr std::size_t ingest_request_bytes = 4U << 20U;
+constexpr int ingest_attempts_max = 6;
+constexpr const char* ingest_statuses[] = {"committed", "duplicate", "filtered", "waiting",
+                                           "rejected"};
+
+struct ingest_options : plant_options {
+  std::vector<std::string> files, settings;
+  std::string endpoint;
+};
+
+/// Documents come from outside, so their text must not control the terminal.
+void print_document_line(std::string line) {
+  std::ranges::replace_if(
+      line, [](unsigned char c) { return c < ' ' || c == 127; }, ' ');
+  std::puts(line.c_str());
+}
+
+void print_document(const json_value& record, bool dry_run) {
+  auto line = record.text("status");
+  line.resize(11, ' ');
+  line += record.text("source");
+  if (!record.text("summary").empty()) line += ": " + record.text("summary");
+  print_document_line(line);
+  const std::string indent(11, ' ');
+  const auto reason = record.text("reason");
+  if (!reason.empty()) print_document_line(indent + reason);
+  for (const auto& command : documents::items_of(record, "commands")) {
+    const auto code = command.text("code");
+    if (code.empty() && !dry_run) continue;
+    line = indent + command.text("kind") + '/' + command.text("id") + ' ' + command.text("command");
+    if (const auto* body = command.find("body")) line += ' ' + body->dump();
+    if (!code.empty()) line += ": " + command.text("outcome") + " (" + code + ')';
+    if (reason.find(command.text("detail")) == std::string::npos)
+      line += ' ' + command.text("detail");
+    print_document_line(line);
+  }
+}
+
+class ingest_run {
+ public:
+  explicit ingest_run(const ingest_options& chosen) : options_(chosen) {}
+
+  int run() {
+    int exit_code = exit_fine;
+    for (const auto& file : options_.files) {
+      const auto sent = send_file(file);
+      if (sent) continue;
+      const auto& code = sent.error().code;
+      exit_code = say({code, file + ": " + sent.error().detail, sent.error().findings});
+      if (!code.starts_with("file.") && code != "request.too_large") break;  // affects all files
+    }
+    print_totals();
+    if (exit_code != exit_fine) return exit_code;
+    return counts_["rejected"] > 0 ? exit_failed : exit_fine;
+  }
+
+ private:
+  [[nodiscard]] std::string url_for(const std::string& file) const {
+    auto url = options_.url.substr(0, options_.url.find_last_not_of('/') + 1) + "/v1/plants/" +
+               percent_encode(options_.plant);
+    url += options_.endpoint.empty()
+               ? "/documents"
+               : "/endpoints/" + percent_encode(options_.endpoint) + "/records";
+    url += "?source=" + percent_encode(file) + (options_.dry_run ? "&dry_run=true" : "");
+    for (const auto& pair : options_.settings) {
+      const auto sign = pair.find('=');
+      url +=
+          '&' + percent_encode(pair.substr(0, sign)) + '=' + percent_encode(pair.substr(sign + 1));
+    }
+    return url;
+  }
+
+  /// The token that was given, whichever system it is for.
+  [[nodiscard]] std::string token() const {
+    const auto given = options_.tokens.empty() ? "" : options_.tokens.back();
+    const auto system = given.substr(0, given.find('='));
+    return token_of(options_.tokens, system_number(system) ? system : "ops");
+  }
+
+  result<json_value::array> post(const std::string& file, std::string body) {
+    const http_request upload{
+        "POST",
+        url_for(file),
+        {{"Authorization", "Bearer " + token()}, {"Content-Type", "application/octet-stream"}},
+        std::move(body),
+        120'000};
+    for (int tries = 1;; ++tries) {
+      const auto response = client_.send(upload);
+      connected_ = connected_ || response.has_value();
+      const bool temporary =
+          response ? response->status == 429 || response->status >= 502 : connected_;
+      if (temporary && tries < ingest_attempts_max) {
+        std::this_thread::sleep_for(std::chrono::milliseconds(250 << tries));
+        continue;
+      }
+      if (!response) return response.error();
+      const auto answer = json_value::parse(response->body, 64);
+      if (answer && answer->has("records")) return documents::items_of(*answer, "records");
+      if (!answer || !answer->has("code"))
+        return error{"client.connection", "Unexpected response with HTTP status " +
+                                              std::to_string(response->status) + ". Check --url."};
+      error problem{answer->text("code"), answer->text(answer->has("detail") ? "detail" : "title")};
+      for (const auto& one : documents::items_of(*answer, "errors"))
+        problem.findings.push_back({one.text("pointer"), one.text("detail")});
+      return problem;
+    }
+  }
+
+  /// None if the file is not XML or cannot be split here; the node then gives the reason.
+  [[nodiscard]] std::vector<documents::xml_fragment> fragments_of(
+      const std::string& content) const {
+    std::string encoding;
+    for (const auto& pair : options_.settings)
+      if (pair.starts_with("encoding=")) encoding = pair.substr(pair.find('=') + 1);
+    const auto text = documents::decode_text(content, encoding);
+    if (!text) return {};
+    auto fragments = documents::split_xml(*text, connectors::is_known_document);
+    if (!fragments) return {};
+    return std::move(*fragments);
+  }
+
+  result<void> send_file(const std::string& file) {
+    auto content = documents::read_document_file(file);
+    if (!content) return content.error();
+    const auto fragments = fragments_of(*content);
+    if (fragments.size() > documents_per_request ||
+        (fragments.size() > 1 && content->size() > ingest_request_bytes))
+      return send_in_parts(file, fragments);
+    auto records = post(file, std::move(*content));
+    if (!records) return records.error();
+    for (const auto& record : *records) report(record);
+    return {};
+  }
+
+  result<void> send_in_parts(const std::string& file,
+                             const std::vector<documents::xml_fragment>& fragments) {
+    for (std::size_t next = 0; next < fragments.size();) {
+      std::string body;
+      const auto end = std::min(fragments.size(), next + documents_per_request);
+      while (next < end && body.size() < ingest_request_bytes)
+        body += fragments[next++].with_position();
+      const auto records = post(file, std::move(body));
+      if (!records) return records.error();
+      for (const auto& record : *records) report(record);
+    }
+    return {};
+  }
+
+  void report(const json_value& record) {
+    ++counts_[record.text("status")];
+    const auto parks = [](const json_value& command) {
+      return command.text("outcome") == "parked";
+    };
+    if (std::ranges::any_of(documents::items_of(record, "commands"), parks)) ++parked_;
+    if (options_.output != "json") return print_document(record, options_.dry_run);
+    if (!json_records_.empty()) json_records_ += ',';
+    record.dump_to(json_records_);
+  }
+
+  void print_totals() {
+    std::string text;
+    const bool json = options_.output == "json";
+    if (counts_.empty() && !json) return;
+    for (const std::string status : ingest_statuses) {
+      const auto count = std::to_string(counts_[status]);
+      text += json ? '"' + status + "\":" + count + ','
+                   : (text.empty() ? "" : ", ") + count + ' ' + status;
+    }
+    if (json) {
+      std::printf("{%s\"records\":[%s]}\n", text.c_str(), json_records_.c_str());
+      return;
+    }
+    std::printf("%s%s\n", options_.dry_run ? "Dry run, nothing was changed: " : "", text.c_str());
+    if (options_.dry_run) return;
+    if (counts_["waiting"] > 0) std::puts("Waiting documents are kept and retried automatically.");
+    if (parked_ > 0)
+      std::printf("Documents with parked facts: %zu. See /v1/exceptions?plant=%s\n", parked_,
+                  options_.plant.c_str());
+  }
+
+  const ingest_options& options_;
+  http_client client_;
+  bool connected_ = false;
+  std::map<std::string, std::size_t> counts_;
+  std::size_t parked_ = 0;
+  std::string json_records_;
+};
+
+}  // namespace
+
+void add_ingest_command(CLI::App& app, int& exit_code) {
+  auto o = std::make_shared<ingest_options>();
+  auto* command = add_plant_verb(
+      app, "ingest", "Send document files to a plant; exit with 1 if a document is rejected", *o,
+      {"table", "json"});
+  command->add_option("files", o->files, "IDoc XML or B2MML; with --endpoint also CSV or JSON")
+      ->required();
+  command->add_option("--plant", o->plant, "Plant that receives the documents")->required();
+  auto* endpoint = command->add_option("--endpoint", o->endpoint,
+                                       "Read the files with this endpoint's settings and mapping");
+  command->add_option("--set", o->settings, "NAME=VALUE; see `connector describe documents`")
+      ->allow_extra_args(false)
+      ->excludes(endpoint)
+      ->check([](const std::string& pair) -> std::string {
+        return pair.find('=') == std::string::npos ? "takes NAME=VALUE" : "";
+      });
+  command->add_flag("--dry-run", o->dry_run, "Show the commands without changing anything");
+  command->callback([o, &exit_code] { exit_code = ingest_run(*o).run(); });
+}
+
+}  // namespace millrace::cli
