@@ -15,7 +15,8 @@ void fuzz(std::string_view input) {
   if (!envelope) return;
   const auto made = (*loaded)->apply(*envelope);
   if (!made) return expect(made.error().code.rfind("mapping.", 0) == 0, "a clear error");
-  expect(!made->path.empty() && made->path.front() == '/', "a path begins with a slash");
+  expect(made->path.empty() || made->path.front() == '/' || made->path.front() == '?',
+         "a path cannot change the host");
   for (const char c : made->path)
     expect(static_cast<unsigned char>(c) > 0x20 && c != 0x7f, "a path is one word");
   const auto body = json_value::parse("[" + made->body + "]", 64);

@@ -1,0 +1,38 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<SyncOperationsPerformance xmlns="http://www.mesa.org/xml/B2MML" releaseID="0701">
+  <ApplicationArea>
+    <Sender><LogicalID>MES</LogicalID></Sender>
+    <CreationDateTime>2026-07-02T10:00:05Z</CreationDateTime>
+    <BODID>mes-1</BODID>
+  </ApplicationArea>
+  <DataArea>
+    <Sync/>
+    <OperationsPerformance>
+      <ID>SHIFT-1</ID>
+      <OperationsResponse>
+        <ID>R-1</ID>
+        <OperationsRequestID>4711</OperationsRequestID>
+        <SegmentResponse>
+          <ID>0010</ID>
+          <ActualEndTime>2026-07-02T12:00:00+02:00</ActualEndTime>
+          <SegmentState>Completed</SegmentState>
+          <SegmentData><ID>Scrap</ID><Value><ValueString>1</ValueString></Value></SegmentData>
+          <MaterialActual>
+            <ID>1</ID>
+            <MaterialDefinitionID>STEEL</MaterialDefinitionID>
+            <MaterialLotID>STEEL-1</MaterialLotID>
+            <MaterialUse>Consumed</MaterialUse>
+            <Quantity><QuantityString>12.5</QuantityString><UnitOfMeasure>kg</UnitOfMeasure></Quantity>
+          </MaterialActual>
+          <MaterialActual>
+            <ID>2</ID>
+            <MaterialDefinitionID>PUMP</MaterialDefinitionID>
+            <MaterialLotID>PUMP-1</MaterialLotID>
+            <MaterialUse>Produced</MaterialUse>
+            <Quantity><QuantityString>9</QuantityString><UnitOfMeasure>EA</UnitOfMeasure></Quantity>
+          </MaterialActual>
+        </SegmentResponse>
+      </OperationsResponse>
+    </OperationsPerformance>
+  </DataArea>
+</SyncOperationsPerformance>

@@ -1,0 +1,30 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<ProductionSchedule xmlns="http://www.wbf.org/xml/B2MML-V0401">
+  <ProductionRequest>
+    <ID>5001</ID>
+    <SegmentRequirement>
+      <ID>0010</ID>
+      <LatestEndTime>2026-07-03T16:00:00</LatestEndTime>
+      <EquipmentRequirement><EquipmentID>MILL</EquipmentID></EquipmentRequirement>
+      <MaterialProducedRequirement>
+        <MaterialDefinitionID>PUMP</MaterialDefinitionID>
+        <Quantity><QuantityString>3</QuantityString><DataType>decimal</DataType><UnitOfMeasure>pcs</UnitOfMeasure></Quantity>
+      </MaterialProducedRequirement>
+      <MaterialConsumedRequirement>
+        <MaterialDefinitionID>STEEL</MaterialDefinitionID>
+        <Quantity><QuantityString>1.0E1</QuantityString><DataType>double</DataType><UnitOfMeasure>kg</UnitOfMeasure></Quantity>
+      </MaterialConsumedRequirement>
+    </SegmentRequirement>
+  </ProductionRequest>
+  <ProductionRequest>
+    <ID>5002</ID>
+    <SegmentRequirement>
+      <MaterialProducedRequirement>
+        <MaterialDefinitionID>PUMP</MaterialDefinitionID>
+        <Quantity><QuantityString>7</QuantityString><DataType>decimal</DataType><UnitOfMeasure>EA</UnitOfMeasure></Quantity>
+      </MaterialProducedRequirement>
+    </SegmentRequirement>
+    <RequestState>Released</RequestState>
+  </ProductionRequest>
+  <ScheduleState>Forecast</ScheduleState>
+</ProductionSchedule>
