@@ -98,14 +98,15 @@ made set_expiry(step& s, const lot::SetExpiryT& c) {
 }
 
 bool used_expired(step& s, const std::string& order, const std::string& report) {
-  return s.any_size && s.next.expires.given() &&
+  return s.any_size && !s.used_in_date && s.next.expires.given() &&
          s.ctx.has_row("movements", key_of("expired", order, report)) &&
          !s.ctx.has_row("movements", key_of("consume", order, report));
 }
 
 std::optional<obstacle> check_expiry(step& s, const lot::ConsumeT& c, decimal quantity) {
   const auto used_at = c.occurred_at.given() ? c.occurred_at : s.ctx.now();
-  if (!s.any_size || !s.next.expires.given() || used_at < s.next.expires) return std::nullopt;
+  s.used_in_date = !s.next.expires.given() || used_at < s.next.expires;
+  if (!s.any_size || s.used_in_date) return std::nullopt;
   if (!used_expired(s, c.order, c.report)) {
     // An undated report was judged when it first reached the lot.
     if (!c.occurred_at.given() && s.ctx.reposting() && s.ctx.parked_as() != "batch.unknown")

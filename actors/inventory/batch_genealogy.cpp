@@ -64,6 +64,17 @@ bool still_used(step& s, const lot::LinkT& link) {
   return !used || !used->reversed;
 }
 
+/// An order names the lot as its own output to report a use that is parked at the order.
+made judge_parked_use(step& s, const lot::LinkOutputT& c) {
+  if (s.ctx.has_row("movements", key_of("consume", c.order, c.report))) return s.done();
+  lot::ConsumeT used;
+  used.order = c.order;
+  used.report = c.report;
+  used.occurred_at = c.at;
+  static_cast<void>(check_expiry(s, used, in_lot_unit(s, c.quantity, c.unit).value_or(c.quantity)));
+  return s.done();
+}
+
 }  // namespace
 
 std::vector<lot::InputT> inputs_to_link(step& s, const std::string& order,
@@ -130,7 +141,7 @@ void link_to_output(step& s, const lot::LinkT& link) {
 
 made link_output(step& s, const lot::LinkOutputT& c) {
   const auto plant = plant_seen(s.ctx, c.output_plant);
-  if (c.output == s.ctx.id() && plant.empty()) return s.done();
+  if (c.output == s.ctx.id() && plant.empty()) return judge_parked_use(s, c);
   auto link = link_of(c, c.output, plant, s.ctx.now());
   if (const auto in_unit = in_lot_unit(s, c.quantity, c.unit)) {
     link.quantity = *in_unit;

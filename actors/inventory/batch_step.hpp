@@ -41,6 +41,7 @@ struct step {
   std::vector<std::unique_ptr<lot::HoldEntryT>> loaded_holds;  // owns what find_hold read from rows
   std::string disposed_hold;  // the hold whose disposition this decision is
   bool expired_use = false;   // this decision emitted ExpiredStockUsed
+  bool used_in_date = false;  // this decision found the opposite, after a correction perhaps
   /// Tokens not yet reported to the hold process, by the plant that counts them (see hold.Work).
   std::map<std::string, std::uint64_t> tokens;
   std::string token_seed;  // distinguishes decisions that change no state
