@@ -182,6 +182,15 @@ std::set<edge> links(world& w) {
 
 void check_no_circles(world& w) {
   auto all = links(w);
+  // Stock that has been to another plant may return to a lot with the same root.
+  std::map<std::string, std::string> roots;
+  w.each([&](const std::string& plant, const std::string& id, const lot::StateT& s) {
+    roots[plant + '/' + id] = s.root;
+  });
+  std::erase_if(all, [&](const edge& e) {
+    const auto& root = roots[e.first];
+    return root.empty() ? roots[e.second] == e.first : root == e.second || root == roots[e.second];
+  });
   // Ends without outputs go, until nothing is left; a circle never goes.
   for (bool removed = true; removed && !all.empty();) {
     std::set<std::string> starts;
