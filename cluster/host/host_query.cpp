@@ -65,15 +65,20 @@ result<id_page> plant_host::list(const list_query& q) const {
 // ---- events ----
 
 result<event_page> plant_host::events(const event_query& q) const {
+  // A list of entries that reached its bound is not whole: then the journal is read in order.
   if (!q.actor.empty()) {
     auto where = history(q.actor, std::max<journal_index>(q.index, 1));
     if (!where) return std::move(where).error();
-    return events_at(q, *where);
-  }
-  if (!q.correlation.empty()) {
+    if (where->size() < history_entries_max) return events_at(q, *where);
+  } else if (!q.correlation.empty()) {
     auto where = correlated_entries(q.correlation);
     if (!where) return std::move(where).error();
-    return events_at(q, *where);
+    if (where->size() < hops_entries_max) return events_at(q, *where);
+    if (q.index < where->back()) {
+      auto page = events_at(q, *where);
+      if (page) page->at_head = false;
+      return page;
+    }
   }
   return read_events(*kinds_, options_.plant, *journal_, q, applied_);
 }
@@ -168,6 +173,15 @@ result<std::vector<hop>> plant_host::transaction(std::string_view correlation) c
       return error{"journal.damaged", "entry " + std::to_string(index) + " is missing"};
     append_hops(*kinds_, entries->front(), correlation, hops);
   }
+  if (where->size() >= hops_entries_max && !hops.empty()) {
+    hop cut;
+    cut.at = hops.back().at;
+    cut.index = hops.back().index;
+    cut.what = "truncated";
+    cut.detail = "The transaction is too long to list. Page through /v1/events?correlation=";
+    cut.detail += correlation;
+    hops.push_back(std::move(cut));
+  }
   return hops;
 }
 
@@ -177,6 +191,7 @@ result<std::vector<exception_view>> plant_host::exceptions(std::string_view code
                                                            std::string_view after,
                                                            std::uint32_t limit) const {
   std::vector<exception_view> out;
+  log_entry entry{};  // neighbours were mostly parked in the same one
   for (auto it = exceptions_.upper_bound(after);
        it != exceptions_.end() && out.size() < std::clamp(limit, 1u, list_max); ++it) {
     const auto& [id, where] = *it;
@@ -186,11 +201,14 @@ result<std::vector<exception_view>> plant_host::exceptions(std::string_view code
     v.plant = options_.plant;
     v.actor = where.actor;
     v.code = where.code;
-    auto entries = journal_->read(where.index, where.index, 0);
-    if (!entries) return std::move(entries).error();
-    if (entries->empty())
-      return error{"journal.damaged", "entry " + std::to_string(where.index) + " is missing"};
-    append_parked(*kinds_, entries->front(), where.ordinal, v);
+    if (entry.index != where.index) {
+      auto entries = journal_->read(where.index, where.index, 0);
+      if (!entries) return std::move(entries).error();
+      if (entries->empty())
+        return error{"journal.damaged", "entry " + std::to_string(where.index) + " is missing"};
+      entry = std::move(entries->front());
+    }
+    append_parked(*kinds_, entry, where.ordinal, v);
     out.push_back(std::move(v));
   }
   return out;

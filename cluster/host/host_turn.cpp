@@ -128,8 +128,15 @@ void plant_host::build_entries(timestamp now) {
     flight f;
     while (now >= blocked_until_ && !host_records_.empty() &&
            builder_.count() < records_of_entry_max &&
-           builder_.fits(host_records_.front().record.size())) {
+           (builder_.empty() || builder_.fits(host_records_.front().record.size()))) {
       auto& own = host_records_.front();
+      if (!builder_.fits(own.record.size()) &&
+          (own.record.size() > decision_bytes_max || !port_->allows(feature::plant_data))) {
+        const auto tell = std::move(own.done_cb);  // only an edited dead letter can be so large
+        host_records_.pop_front();
+        if (tell) tell(error{"entry.too_large", "the message does not fit into a journal entry"});
+        continue;
+      }
       own.first = builder_.count();
       own.count = 1;
       builder_.add(own.record);

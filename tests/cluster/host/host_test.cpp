@@ -849,3 +849,30 @@ BOOST_AUTO_TEST_CASE(callers_who_wait_for_one_pending_command_are_bounded) {
   BOOST_TEST(w->replies.at(repeats.front()).replayed);
   BOOST_TEST(w->value("2") == 4);
 }
+
+BOOST_AUTO_TEST_CASE(the_events_of_a_long_history_or_transaction_are_all_paged) {
+  auto w = host_harness::make();
+  constexpr std::uint64_t count = 10'050;
+  w->send("other", command::add, 1);
+  for (std::uint64_t n = 0; n < count; ++n) {
+    auto r = w->make_request("1", command::add, 1, {}, {});
+    r.correlation = "long";
+    w->submit(std::move(r));
+  }
+  event_query by_actor, by_correlation;
+  by_actor.actor = "counter/1";
+  by_correlation.correlation = "long";
+  for (auto q : {by_actor, by_correlation}) {
+    q.limit = 1'000;
+    std::uint64_t seen = 0;
+    for (bool at_head = false; !at_head;) {
+      const auto page = w->host->events(q);
+      for (const auto& e : page->events) BOOST_REQUIRE_EQUAL(e.sequence, ++seen);
+      q.index = page->next_index;
+      q.ordinal = page->next_ordinal;
+      at_head = page->at_head;
+    }
+    BOOST_TEST(seen == count);
+  }
+  BOOST_TEST(w->host->transaction("long")->back().what == "truncated");
+}
