@@ -48,6 +48,8 @@ void register_kinds(kind_registry& kinds) {
   registry.add(make_kind<placement>());
   registry.add(make_kind<failover>());
   registry.add(make_kind<upgrade>());
+  registry.add(make_kind<endpoint_set>());
+  registry.add(make_kind<endpoint_input>());
 }
 
 }  // namespace millrace::actors

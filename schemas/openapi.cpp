@@ -144,6 +144,41 @@ constexpr std::array fixed_routes{
                 ""},
     fixed_route{"/v1/endpoints/{plant}/{system}/preview", "post", "platform",
                 "What the mapping makes of a dead letter or of a given message; sends nothing", ""},
+    fixed_route{"/v1/connectors", "get", "endpoints", "List the connectors with their settings",
+                ""},
+    fixed_route{"/v1/connectors/{name}", "get", "endpoints", "Describe a connector", ""},
+    fixed_route{"/v1/cluster/endpoints", "get", "endpoints",
+                "List the endpoints of all plants with their problems", ""},
+    fixed_route{"/v1/plants/{plant}/endpoints", "get", "endpoints", "List a plant's endpoints", ""},
+    fixed_route{"/v1/plants/{plant}/endpoints", "post", "endpoints",
+                "Add an endpoint: name, system, connector, direction, settings, reason", ""},
+    fixed_route{"/v1/plants/{plant}/endpoints/{name}", "get", "endpoints",
+                "Show an endpoint's settings, counters and problems", ""},
+    fixed_route{"/v1/plants/{plant}/endpoints/{name}", "patch", "endpoints",
+                "Update an endpoint: settings (null removes one), connector, direction, "
+                "reset_cursor, version, reason",
+                ""},
+    fixed_route{"/v1/plants/{plant}/endpoints/{name}", "delete", "endpoints",
+                "Remove an endpoint: reason", ""},
+    fixed_route{"/v1/plants/{plant}/endpoints/{name}/versions", "get", "endpoints",
+                "List every version of an endpoint", "limit,cursor"},
+    fixed_route{"/v1/plants/{plant}/endpoints/{name}/test", "post", "endpoints",
+                "Check an endpoint: allow_writes, batch, material", ""},
+    fixed_route{"/v1/plants/{plant}/endpoints/{name}/records", "post", "endpoints",
+                "Push a message in the connector's format, with a token or a signature",
+                "source,dry_run"},
+    fixed_route{"/v1/plants/{plant}/endpoints/{name}/rejected", "get", "endpoints",
+                "List rejected records, oldest first", "limit,cursor"},
+    fixed_route{"/v1/plants/{plant}/endpoints/{name}/rejected/{id}", "get", "endpoints",
+                "Show a rejected record with its bytes", ""},
+    fixed_route{"/v1/plants/{plant}/endpoints/{name}/rejected/{id}/retry", "post", "endpoints",
+                "Retry a rejected record", ""},
+    fixed_route{"/v1/plants/{plant}/endpoints/{name}/rejected/{id}/correct", "post", "endpoints",
+                "Correct and retry a record: content or content_base64", ""},
+    fixed_route{"/v1/plants/{plant}/endpoints/{name}/rejected/{id}/discard", "post", "endpoints",
+                "Discard a rejected record: reason", ""},
+    fixed_route{"/v1/plants/{plant}/documents", "post", "endpoints",
+                "Ingest IDoc or B2MML documents without a configured endpoint", "source,dry_run"},
     fixed_route{"/v1/deadletters", "get", "platform", "Deliveries that were given up",
                 "plant,endpoint,code,limit,cursor"},
     fixed_route{"/v1/deadletters/{id}/retry", "post", "platform",
@@ -368,7 +403,9 @@ class document {
     write_path_parameters(route.path, out_);
     write_query_parameters(route.query, out_);
     out_.close(']');
-    if (route.method != "get")
+    if (route.path.ends_with("/records") || route.path.ends_with("/documents"))
+      out_.key("requestBody").raw(R"({"required":true,"content":{"*/*":{}}})");
+    else if (route.method != "get")
       out_.key("requestBody")
           .raw(R"({"content":{"application/json":{"schema":{"type":"object"}}}})");
     out_.key("responses").open('{').key("200");

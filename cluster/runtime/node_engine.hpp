@@ -170,6 +170,9 @@ class node_engine final : public engine_api, public entry_source {
   void learn_leader(std::string_view plant, node_number node);
   /// Whether requests for the plant can be decided here now.
   [[nodiscard]] bool leads(std::string_view plant) const;
+  /// The plant's replicated endpoints as committed here; null if it has none. They are loaded
+  /// before each call of the sink. Error: node.not_ready.
+  [[nodiscard]] result<endpoint_set_ptr> endpoints_in_memory(std::string_view plant) const;
   /// Hands leadership of the plant to that voter (0: to any); nothing when it is not led from here.
   void transfer(std::string_view plant, node_number to = 0);
   /// Bulk envelopes to and from other nodes. Without peers nothing comes and goes.

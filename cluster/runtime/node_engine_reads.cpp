@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "cluster/api/bindings.hpp"
 #include "cluster/runtime/node_engine.hpp"
 #include "cluster/runtime/node_engine_gather.hpp"
 #include "cluster/runtime/plant_shell.hpp"
@@ -22,6 +23,18 @@ reply refused(request& r, std::string code, std::string detail, std::uint32_t re
   out.correlation = std::move(r.correlation);
   out.retry_after_s = retry_after_s;
   return out;
+}
+
+/// Older nodes do not know these kinds, so not even a refusal may reach the journal.
+void refuse_endpoint_commands(std::vector<request>& batch, reply_sink& to) {
+  std::vector<reply> out;
+  const auto too_new = [](const request& r) {
+    return r.to.kind == bindings::set_kind || r.to.kind == bindings::input_kind;
+  };
+  for (auto& r : batch)
+    if (too_new(r))
+      out.push_back(refused(r, "endpoint_set.upgrade_needed", bindings::upgrade_advice, 0));
+  if (std::erase_if(batch, too_new) > 0) to.on_replies(std::move(out));
 }
 
 error unknown_plant(std::string_view plant) {
@@ -46,6 +59,8 @@ bool split_delivery(std::string_view id, std::string_view& plant, std::uint64_t&
 }  // namespace
 
 void node_engine::submit(std::vector<request> batch, std::shared_ptr<reply_sink> sink) {
+  if (levels_->in_force() < static_cast<level_number>(feature::connectors))
+    refuse_endpoint_commands(batch, *sink);
   if (batch.empty()) return;
   if (stopping_) {
     std::vector<reply> out;
@@ -177,28 +192,31 @@ void node_engine::deadletter(std::string id, deadletter_op op, bytes edited, pri
   });
 }
 
+result<endpoint_set_ptr> node_engine::endpoints_in_memory(std::string_view plant) const {
+  const auto shell = find(plant);
+  if (!shell) return error{"node.not_ready", "The plant has no replica on this node."};
+  return shell->world().endpoints_in_memory();
+}
+
 void node_engine::endpoints(done<std::vector<endpoint_view>> cb) {
   gather<endpoint_view>(
       all(),
       [](plant_shell& s) -> result<std::vector<endpoint_view>> {
-        return s.core().endpoints(s.now());
-      },
-      [this, cb = std::move(cb)](result<std::vector<endpoint_view>> r) {
-        if (!r) return cb(std::move(r));
+        auto views = s.core().endpoints(s.now());
         // An endpoint that nothing was filed for yet is still one.
-        for (const auto& shell : all())
-          for (unsigned n = 1; n < 16; ++n) {
-            if (!((bound_at(shell->plant()) >> n) & 1u)) continue;
-            const auto system = static_cast<System>(n);
-            const bool listed = std::any_of(r->begin(), r->end(), [&](const auto& e) {
-              return e.plant == shell->plant() && e.system == system;
-            });
-            if (listed) continue;
-            auto& e = r->emplace_back();
-            e.plant = shell->plant();
-            e.system = system;
-            e.breaker = "closed";
-          }
+        for (const auto system : EnumValuesSystem()) {
+          if (!s.world().bound(system) ||
+              std::ranges::count(views, system, &endpoint_view::system) > 0)
+            continue;
+          auto& e = views.emplace_back();
+          e.plant = s.plant();
+          e.system = system;
+          e.breaker = "closed";
+        }
+        return views;
+      },
+      [cb = std::move(cb)](result<std::vector<endpoint_view>> r) {
+        if (!r) return cb(std::move(r));
         std::sort(r->begin(), r->end(), [](const auto& a, const auto& b) {
           return std::tie(a.plant, a.system) < std::tie(b.plant, b.system);
         });

@@ -248,10 +248,16 @@ void plant_shell::write(std::shared_ptr<write_batch> slice) {
   });
 }
 
+delivery_limits plant_shell::endpoint_settings(System system) const {
+  if (!services_.out || !world_.endpoints()) return {};
+  return services_.out->limits(plant(), system);
+}
+
 void plant_shell::attempt_delivery(attempt a) {
   const auto number = a.number;
   const auto which = a.attempt;
   if (!services_.out) return;
+  (void)world_.endpoints();  // loads them for the sink, which may run on another thread
   const std::size_t patient = a.lane == Lane::hold ? 0 : 1;
   if (patient == 0) way_.holds(now());  // the answer comes soon, or it takes its time
   services_.out->attempt_delivery(

@@ -158,6 +158,7 @@ class plant_shell final : public group_listener,
   [[nodiscard]] plant_host& core() { return *core_; }
   [[nodiscard]] timestamp now() const override { return services_.time.now(); }
 
+  [[nodiscard]] const plant_world& world() const { return world_; }
   [[nodiscard]] const std::string& plant() const { return options_.plant; }
   [[nodiscard]] std::uint32_t generation() const {
     return generation_.load(std::memory_order_relaxed);
@@ -255,6 +256,7 @@ class plant_shell final : public group_listener,
                                           journal_index end);
   void write(std::shared_ptr<write_batch> slice) override;
   void attempt_delivery(attempt a) override;
+  [[nodiscard]] delivery_limits endpoint_settings(System system) const override;
   void send(message_frame frame) override;
   void send(watermark_frame frame) override;
   void applied(journal_index index) override;

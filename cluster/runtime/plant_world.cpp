@@ -4,6 +4,7 @@
 
 #include <mutex>
 
+#include "cluster/api/bindings.hpp"
 #include "cluster/approval.hpp"
 #include "cluster/lookups.hpp"
 #include "cluster/state/state_tables.hpp"
@@ -18,6 +19,31 @@ constexpr std::size_t read_states_max = 8'192;  // read from the store and kept
 /// The host reads the endpoints on its own thread, from memory.
 bool stays_in_memory(std::string_view local) { return local.starts_with("endpoint_set/"); }
 }  // namespace
+
+bool plant_world::bound(System system) const {
+  if ((bound_ >> static_cast<unsigned>(system)) & 1u) return true;
+  const auto set = endpoints();
+  return set && *set && bindings::is_bound(**set, system);
+}
+
+result<endpoint_set_ptr> plant_world::endpoints() const {
+  if (auto cached = endpoints_in_memory()) return cached;
+  // look_up changes nothing but its cache.
+  const auto found = const_cast<plant_world*>(this)->look_up(bindings::set_kind, bindings::set_id);
+  if (!found) return found.error();
+  if (!*found) return endpoint_set_ptr();
+  return endpoint_set_ptr(*found, static_cast<const endpoint_set::StateT*>((*found)->native()));
+}
+
+result<endpoint_set_ptr> plant_world::endpoints_in_memory() const {
+  static const auto local = std::string(bindings::set_kind) + '/' + bindings::set_id;
+  const std::shared_lock lock(mutex_);
+  if (const auto found = references_.find(local); found != references_.end() && found->second)
+    return endpoint_set_ptr(found->second,
+                            static_cast<const endpoint_set::StateT*>(found->second->native()));
+  if (absent_.contains(local)) return endpoint_set_ptr();
+  return error{"node.not_ready", "The plant's endpoints are not loaded."};
+}
 
 std::string plant_world::rule(std::string_view name, std::string_view fallback) const {
   if (levels_ != nullptr && name == level_rule) return std::to_string(levels_->in_force());

@@ -19,6 +19,11 @@
 
 namespace millrace {
 
+namespace endpoint_set {
+struct StateT;
+}
+using endpoint_set_ptr = std::shared_ptr<const endpoint_set::StateT>;
+
 using rule_map = std::map<std::string, std::string, std::less<>>;
 
 class plant_world final : public environment {
@@ -41,9 +46,12 @@ class plant_world final : public environment {
   [[nodiscard]] std::uint32_t generation() const override {
     return generation_.load(std::memory_order_relaxed);
   }
-  [[nodiscard]] bool bound(System system) const override {
-    return (bound_ >> static_cast<unsigned>(system)) & 1u;
-  }
+  [[nodiscard]] bool bound(System system) const override;
+  [[nodiscard]] bool bindings_readable() const override { return endpoints().has_value(); }
+  /// The plant's replicated endpoints; null if it has none. On engine threads only.
+  [[nodiscard]] result<endpoint_set_ptr> endpoints() const;
+  /// The same on any thread, without reading the store. Error: node.not_ready if not loaded.
+  [[nodiscard]] result<endpoint_set_ptr> endpoints_in_memory() const;
   [[nodiscard]] std::string rule(std::string_view name, std::string_view fallback) const override;
   [[nodiscard]] result<std::shared_ptr<const reference_state>> look_up(
       std::string_view kind, std::string_view id) override;
@@ -94,7 +102,7 @@ class plant_world final : public environment {
   inflight_marks* marks_;
   const level_gate* levels_;
   std::function<void(const std::string&)> damaged_;
-  std::shared_mutex mutex_;
+  mutable std::shared_mutex mutex_;
   std::unordered_map<std::string, std::shared_ptr<const reference_state>> references_;
   std::unordered_set<std::string> absent_;  // looked for in vain, since they have no row
   std::deque<std::pair<std::string, std::weak_ptr<const reference_state>>> read_;  // oldest first

@@ -66,9 +66,12 @@ void staged_sink::ask_stage(attempt a, done_attempt cb, bool was_active) {
 }
 
 void staged_sink::keep_back(const attempt& a, const done_attempt& cb) {
+  const auto made = dry_(a);
+  for (const auto* not_the_message : {"node.not_ready", "endpoint.unknown", "config.invalid"})
+    if (!made && made.error().code == not_the_message) return cb(put_off(made.error().detail));
   ++kept_back_;
   attempt_result out;
-  const auto made = dry_(a);
+  out.not_sent = made.has_value();
   out.what = made ? attempt_result::verdict::acknowledged : attempt_result::verdict::dead;
   out.detail = made ? "kept back: the plant is not live" : made.error().detail;
   out.answered = true;

@@ -22,6 +22,9 @@ class staged_sink : public sink {
   void attach(engine_api& engine) { engine_ = &engine; }
   /// Thread-safe, like the sinks below it.
   void attempt_delivery(attempt a, std::function<void(attempt_result)> cb) override;
+  [[nodiscard]] delivery_limits limits(std::string_view plant, System system) const override {
+    return real_.limits(plant, system);
+  }
   /// Deliveries that were kept back since the start.
   [[nodiscard]] std::uint64_t kept_back() const { return kept_back_; }
 

@@ -15,11 +15,13 @@
 #include "cluster/transport/curve_key.hpp"
 #include "nodes/cli/backup_command.hpp"
 #include "nodes/cli/cluster_report.hpp"
+#include "nodes/cli/endpoint_report.hpp"
 #include "nodes/cli/members_command.hpp"
 #include "nodes/cli/plant_parts.hpp"
 #include "nodes/common/exit_codes.hpp"
 #include "nodes/demo/dev_cluster.hpp"
 #include "nodes/http/http_client.hpp"
+#include "schemas/time_zone.hpp"
 
 namespace millrace::cli {
 namespace {
@@ -79,10 +81,38 @@ int status(const asked_node& at) {
   return exit_fine;
 }
 
+/// Problems of endpoints and time zones. A node before feature level 3 refuses the first request.
+std::vector<std::string> plant_findings(const asked_node& at, const json_value& cluster) {
+  std::vector<std::string> out;
+  http_client client;
+  const auto get = [&](const std::string& path) {
+    const auto response = client.send(
+        {"GET", at.url + path, {{"Authorization", "Bearer " + token_of(at.tokens, "ops")}}, {}});
+    if (!response || response->status >= 429)
+      out.push_back(path + " could not be checked: run `millrace cluster doctor` again");
+    if (!response || response->status != 200) return json_value();
+    const auto parsed = json_value::parse(response->body);
+    return parsed ? *parsed : json_value();
+  };
+  for (auto& line : endpoint_findings(get("/v1/cluster/endpoints"))) out.push_back(std::move(line));
+  if (!cluster.has("plants")) return out;
+  for (const auto& site : cluster.find("plants")->items()) {
+    if (!site.has("leader") || site.text("plant").starts_with('_')) continue;
+    const auto path = "/v1/plants/" + site.text("plant");
+    const auto actor = get(path + "?consistency=local");
+    const auto* zone = actor.at("/state/time_zone");
+    if (zone != nullptr && !zone->text().empty() && !is_time_zone(zone->text()))
+      out.push_back(site.text("plant") + " has the unknown time zone " + zone->dump() +
+                    ", so its dates use UTC. Set time_zone with POST " + path + "/describe");
+  }
+  return out;
+}
+
 int doctor(const asked_node& at) {
   const auto cluster = ask(at);
   if (!cluster) return exit_unavailable;
-  const auto findings = cluster_findings(*cluster);
+  auto findings = cluster_findings(*cluster);
+  for (auto& line : plant_findings(at, *cluster)) findings.push_back(std::move(line));
   for (const auto& f : findings) std::printf("%s\n", f.c_str());
   if (findings.empty()) std::printf("all is well\n");
   return findings.empty() ? exit_fine : exit_failed;

@@ -330,6 +330,8 @@ void find_in_replicas(const json_value& p, std::vector<std::string>& out) {
 
 }  // namespace
 
+std::string aligned_columns(const std::vector<row>& rows) { return columns(rows); }
+
 std::string cluster_table(const json_value& cluster) {
   std::vector<row> rows{
       {"NODE", "REGION", "STATE", "LEADS", "REPLICAS", "VERSION", "LEVELS", "CONSENSUS"}};

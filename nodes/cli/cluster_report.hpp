@@ -8,6 +8,8 @@
 
 namespace millrace::cli {
 
+/// Rows of cells, padded so that the columns line up.
+[[nodiscard]] std::string aligned_columns(const std::vector<std::vector<std::string>>& rows);
 /// Nodes, then plants, in columns.
 [[nodiscard]] std::string cluster_table(const json_value& cluster);
 /// One line per finding: what is wrong, and what to do; none when all is well.

@@ -7,6 +7,7 @@
 #include "nodes/cli/bench_command.hpp"
 #include "nodes/cli/cluster_command.hpp"
 #include "nodes/cli/demo_command.hpp"
+#include "nodes/cli/endpoint_command.hpp"
 #include "nodes/cli/ingest_command.hpp"
 #include "nodes/cli/journal_command.hpp"
 #include "nodes/cli/mapping_command.hpp"
@@ -33,6 +34,8 @@ int main(int argc, char** argv) {
   millrace::cli::add_node_command(app, exit_code);
   millrace::cli::add_demo_command(app, exit_code);
   millrace::cli::add_cluster_command(app, exit_code);
+  millrace::cli::add_endpoint_command(app, exit_code);
+  millrace::cli::add_connector_command(app, exit_code);
   millrace::cli::add_plant_command(app, exit_code);
   millrace::cli::add_mapping_command(app, exit_code);
   millrace::cli::add_region_command(app, exit_code);

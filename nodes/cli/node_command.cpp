@@ -17,6 +17,7 @@
 #include "cluster/routing/routed_engine.hpp"
 #include "cluster/runtime/node_engine.hpp"
 #include "nodes/adapters/rest/rest_adapter.hpp"
+#include "nodes/adapters/rest/rest_settings.hpp"
 #include "nodes/adapters/staged_sink.hpp"
 #include "nodes/cli/program_errors.hpp"
 #include "nodes/common/correlation.hpp"
@@ -27,6 +28,8 @@
 #include "nodes/http/server.hpp"
 #include "nodes/joining/joined_node.hpp"
 #include "nodes/native/client_port.hpp"
+#include "nodes/onboarding/plan.hpp"
+#include "nodes/services/endpoints/endpoint_service.hpp"
 #include "nodes/services/sla_reader.hpp"
 
 namespace millrace::cli {
@@ -85,6 +88,10 @@ result<std::vector<rest_endpoint>> rest_endpoints(const node_config& c) {
     r.allowed = e.allowed;
     r.ca_file = e.ca_file;
     r.batch = e.batch;
+    const auto delivery =
+        connectors::validate_settings(connectors::rest_delivery_settings(), e.delivery);
+    if (!delivery) return delivery.error();
+    connectors::apply_rest_settings(*delivery, r);
     if (!e.mapping.empty()) {
       auto map = mapping::load_file(e.mapping);
       if (!map)
@@ -93,6 +100,40 @@ result<std::vector<rest_endpoint>> rest_endpoints(const node_config& c) {
     }
     out.push_back(std::move(r));
   }
+  return out;
+}
+
+/// Covers what should be equal on all nodes, and nothing that may be secret or local.
+std::string endpoint_fingerprint(const endpoint_config& e) {
+  auto text = e.url.substr(0, e.url.find('?')) + '\n' + std::to_string(e.batch) + '\n';
+  if (const auto content = onboarding_file::read_file(e.mapping)) text += *content;
+  for (const auto& declared : connectors::rest_delivery_settings())
+    if (e.delivery.has(declared.name) && !declared.secret && !declared.name.ends_with("_file") &&
+        !declared.name.starts_with("proxy"))
+      text += '\n' + declared.name + '=' + e.delivery.text(declared.name);
+  return endpoints::short_digest(text).substr(0, 8);
+}
+
+endpoints::service_options endpoint_options(const node_config& c) {
+  endpoints::service_options o{c.secrets.empty() ? c.data + "/secrets" : c.secrets, c.dev, {}};
+  for (const auto& e : c.endpoints)
+    o.file_bindings.push_back({e.plant, e.system, endpoint_fingerprint(e)});
+  return o;
+}
+
+endpoints::local_node local_node_of(node_engine& local) {
+  endpoints::local_node out;
+  out.number = local.self();
+  out.plants = [&local] {
+    auto all = local.plant_names();
+    std::erase(all, system_plant);
+    return all;
+  };
+  out.leads = [&local](std::string_view name) { return local.leads(name); };
+  out.enabled = [&local] {
+    return local.levels().in_force() >= static_cast<level_number>(feature::connectors);
+  };
+  out.set_of = [&local](std::string_view name) { return local.endpoints_in_memory(name); };
   return out;
 }
 
@@ -176,7 +217,9 @@ int wait_for_signal(const std::function<bool()>& tick) {
 /// The running parts, in the order of their construction.
 struct parts {
   kind_registry kinds;
+  endpoints::blocking_engine blocking;
   std::unique_ptr<rest_adapter> adapter;
+  std::unique_ptr<endpoints::endpoint_service> endpoint_runtime;
   std::unique_ptr<staged_sink> staged;  // before it: what a plant in shadow files is not sent
   std::unique_ptr<node_engine> engine;
   std::unique_ptr<routed_engine> routed;  // around it in a cluster
@@ -196,12 +239,18 @@ result<void> start_engine(const node_config& c, parts& p) {
   if (!endpoints) return endpoints.error();
   rest_options adapter_options;
   adapter_options.allow_loopback = c.dev;
+  adapter_options.time_zone = [&p](const std::string& name) {
+    return p.blocking.reader(name)->time_zone();
+  };
   auto adapter =
       rest_adapter::start(schema_model::built_in(), std::move(*endpoints), adapter_options);
   if (!adapter) return adapter.error();
   p.adapter = std::move(*adapter);
-  p.staged = std::make_unique<staged_sink>(*p.adapter, [raw = p.adapter.get()](const attempt& a) {
-    const auto made = raw->preview(a);
+  p.endpoint_runtime = std::make_unique<millrace::endpoints::endpoint_service>(
+      p.blocking, *p.adapter, endpoint_options(c));
+  auto& outputs = p.endpoint_runtime->outputs();
+  p.staged = std::make_unique<staged_sink>(outputs, [&outputs](const attempt& a) {
+    const auto made = outputs.preview(a);
     return made ? result<void>() : result<void>(made.error());
   });
   auto options = engine_options(c);
@@ -217,6 +266,7 @@ result<void> start_engine(const node_config& c, parts& p) {
   p.staged->attach(*p.engine);
   if (c.cluster.given) p.routed = std::make_unique<routed_engine>(*p.engine, cluster_settings(c));
   p.routed_now = p.routed.get();
+  p.endpoint_runtime->start(p.api(), local_node_of(*p.engine));
   return {};
 }
 
@@ -246,7 +296,7 @@ result<void> start_ports(const node_config& c, parts& p) {
                           }});
   p.gate->set_service_levels(std::make_shared<slas::reader>(
       p.api(), schema_model::built_in(), std::filesystem::path(c.data) / "service-levels"));
-  p.gate->set_preview([raw = p.adapter.get()](const attempt& a) { return raw->preview(a); });
+  p.gate->set_endpoints(p.endpoint_runtime.get());
   if (!c.client.empty()) {
     client_port_options o;
     o.address = c.client;
@@ -283,8 +333,10 @@ void stop(parts& p) {
   if (p.engine) p.engine->give_leads_away();
   if (p.server) p.server->stop();
   if (p.port) p.port->stop();
+  if (p.endpoint_runtime) p.endpoint_runtime->stop();
   if (p.routed) p.routed->stop();
   if (p.engine) p.engine->stop();
+  if (p.endpoint_runtime) p.endpoint_runtime->outputs().close_all();
   if (p.adapter) p.adapter->stop();
   p.port.reset();
   p.engine.reset();  // its last continuations still name the gateway and the router
@@ -292,6 +344,7 @@ void stop(parts& p) {
   p.server.reset();
   p.gate.reset();
   p.staged.reset();
+  p.endpoint_runtime.reset();
   p.adapter.reset();
 }
 
@@ -316,6 +369,7 @@ int run(const flags& f) {
   const auto set = stop_signals();
   pthread_sigmask(SIG_BLOCK, &set, nullptr);
   std::signal(SIGPIPE, SIG_IGN);
+  std::signal(SIGHUP, SIG_IGN);
   start_log(c->log_level, c->log_format);
   if (c->dev)
     spdlog::warn("development mode: the tokens dev-erp, dev-mes, … are known to everybody");

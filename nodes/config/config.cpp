@@ -8,6 +8,7 @@
 #include <fstream>
 #include <sstream>
 
+#include "nodes/adapters/rest/rest_settings.hpp"
 #include "nodes/common/config_reader.hpp"
 #include "nodes/common/path.hpp"
 #include "nodes/config/config_parts.hpp"
@@ -36,6 +37,8 @@ system_set read_systems(table_reader& r, std::string_view key) {
 void read_node(table_reader& r, node_config& c, const std::string& directory) {
   r.text("data", c.data);
   c.data = rooted(directory, c.data);
+  r.text("secrets", c.secrets);
+  c.secrets = rooted(directory, c.secrets);
   r.text("log_level", c.log_level);
   r.text("log_format", c.log_format);
   if (c.log_format != "text" && c.log_format != "json")
@@ -60,6 +63,7 @@ void read_http(table_reader& r, node_config& c) {
   r.flag("open_metrics", c.gateway.open_metrics);
   r.number("header_bytes_max", c.http.header_bytes_max, 1024, 1024 * 1024);
   r.number("headers_max", c.http.headers_max, 8, 1000);
+  r.number("document_bytes_max", c.http.document_bytes_max, 1024, 1024 * 1024 * 1024);
   r.number("body_bytes_max", c.http.body_bytes_max, 1024, 8 * 1024 * 1024);
   r.number("connections_max", c.http.connections_max, 1, 100'000);
   r.number("header_ms_max", c.http.header_ms_max, 100, 600'000);
@@ -119,6 +123,33 @@ void read_token(table_reader& r, node_config& c) {
   c.tokens.push_back(std::move(t));
 }
 
+/// One setting of the rest connector. A secret is read from the file that NAME_file names.
+void read_delivery_setting(table_reader& r, const connectors::setting& declared,
+                           const std::string& directory, endpoint_config& e) {
+  const auto key = declared.secret ? declared.name + "_file" : declared.name;
+  if (!r.has(key) || key == "allowed" || key == "ca_file") return;
+  auto& values = e.delivery.values[declared.name];
+  if (declared.type == connectors::setting_type::list && !declared.secret)
+    return r.texts(key, values);
+  auto& value = values.emplace_back();
+  if (declared.type == connectors::setting_type::integer) {
+    std::int64_t number = 0;
+    r.number(key, number, declared.min, declared.max);
+    value = std::to_string(number);
+  } else if (declared.type == connectors::setting_type::boolean) {
+    bool on = false;
+    r.flag(key, on);
+    value = on ? "true" : "false";
+  } else {
+    r.text(key, value);
+  }
+  if (key.ends_with("_file")) value = rooted(directory, value);
+  if (!declared.secret) return;
+  auto lines = read_secret(value);
+  if (!lines) return r.find(key, lines.error().detail);
+  values = std::move(*lines);
+}
+
 void read_endpoint(table_reader& r, node_config& c, const std::string& directory) {
   endpoint_config e;
   std::string system;
@@ -132,6 +163,8 @@ void read_endpoint(table_reader& r, node_config& c, const std::string& directory
   r.text("ca_file", e.ca_file);
   r.number("batch", e.batch, 1, 1'000);
   r.texts("allowed", e.allowed);
+  for (const auto& declared : connectors::rest_delivery_settings())
+    read_delivery_setting(r, declared, directory, e);
   e.mapping = rooted(directory, e.mapping);
   e.ca_file = rooted(directory, e.ca_file);
   if (const auto* headers = r.table("headers"))
@@ -149,7 +182,8 @@ void read_endpoint(table_reader& r, node_config& c, const std::string& directory
     e.system = static_cast<System>(*number);
   else
     r.find("system", "no system '" + system + "'");
-  if (e.adapter != "rest") r.find("adapter", "the only adapter is rest");
+  if (e.adapter != "rest")
+    r.find("adapter", "the only adapter is rest; for other connectors use `millrace endpoint add`");
   if (e.url.rfind("http://", 0) != 0 && e.url.rfind("https://", 0) != 0)
     r.find("url", "must begin with http:// or https://");
   if (!secret_file.empty()) {

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "cluster/address.hpp"
+#include "nodes/adapters/connector_settings.hpp"
 #include "nodes/http/message.hpp"
 #include "nodes/ingress/auth.hpp"
 #include "nodes/ingress/settings.hpp"
@@ -36,7 +37,8 @@ struct endpoint_config {
   std::string mapping;               // file; empty = the canonical form
   std::vector<std::string> allowed;  // networks besides public ones
   std::string ca_file;
-  std::size_t batch = 1;  // most messages in one request
+  std::size_t batch = 1;                     // most messages in one request
+  connectors::setting_values delivery = {};  // those of rest_delivery_settings() that are given
 };
 
 /// Another node of the cluster.
@@ -74,7 +76,7 @@ struct node_config {
   std::uint16_t http_port = 8480;
   std::size_t http_threads = 1;
   bool behind_tls_proxy = false;  // plain HTTP off loopback, since a proxy in front speaks TLS
-  http::limits http;
+  http::limits http{.body_bytes_max = 4 * 1024 * 1024};
   gateway::settings gateway;
   // [client_port]
   std::string client;             // "tcp://127.0.0.1:8481"; empty = none
@@ -95,6 +97,7 @@ struct node_config {
   std::uint64_t journal_bytes = 0;     // likewise, of one plant
   std::uint64_t window_ids = 262'144;  // keys that a plant remembers: the same on all nodes
   std::uint32_t engine_threads = 0;    // 0 = as many as the machine has
+  std::string secrets = {};  // [node]: directory of the endpoints' secrets; empty = <data>/secrets
 };
 
 /// Reads a file. Error: config.invalid with a finding per wrong, missing or unknown key

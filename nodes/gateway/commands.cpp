@@ -10,6 +10,17 @@ bool prefers(const http::request& r, std::string_view what) {
   return r.get("Prefer").find(what) != std::string_view::npos;
 }
 
+/// A key in quotes is a structured-field string (RFC 8941) and equals the bare key.
+std::string unquoted_key(std::string_view key) {
+  if (key.size() < 2 || key.front() != '"' || key.back() != '"') return std::string(key);
+  std::string out;
+  for (std::size_t i = 1; i + 1 < key.size(); ++i) {
+    if (key[i] == '\\' && i + 2 < key.size()) ++i;
+    out += key[i];
+  }
+  return out;
+}
+
 std::string etag_of(std::uint32_t generation, std::uint64_t sequence) {
   return '"' + std::to_string(generation) + '.' + std::to_string(sequence) + '"';
 }
@@ -80,7 +91,7 @@ bool may_send(core& g, const call_ptr& c, const address& to, const table_model& 
 bool apply_headers(core& g, const call_ptr& c, request& r) {
   const auto& in = c->request();
   if (in.has("Idempotency-Key")) {
-    r.key = in.get("Idempotency-Key");
+    r.key = unquoted_key(in.get("Idempotency-Key"));
     if (r.key.empty()) return c->fail({"request.malformed", "the idempotency key is empty"}), false;
     if (const auto sound = check_key(r.key); !sound) return c->fail(sound.error()), false;
   }

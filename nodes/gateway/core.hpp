@@ -21,6 +21,10 @@
 #include "nodes/ingress/settings.hpp"
 #include "schemas/model.hpp"
 
+namespace millrace::endpoints {
+class endpoint_service;
+}
+
 namespace millrace::gateway {
 
 class event_hub;
@@ -45,6 +49,8 @@ struct core {
   std::shared_ptr<event_hub> live;
   std::once_flag openapi_made;
   std::string openapi;
+  /// Null where the node runs no connectors.
+  endpoints::endpoint_service* endpoint_runtime = nullptr;
 };
 
 /// Wraps a continuation of the engine so that it runs on the call's thread.

@@ -16,6 +16,7 @@
 #include "nodes/gateway/domain/batch_record.hpp"
 #include "nodes/gateway/domain/rules.hpp"
 #include "nodes/gateway/domain/views.hpp"
+#include "nodes/gateway/endpoints/endpoint_routes.hpp"
 #include "nodes/gateway/event_hub.hpp"
 #include "nodes/gateway/export.hpp"
 #include "nodes/gateway/rows.hpp"
@@ -40,6 +41,17 @@ void unknown(const call_ptr& c) { c->fail({"route.unknown", "no such path: " + c
 
 bool is_get(const call_ptr& c) {
   return c->request().method == "GET" || c->request().method == "HEAD";
+}
+
+/// Some clients name a character set here, with a body that is not encoded.
+result<void> check_content_encoding(const http::request& r) {
+  const auto coding = r.get("Content-Encoding");
+  if (coding.empty() || r.body.empty() || http::same_name(coding, "identity") ||
+      http::same_name(coding, "utf-8"))
+    return {};
+  return error{"request.media_type", "Content-Encoding " +
+                                         std::string(is_utf8(coding) ? coding : "") +
+                                         " is not supported. Send the body uncompressed."};
 }
 
 /// On-Behalf-Of, for clients that may assert it.
@@ -104,8 +116,11 @@ void gateway::handle(std::shared_ptr<http::exchange> e) {
   if (route_public(c)) return;
   if (c->target.segments.empty() || c->target.segments[0] != "v1") return unknown(c);
   auto who = core_.auth.header(c->request().get("Authorization"));
-  if (!who) return c->fail(who.error());
-  c->who = std::move(*who);
+  if (!who && !(core_.endpoint_runtime != nullptr && is_endpoint_push(c)))
+    return c->fail(who.error());
+  if (who) c->who = std::move(*who);
+  if (const auto plain = check_content_encoding(c->request()); !plain)
+    return c->fail(plain.error());
   if (const auto person = apply_person(c); !person) return c->fail(person.error());
   route_call(c);
 }
@@ -171,6 +186,7 @@ void gateway::route_call(const call_ptr& c) {
   }
   const auto* cluster = core_.cluster;
   if (cluster != nullptr ? !cluster->open() : !core_.engine.ready()) return c->fail(not_ready());
+  if (serve_endpoints(core_, c)) return;
   if (s[1] == "plants" && s.size() > 2) return route_plant(c);
   route_platform(c);
 }

@@ -45,6 +45,8 @@ class gateway final : public http::handler {
   void set_preview(std::function<result<mapped_request>(const attempt&)> f) {
     core_.preview = std::move(f);
   }
+  /// Enables the endpoint routes; outlives the gateway's calls.
+  void set_endpoints(endpoints::endpoint_service* service) { core_.endpoint_runtime = service; }
   /// Where audits are read; outlives the gateway's calls. Without it there are none.
   void set_journals(entry_source* journals) { journals_ = journals; }
   /// Where backups are made; outlives the gateway's calls. Without it there are none.

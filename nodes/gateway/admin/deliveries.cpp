@@ -7,6 +7,7 @@
 #include "nodes/common/json_value.hpp"
 #include "nodes/gateway/answers.hpp"
 #include "nodes/gateway/core.hpp"
+#include "nodes/gateway/endpoints/endpoint_routes.hpp"
 
 namespace millrace::gateway {
 namespace {
@@ -258,17 +259,22 @@ void get_endpoint(core& g, const call_ptr& c, const std::string& plant, const st
 namespace {
 
 void answer_preview(core& g, const call_ptr& c, const attempt& a) {
-  if (!g.preview) return c->fail({"endpoint.unknown", "this node has no adapters"});
-  const auto request = g.preview(a);
-  if (!request) return c->fail(request.error());
-  std::string out;
-  {
-    json_object o(out);
-    o.text("method", request->method)
-        .text("path", request->path)
-        .raw("body", request->body.empty() ? "null" : request->body);
-  }
-  c->json(200, std::move(out));
+  preview_attempt(g, c, a, [c](const result<mapped_request>& request) {
+    if (!request) return c->fail(request.error());
+    std::string out;
+    {
+      json_object o(out);
+      o.text("method", request->method).text("path", request->path);
+      if (request->body.empty())
+        o.raw("body", "null");
+      else if (const auto json = json_value::parse('[' + request->body + ']');
+               json && json->items().size() == 1)
+        o.raw("body", request->body);
+      else
+        o.text("body", request->body);
+    }
+    c->json(200, std::move(out));
+  });
 }
 
 /// The attempt that would carry a message of that type and data.

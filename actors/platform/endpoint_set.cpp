@@ -1,0 +1,160 @@
+// Decisions and events of a plant's endpoints.
+// A binding from a node's file outlives the entry, so a wrong file never unbinds a system.
+#include "actors/platform/endpoint_set.hpp"
+
+#include "actors/common/by_whom.hpp"
+#include "actors/common/row_keys.hpp"
+#include "cluster/api/bindings.hpp"
+
+namespace millrace::actors {
+namespace {
+
+namespace eps = millrace::endpoint_set;
+using set_decision = decision<eps::schema>;
+
+set_decision no_such_endpoint(const std::string& name) {
+  return set_decision::refuse_with("endpoint.unknown", "The plant has no endpoint " + name + '.');
+}
+
+set_decision put_endpoint(const eps::StateT& state, const eps::PutT& c, context& ctx) {
+  if (!c.definition || c.definition->name.empty() || c.definition->system == System::none)
+    return set_decision::refuse_with("request.invalid", "An endpoint needs a name and a system.");
+  const auto& wanted = *c.definition;
+  const auto* before = bindings::named(state, wanted.name);
+  if (before == nullptr && c.replaces != 0) return no_such_endpoint(wanted.name);
+  if (before != nullptr && c.replaces == 0)
+    return set_decision::refuse(
+        eps::Refusal::exists,
+        "Endpoint " + wanted.name + " exists. Change it with `millrace endpoint update`.");
+  if (before != nullptr && c.replaces != before->version)
+    return set_decision::refuse_with(
+        "command.precondition",
+        "The endpoint is now at version " + std::to_string(before->version) + '.');
+  if (const auto* other = bindings::output_for(state, wanted.system);
+      wanted.output && other != nullptr && other != before)
+    return set_decision::refuse(eps::Refusal::system_taken,
+                                "Endpoint " + other->definition->name + " already delivers to " +
+                                    EnumNameSystem(wanted.system) +
+                                    ". Update it, or give this one the direction `in`.");
+  set_decision d;
+  if (before != nullptr && !c.reset_cursor && pack_table(*before->definition) == pack_table(wanted))
+    return d;
+  eps::ConfiguredT event;
+  event.endpoint = std::make_unique<eps::EndpointT>();
+  auto& next = *event.endpoint;
+  next.definition = std::make_unique<eps::DefinitionT>(wanted);
+  next.version = c.replaces + 1;
+  next.revision = state.revision + 1;
+  const bool continues =
+      before != nullptr && !c.reset_cursor && before->definition->connector == wanted.connector;
+  next.cursor_epoch = continues ? before->cursor_epoch : next.revision;
+  next.reason = c.reason;
+  next.by = by_whom(ctx);
+  next.at = ctx.now();
+  return std::move(d.emit(std::move(event)));
+}
+
+set_decision remove_endpoint(const eps::StateT& state, const eps::RemoveT& c, context& ctx) {
+  if (bindings::named(state, c.name) == nullptr) return no_such_endpoint(c.name);
+  eps::RemovedT event;
+  event.name = c.name;
+  event.reason = c.reason;
+  event.by = by_whom(ctx);
+  return std::move(set_decision().emit(std::move(event)));
+}
+
+set_decision unbind_file_system(const eps::StateT& state, const eps::UnbindT& c, context& ctx) {
+  if (!bindings::bound_by_file(state, c.system))
+    return no_such_endpoint(std::string("from a node's file for ") + EnumNameSystem(c.system));
+  eps::UnboundT event;
+  event.system = c.system;
+  event.reason = c.reason;
+  event.by = by_whom(ctx);
+  return std::move(set_decision().emit(std::move(event)));
+}
+
+set_decision report_node(const eps::ReportNodeT& c) {
+  if (!c.report) return set_decision::refuse_with("request.invalid", "The report is missing.");
+  eps::NodeReportedT event;
+  event.report = std::make_unique<eps::NodeReportT>(*c.report);
+  return std::move(set_decision().emit(std::move(event)));
+}
+
+void erase_endpoint(eps::StateT& state, const std::string& name) {
+  std::erase_if(state.endpoints, [&](const auto& one) { return one.definition->name == name; });
+}
+
+void store_endpoint(eps::StateT& state, const eps::EndpointT& endpoint, evolution& evo) {
+  state.revision = endpoint.revision;
+  erase_endpoint(state, endpoint.definition->name);
+  state.endpoints.push_back(endpoint);
+  eps::VersionRowT row;
+  row.endpoint = std::make_unique<eps::EndpointT>(endpoint);
+  evo.put_row("versions", endpoint.definition->name + '/' + actors::number_key(endpoint.revision),
+              row);
+}
+
+void store_node_report(eps::StateT& state, const eps::NodeReportT& report) {
+  std::erase_if(state.nodes, [&](const auto& one) { return one.node == report.node; });
+  state.nodes.push_back(report);
+  std::ranges::sort(state.nodes, {}, &eps::NodeReportT::node);
+  for (const auto& entry : report.entries)
+    if (!bindings::bound_by_file(state, entry.system)) state.file_systems.push_back(entry.system);
+}
+
+/// A file binding ends by itself once an endpoint has replaced it and no file has it any more.
+void drop_replaced_bindings(eps::StateT& state) {
+  std::erase_if(state.file_systems, [&](System system) {
+    return bindings::output_for(state, system) != nullptr &&
+           std::ranges::none_of(state.nodes, [&](const auto& report) {
+             return bindings::file_entry(report, system) != nullptr;
+           });
+  });
+}
+
+}  // namespace
+
+decision<endpoint_set::schema> endpoint_set::decide(const schema::state& state,
+                                                    const schema::command& command, context& ctx) {
+  switch (command.type) {
+    case eps::Command::Put:
+      return put_endpoint(state, *command.AsPut(), ctx);
+    case eps::Command::Remove:
+      return remove_endpoint(state, *command.AsRemove(), ctx);
+    case eps::Command::Unbind:
+      return unbind_file_system(state, *command.AsUnbind(), ctx);
+    case eps::Command::ReportNode:
+      return report_node(*command.AsReportNode());
+    case eps::Command::NONE:
+      break;
+  }
+  return set_decision::fault("a command without a type");
+}
+
+result<void> endpoint_set::evolve(schema::state& state, const schema::event& event,
+                                  evolution& evo) {
+  switch (event.type) {
+    case eps::Event::Configured:
+      store_endpoint(state, *event.AsConfigured()->endpoint, evo);
+      break;
+    case eps::Event::Removed:
+      erase_endpoint(state, event.AsRemoved()->name);
+      break;
+    case eps::Event::Unbound: {
+      const auto system = event.AsUnbound()->system;
+      std::erase(state.file_systems, system);
+      for (auto& report : state.nodes)
+        std::erase_if(report.entries, [&](const auto& entry) { return entry.system == system; });
+      break;
+    }
+    case eps::Event::NodeReported:
+      store_node_report(state, *event.AsNodeReported()->report);
+      break;
+    case eps::Event::NONE:
+      return error{"kind.fault", "an event without a type"};
+  }
+  drop_replaced_bindings(state);
+  return {};
+}
+
+}  // namespace millrace::actors

@@ -1,0 +1,81 @@
+// Tables and details of endpoints.
+// Text from other systems is printed without control characters.
+#include "nodes/cli/endpoint_report.hpp"
+
+#include <algorithm>
+
+#include "nodes/cli/cluster_report.hpp"
+
+namespace millrace::cli {
+namespace {
+
+const json_value::array& array_member(const json_value& object, std::string_view key) {
+  static const json_value::array empty;
+  return object.has(key) ? object.find(key)->items() : empty;
+}
+
+std::string terminal_text(const json_value* value) {
+  if (value == nullptr) return "-";
+  auto text = value->is_array() || value->is_object() ? value->dump() : value->text();
+  std::ranges::replace_if(
+      text, [](unsigned char c) { return c < ' '; }, ' ');
+  return text.empty() ? "-" : text;
+}
+
+}  // namespace
+
+std::string item_table(const json_value& list, std::string_view member,
+                       const std::vector<std::pair<std::string, std::string>>& layout) {
+  std::vector<std::vector<std::string>> rows(1);
+  for (const auto& column : layout) rows.back().push_back(column.first);
+  for (const auto& item : array_member(list, member)) {
+    rows.emplace_back();
+    for (const auto& column : layout) rows.back().push_back(terminal_text(item.at(column.second)));
+  }
+  return aligned_columns(rows);
+}
+
+std::string endpoint_table(const json_value& list) {
+  auto out = item_table(list, "items",
+                        {{"PLANT", "/plant"},
+                         {"NAME", "/name"},
+                         {"SYSTEM", "/system"},
+                         {"CONNECTOR", "/connector"},
+                         {"DIRECTION", "/direction"},
+                         {"VERSION", "/version"},
+                         {"RECEIVED", "/input/received"},
+                         {"REJECTED", "/input/rejected"},
+                         {"QUEUED", "/output/waiting"},
+                         {"BREAKER", "/output/breaker"}});
+  for (const auto& line : endpoint_findings(list)) out += line + '\n';
+  for (const auto& site : array_member(list, "missing"))
+    out += site.text() + " is unavailable, so its endpoints are not listed\n";
+  return out;
+}
+
+std::string endpoint_details(const json_value& endpoint) {
+  std::string out;
+  for (const auto& [key, value] : endpoint.members()) {
+    if (key == "files" || key == "problems") continue;
+    out += key + (value.is_object() ? ":" : ": " + terminal_text(&value)) + '\n';
+    for (const auto& inner : value.members()) {
+      const auto* file = key == "settings" ? endpoint.at("/files/" + inner.key) : nullptr;
+      out += "  " + inner.key + ": " + terminal_text(file != nullptr ? file : &inner.value) + '\n';
+    }
+  }
+  for (const auto& problem : array_member(endpoint, "problems"))
+    out += "problem: " + terminal_text(&problem) + '\n';
+  return out;
+}
+
+std::vector<std::string> endpoint_findings(const json_value& list) {
+  std::vector<std::string> out;
+  for (const auto& item : array_member(list, "items"))
+    for (const auto& problem : array_member(item, "problems"))
+      out.push_back(item.text("plant") + ", endpoint " + item.text("name") + ": " +
+                    terminal_text(&problem));
+  for (const auto& problem : array_member(list, "problems")) out.push_back(problem.text());
+  return out;
+}
+
+}  // namespace millrace::cli

@@ -1,0 +1,184 @@
+// Adding, updating, removing and testing an endpoint.
+// A definition reaches the journal only after this node has resolved its secrets and opened it.
+#include "nodes/adapters/contract_checks.hpp"
+#include "nodes/gateway/command_parts.hpp"
+#include "nodes/gateway/endpoints/endpoint_handlers.hpp"
+#include "nodes/gateway/operator_request.hpp"
+#include "schemas/platform/endpoint_set_kind.hpp"
+
+namespace millrace::gateway {
+namespace {
+
+constexpr std::size_t setting_values_max = 1'000;
+
+/// JSON Merge Patch (RFC 7396): null removes a setting.
+result<void> merge_settings(const json_value& patch, endpoints::definition& endpoint) {
+  if (!patch.is_object()) return invalid_field("settings", "must be an object");
+  auto merged = endpoints::values_of(endpoint);
+  for (const auto& [key, value] : patch.members()) {
+    merged.values.erase(key);
+    if (value.is_null()) continue;
+    if (value.items().size() > setting_values_max)
+      return invalid_field("settings/" + key, "has more than 1000 values");
+    for (const auto& item : value.is_array() ? value.items() : json_value::array(1, value)) {
+      if (item.is_null() || item.is_array())
+        return invalid_field("settings/" + key, "must be a value or a list of values");
+      merged.values[key].push_back(item.is_object() ? item.dump() : item.text());
+    }
+  }
+  endpoints::set_values(endpoint, merged);
+  return {};
+}
+
+result<void> merge_definition(const json_value& body, endpoints::definition& endpoint) {
+  if (body.has("connector")) endpoint.connector = body.text("connector");
+  if (body.has("direction")) endpoint.direction = body.text("direction");
+  if (const auto& d = endpoint.direction; !d.empty() && d != "in" && d != "out" && d != "both")
+    return invalid_field("direction", "must be in, out or both");
+  const auto* patch = body.find("settings");
+  return patch == nullptr ? result<void>() : merge_settings(*patch, endpoint);
+}
+
+result<bool> flag_in(const json_value& body, const std::string& field) {
+  const auto* value = body.find(field);
+  if (value != nullptr && !value->is_bool()) return invalid_field(field, "must be true or false");
+  return value != nullptr && value->truth();
+}
+
+template <class Command>
+result<void> change_set(const endpoint_call& in, const Command& command) {
+  auto r =
+      operator_request<endpoint_set::schema>(in.g, in.c, endpoints::set_address(in.plant), command);
+  // A repeated update changes nothing, but its command names a later version, so it takes no key.
+  if (in.c->request().method != "PATCH") r.key = in.c->request().get("Idempotency-Key");
+  if (const auto valid = check_key(r.key); !valid) return valid;
+  const auto response = in.blocking().execute(std::move(r));
+  if (!response) return response.error();
+  in.g.endpoint_runtime->refresh();
+  return {};
+}
+
+endpoint_response put_definition(const endpoint_call& in, const json_value& body,
+                                 endpoint_set::PutT command) {
+  auto& endpoint = *command.definition;
+  command.reason = body.text("reason");
+  auto outcome = merge_definition(body, endpoint);
+  if (outcome) outcome = in.inputs().factory.validate(in.plant, endpoint);
+  if (outcome) outcome = change_set(in, command);
+  if (!outcome) return outcome.error();
+  return show_endpoint({in.g, in.c, in.plant, endpoint.name, {}});
+}
+
+bool node_is_up(const core& g, std::uint64_t number) {
+  return g.cluster == nullptr || std::ranges::any_of(g.cluster->around().nodes, [&](const auto& n) {
+           return n.node == number && n.up;
+         });
+}
+
+result<void> unbind_file_endpoint(const endpoint_call& in, const std::string& reason) {
+  const auto set = in.read_set();
+  if (!set) return set.error();
+  for (const auto& report : set->nodes)
+    if (bindings::file_entry(report, in.file_system()) != nullptr && node_is_up(in.g, report.node))
+      return error{
+          "endpoint_set.in_node_file",
+          "Node " + std::to_string(report.node) +
+              " still has this endpoint in its file. Delete the entry and restart the node first."};
+  endpoint_set::UnbindT command;
+  command.system = in.file_system();
+  command.reason = reason;
+  return change_set(in, command);
+}
+
+std::string_view verdict_name(connectors::check_result::verdict what) {
+  switch (what) {
+    case connectors::check_result::verdict::passed:
+      return "passed";
+    case connectors::check_result::verdict::skipped:
+      return "skipped";
+    case connectors::check_result::verdict::failed:
+      break;
+  }
+  return "failed";
+}
+
+}  // namespace
+
+endpoint_response add_endpoint(const endpoint_call& in) {
+  const auto body = in.body({"name", "system", "connector", "direction", "settings", "reason"});
+  if (!body) return body;
+  endpoint_set::PutT command;
+  command.definition = std::make_unique<endpoints::definition>();
+  auto& endpoint = *command.definition;
+  endpoint.name = body->text("name");
+  endpoint.system = static_cast<System>(system_number(body->text("system")).value_or(0));
+  if (!is_plant_name(endpoint.name))
+    return invalid_field("name", "must be 1-40 letters, digits, '.', '_' and '-'");
+  if (endpoint.name == endpoints::documents_endpoint ||
+      endpoint.name.starts_with(endpoints::file_endpoint_prefix))
+    return invalid_field("name", "`documents` and names that start with `config-` are reserved");
+  if (endpoint.system == System::none)
+    return invalid_field("system", "must be one of " + system_names(endpoints::every_system));
+  return put_definition(in, *body, std::move(command));
+}
+
+endpoint_response update_endpoint(const endpoint_call& in) {
+  const auto body =
+      in.body({"connector", "direction", "settings", "reset_cursor", "version", "reason"});
+  if (!body) return body;
+  const auto reset = flag_in(*body, "reset_cursor");
+  if (!reset) return reset.error();
+  auto current = in.read_endpoint();
+  if (!current) return current.error();
+  if (current->version == 0)
+    return invalid_field("name", "the built-in endpoint cannot be changed");
+  if (body->has("version") && body->find("version")->integer() != current->version)
+    return error{"command.precondition",
+                 "The endpoint is now at version " + std::to_string(current->version) + '.'};
+  endpoint_set::PutT command;
+  command.definition = std::move(current->definition);
+  command.replaces = current->version;
+  command.reset_cursor = *reset;
+  return put_definition(in, *body, std::move(command));
+}
+
+endpoint_response remove_endpoint(const endpoint_call& in) {
+  const auto body = in.body({"reason"});
+  if (!body) return body;
+  endpoint_set::RemoveT command;
+  command.name = in.name;
+  command.reason = body->text("reason");
+  const auto removed = in.file_system() == System::none ? change_set(in, command)
+                                                        : unbind_file_endpoint(in, command.reason);
+  if (!removed) return removed.error().code == "actor.unknown" ? in.not_found() : removed.error();
+  return json_value::make_object({{"plant", in.plant}, {"name", in.name}, {"removed", true}});
+}
+
+endpoint_response test_endpoint(const endpoint_call& in) {
+  const auto body = in.body({"allow_writes", "batch", "material"});
+  if (!body) return body;
+  const auto writes = flag_in(*body, "allow_writes");
+  if (!writes) return writes.error();
+  const auto stored = in.read_endpoint();
+  if (!stored) return stored.error();
+  const auto& endpoint = *stored->definition;
+  const auto resolved = in.inputs().factory.resolve(in.plant, endpoint);
+  if (!resolved) return error{resolved.error().code, endpoints::describe_error(resolved.error())};
+  auto protocol = *resolved->protocol;
+  protocol.enabled = [&](const auto&) {
+    return connectors::directions{endpoint.input, endpoint.output};
+  };
+  auto checks = json_value::make_array();
+  bool passed = true;
+  for (const auto& one : connectors::run_contract_checks(
+           protocol, resolved->context, *writes, {body->text("batch"), body->text("material")})) {
+    passed = passed && one.what != connectors::check_result::verdict::failed;
+    checks.push(json_value::make_object(
+        {{"name", one.name},
+         {"result", verdict_name(one.what)},
+         {"detail", endpoints::display_text(resolved->redact(one.detail))}}));
+  }
+  return json_value::make_object({{"passed", passed}, {"checks", std::move(checks)}});
+}
+
+}  // namespace millrace::gateway

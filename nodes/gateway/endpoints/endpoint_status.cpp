@@ -1,0 +1,292 @@
+// Endpoints with their settings, counters and problems.
+// `cluster doctor` prints the problems, so each one says what to do next.
+#include "cluster/base/sha256.hpp"
+#include "nodes/adapters/connector_reference.hpp"
+#include "nodes/common/wall_clock.hpp"
+#include "nodes/gateway/admin/cluster.hpp"
+#include "nodes/gateway/endpoints/endpoint_handlers.hpp"
+
+namespace millrace::gateway {
+namespace {
+
+constexpr std::int64_t failing_after_ms = 10'000;  // of failed attempts, with the breaker closed
+
+json_value file_summary(const std::string& content) {
+  auto out = json_value::make_object({{"bytes", content.size()}, {"sha256", sha256_hex(content)}});
+  if (const auto parsed = json_value::parse(content); parsed && parsed->has("version"))
+    out.set("version", *parsed->find("version"));
+  return out;
+}
+
+json_value definition_json(const std::string& plant, const endpoint_set::EndpointT& stored) {
+  const auto& d = *stored.definition;
+  auto shown = json_value::make_object(), files = json_value::make_object();
+  const auto given = endpoints::values_of(d);
+  if (const auto* protocol = connectors::find_connector(d.connector))
+    for (const auto& declared : protocol->settings) {
+      const auto values = given.list(declared.name);
+      if (values.empty()) continue;
+      if (declared.type == connectors::setting_type::list)
+        shown.set(declared.name, json_value::array(values.begin(), values.end()));
+      else
+        shown.set(declared.name, values.front());
+      if (declared.type == connectors::setting_type::file)
+        files.set(declared.name, file_summary(values.front()));
+    }
+  auto out = json_value::make_object({{"plant", plant}, {"name", d.name}});
+  if (d.system != System::none) out.set("system", EnumNameSystem(d.system));
+  out.set("connector", d.connector)
+      .set("direction", connectors::direction_name({d.input, d.output}));
+  if (stored.version == 0) return out;
+  out.set("version", stored.version)
+      .set("changed_by", stored.by)
+      .set("changed_at", stored.at.to_string());
+  if (!stored.reason.empty()) out.set("reason", stored.reason);
+  return out.set("settings", std::move(shown)).set("files", std::move(files));
+}
+
+/// The status of the endpoints of one plant.
+class plant_endpoints {
+ public:
+  plant_endpoints(const endpoint_call& in, const cluster_plant& site, endpoint_set::StateT set,
+                  const std::vector<endpoint_view>& queues)
+      : in_(in), site_(site), set_(std::move(set)), queues_(queues) {}
+
+  result<void> append_to(json_value& items) {
+    auto all = set_.endpoints;
+    std::ranges::sort(all, {}, [](const auto& one) { return one.definition->name; });
+    all.emplace_back().definition =
+        std::make_unique<endpoints::definition>(endpoints::documents_definition());
+    for (const auto& stored : all) {
+      const auto& d = *stored.definition;
+      if (!start(stored)) continue;
+      if (d.input) {
+        const auto ledger = endpoints::input_ledger(in_.blocking(), site_.plant, d.name).state();
+        if (!ledger) return ledger.error();
+        if (stored.version == 0 && ledger->received == 0 && in_.name.empty()) continue;
+        add_input(*ledger, stored.cursor_epoch);
+      }
+      if (d.output) add_output(d.system);
+      check_secrets(d);
+      items.push(item_.set("problems", problems_));
+    }
+    for (const auto system : set_.file_systems) append_file_binding(system, items);
+    return {};
+  }
+
+  /// Deliveries that are left over from a removed endpoint.
+  void append_orphans(json_value& problems) const {
+    for (const auto& queue : queues_)
+      if (queue.plant == site_.plant && queue.waiting > 0 &&
+          !bindings::is_bound(set_, queue.system))
+        problems.push(site_.plant + ": " + std::to_string(queue.waiting) + " deliveries wait for " +
+                      EnumNameSystem(queue.system) +
+                      ", which has no endpoint. Add one with `millrace endpoint add`");
+  }
+
+ private:
+  /// False if the request asks for another endpoint.
+  bool start(const endpoint_set::EndpointT& stored) {
+    if (!in_.name.empty() && in_.name != stored.definition->name) return false;
+    item_ = definition_json(site_.plant, stored);
+    problems_ = json_value::make_array();
+    return true;
+  }
+
+  [[nodiscard]] std::string command(const std::string& verb) const {
+    return "`millrace endpoint " + verb + ' ' + item_.text("name") + " --plant " + site_.plant +
+           '`';
+  }
+
+  /// The reports of the nodes that may lead the plant.
+  [[nodiscard]] std::vector<endpoint_set::NodeReportT> host_reports() const {
+    auto hosts = site_.voters;
+    hosts.insert(hosts.end(), site_.placed.standbys.begin(), site_.placed.standbys.end());
+    std::ranges::sort(hosts);
+    std::vector<endpoint_set::NodeReportT> out;
+    for (const auto number : hosts) {
+      const auto found = std::ranges::find(set_.nodes, number, &endpoint_set::NodeReportT::node);
+      out.push_back(found == set_.nodes.end() ? endpoint_set::NodeReportT() : *found);
+      out.back().node = number;
+    }
+    return out;
+  }
+
+  void add_input(const endpoint_input::StateT& s, std::uint32_t epoch) {
+    auto out =
+        json_value::make_object({{"received", s.received},
+                                 {"committed", s.committed},
+                                 {"duplicate", s.duplicate},
+                                 {"filtered", s.filtered},
+                                 {"rejected", s.rejected},
+                                 {"waiting", s.waiting},
+                                 {"discarded", s.discarded},
+                                 {"cursor", s.cursor_epoch == epoch ? s.cursor : std::string()}});
+    if (s.last_received_at.given()) out.set("last_received_at", s.last_received_at.to_string());
+    if (!s.failure.empty()) {
+      out.set("error", s.failure).set("failing_since", s.failing_since.to_string());
+      problems_.push("its input fails (" + s.failure + "). Run " + command("test"));
+    }
+    if (const auto open = s.rejected - s.discarded - s.waiting; open > 0)
+      problems_.push("rejected records need attention: " + std::to_string(open) + ". Run " +
+                     command("rejected"));
+    item_.set("input", std::move(out));
+  }
+
+  void add_output(System system) {
+    const auto found = std::ranges::find_if(
+        queues_, [&](const auto& one) { return one.plant == site_.plant && one.system == system; });
+    if (found == queues_.end()) return;
+    const auto& q = *found;
+    auto out = json_value::make_object({{"breaker", q.breaker},
+                                        {"paused", q.paused},
+                                        {"waiting", q.waiting},
+                                        {"dead", q.dead},
+                                        {"acknowledged", q.acknowledged}});
+    if (!q.last_error.empty()) out.set("last_error", endpoints::display_text(q.last_error));
+    const bool stuck =
+        q.last_failure > q.last_success && q.oldest.plus_ms(failing_after_ms) < wall_clock();
+    if (q.waiting > 0 && (q.breaker != "closed" || stuck))
+      problems_.push("deliveries fail (" + out.text("last_error") +
+                     "); waiting: " + std::to_string(q.waiting) + ", breaker " + q.breaker +
+                     ". Run " + command(item_.has("version") ? "test" : "show"));
+    if (q.dead > 0)
+      problems_.push("dead letters need attention: " + std::to_string(q.dead) +
+                     ". See GET /v1/deadletters?plant=" + site_.plant);
+    item_.set("output", std::move(out));
+  }
+
+  void check_secrets(const endpoints::definition& d) {
+    for (const auto& report : host_reports())
+      for (const auto& name : endpoints::secret_names(d))
+        if (std::ranges::count(report.missing_secrets, name) > 0)
+          problems_.push("node " + std::to_string(report.node) + " lacks the secret " + name +
+                         ". Put it into that node's secrets directory");
+  }
+
+  void compare_files(System system) {
+    auto nodes = json_value::make_object();
+    std::set<std::string> variants;
+    std::string listing;
+    for (const auto& report : host_reports()) {
+      const auto* entry = bindings::file_entry(report, system);
+      const auto variant = entry != nullptr ? entry->fingerprint : "missing";
+      variants.insert(variant);
+      nodes.set(std::to_string(report.node), variant);
+      listing +=
+          (listing.empty() ? "node " : ", node ") + std::to_string(report.node) + ": " + variant;
+    }
+    item_.set("nodes", std::move(nodes));
+    if (variants.size() > 1)
+      problems_.push("the nodes' [[endpoints]] entries differ (" + listing +
+                     "). Make the files equal, or replace them with `millrace endpoint add`");
+    else if (variants.contains("missing"))
+      problems_.push(
+          "the system is bound, but the entry is missing from the file of every node of "
+          "the plant. Restore it, or unbind the system with " +
+          command("remove"));
+  }
+
+  void append_file_binding(System system, json_value& items) {
+    endpoint_set::EndpointT shown;
+    shown.definition = std::make_unique<endpoints::definition>();
+    shown.definition->name = std::string(endpoints::file_endpoint_prefix) + EnumNameSystem(system);
+    shown.definition->system = system;
+    shown.definition->connector = "rest";
+    shown.definition->output = true;
+    if (!start(shown)) return;
+    if (const auto* replacement = bindings::output_for(set_, system)) {
+      item_.set("replaced_by", replacement->definition->name);
+    } else {
+      compare_files(system);
+      add_output(system);
+    }
+    items.push(item_.set("problems", problems_));
+  }
+
+  const endpoint_call& in_;
+  const cluster_plant& site_;
+  endpoint_set::StateT set_;
+  const std::vector<endpoint_view>& queues_;
+  json_value item_, problems_;
+};
+
+result<std::vector<cluster_plant>> placed_sites(const endpoint_call& in) {
+  if (in.g.cluster != nullptr) {
+    const auto view =
+        in.blocking().call<cluster_view>([&](engine_api&, auto cb) { in.g.cluster->look(cb); });
+    if (!view) return view.error();
+    return plants_of(*view);
+  }
+  const auto all = in.blocking().call<std::vector<plant_status>>(
+      [](engine_api& api, auto cb) { api.plants(cb); });
+  if (!all) return all.error();
+  std::vector<cluster_plant> out;
+  for (const auto& one : *all) {
+    auto& site = out.emplace_back();
+    site.plant = one.plant;
+    site.leader = site.voters.emplace_back(1);
+  }
+  return out;
+}
+
+}  // namespace
+
+endpoint_response list_endpoints(const endpoint_call& in) {
+  const auto sites = placed_sites(in);
+  if (!sites) return sites.error();
+  const auto queues = in.blocking().call<std::vector<endpoint_view>>(
+      [](engine_api& api, auto cb) { api.endpoints(cb); });
+  if (!queues) return queues.error();
+  auto items = json_value::make_array(), problems = items, missing = items;
+  const auto append = [&](const cluster_plant& site) -> result<void> {
+    auto set = in.blocking().state<endpoint_set::StateT>(endpoints::set_address(site.plant));
+    if (!set) return set.error();
+    plant_endpoints status(in, site, std::move(*set), *queues);
+    status.append_orphans(problems);
+    return status.append_to(items);
+  };
+  if (in.plant.empty()) {
+    for (const auto& site : *sites)
+      if (site.plant != system_plant && (site.leader == 0 || !append(site)))
+        missing.push(site.plant);
+  } else {
+    const auto site = std::ranges::find(*sites, in.plant, &cluster_plant::plant);
+    if (site == sites->end()) return error{"node.not_ready", "The plant is not placed yet."};
+    if (const auto appended = append(*site); !appended) return appended.error();
+  }
+  return json_value::make_object({{"items", std::move(items)},
+                                  {"problems", std::move(problems)},
+                                  {"complete", missing.items().empty()},
+                                  {"missing", missing}});
+}
+
+endpoint_response show_endpoint(const endpoint_call& in) {
+  const auto list = list_endpoints(in);
+  if (!list) return list;
+  const auto& items = list->find("items")->items();
+  if (items.empty()) return in.not_found();
+  return items.front();
+}
+
+endpoint_response list_endpoint_versions(const endpoint_call& in) {
+  const auto limit = limit_of(in.c->target);
+  if (limit < 1) return invalid_field("limit", "must be 1 to 1000");
+  const auto prefix = in.name + '/';
+  const std::string cursor(in.c->target.get("cursor"));
+  if (cursor.size() > 10) return error{"cursor.invalid", "Use `next` of the previous page."};
+  auto rows = in.blocking().rows(endpoints::set_address(in.plant), "versions", prefix + cursor,
+                                 static_cast<std::uint32_t>(limit));
+  if (!rows) return rows.error();
+  std::erase_if(*rows, [&](const auto& one) { return !one.key.starts_with(prefix); });
+  if (rows->empty() && cursor.empty()) return in.not_found();
+  auto items = json_value::make_array();
+  for (const auto& one : *rows)
+    items.push(definition_json(
+        in.plant, *endpoints::unpack_table<endpoint_set::VersionRowT>(one.row).endpoint));
+  const auto next = std::ssize(*rows) == limit ? json_value(rows->back().key.substr(prefix.size()))
+                                               : json_value();
+  return json_value::make_object({{"items", std::move(items)}, {"next", next}});
+}
+
+}  // namespace millrace::gateway

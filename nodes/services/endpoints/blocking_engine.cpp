@@ -1,0 +1,101 @@
+// Blocking calls into the engine, and the connectors' read access to a plant.
+// Waits are sliced so that a stopping node never waits for a callback that will not come.
+#include "nodes/services/endpoints/blocking_engine.hpp"
+
+#include <future>
+
+#include "cluster/api/each_reply.hpp"
+#include "schemas/json.hpp"
+
+namespace millrace::endpoints {
+namespace {
+
+class engine_plant_reader final : public connectors::plant_reader {
+ public:
+  engine_plant_reader(blocking_engine& source, std::string name)
+      : engine_(source), plant_(std::move(name)) {}
+
+  result<json_value> state(std::string_view kind, std::string_view id) override {
+    const auto& model = schema_model::built_in();
+    const auto* type = model.kind(kind);
+    if (type == nullptr || id.empty() || id.size() > id_bytes_max)
+      return error{"actor.unknown", "There is no such " + std::string(kind) + '.'};
+    const auto view = engine_.read({plant_, std::string(kind), std::string(id)});
+    if (!view) return view.error();
+    std::string text;
+    table_to_json(model, type->state, view->state, text);
+    return json_value::parse(text);
+  }
+
+  result<std::vector<std::string>> find(std::string_view kind, std::string_view field,
+                                        std::string_view value) override {
+    list_query query{
+        plant_, std::string(kind), {{std::string(field), std::string(value)}}, {}, 200};
+    std::vector<std::string> ids;
+    do {
+      const auto page =
+          engine_.call<list_page>([&](engine_api& api, auto cb) { api.list(query, cb); });
+      if (!page) return page.error();
+      for (const auto& item : page->items) ids.push_back(item.where.id);
+      query.after = page->next;
+    } while (!query.after.empty());
+    return ids;
+  }
+
+  result<std::string> time_zone() override {
+    const auto site = state("plant", plant_);
+    if (!site && site.error().code != "actor.unknown") return site.error();
+    const auto zone = site ? site->text("time_zone") : std::string();
+    return zone.empty() ? std::string("UTC") : zone;
+  }
+
+ private:
+  blocking_engine& engine_;
+  std::string plant_;
+};
+
+}  // namespace
+
+result<void> blocking_engine::wait(
+    const std::function<void(engine_api&, std::function<void()>)>& start) {
+  auto* api = api_.load();
+  if (api == nullptr) return error{"node.not_ready", "The node is starting or stopping."};
+  const auto promise = std::make_shared<std::promise<void>>();
+  const auto finished = promise->get_future();
+  const auto deadline = std::chrono::steady_clock::now() + timeout_;
+  start(*api, [promise] { promise->set_value(); });
+  while (finished.wait_for(std::chrono::milliseconds(50)) != std::future_status::ready) {
+    if (api_.load() == nullptr) return error{"node.not_ready", "The node is stopping."};
+    if (std::chrono::steady_clock::now() > deadline)
+      return error{"node.not_ready", "The plant did not respond in time."};
+  }
+  return {};
+}
+
+result<reply> blocking_engine::submit(request r) {
+  return call<reply>([&](engine_api& api, auto cb) { submit_one(api, std::move(r), cb); });
+}
+
+result<reply> blocking_engine::execute(request r) {
+  auto response = submit(std::move(r));
+  if (!response || response->outcome == engine::Outcome::accepted) return response;
+  if (response->outcome == engine::Outcome::pending)
+    return error{"outcome.unknown", "The command was not committed in time. Send it again."};
+  return error{response->code, response->detail};
+}
+
+result<actor_view> blocking_engine::read(const address& where, consistency how) {
+  return call<actor_view>([&](engine_api& api, auto cb) { api.read(where, how, cb); });
+}
+
+result<std::vector<row_view>> blocking_engine::rows(const address& where, const std::string& table,
+                                                    const std::string& after, std::uint32_t limit) {
+  return call<std::vector<row_view>>(
+      [&](engine_api& api, auto cb) { api.rows(where, table, after, limit, cb); });
+}
+
+std::shared_ptr<connectors::plant_reader> blocking_engine::reader(std::string plant) {
+  return std::make_shared<engine_plant_reader>(*this, std::move(plant));
+}
+
+}  // namespace millrace::endpoints

@@ -1,0 +1,169 @@
+// Secrets come from the variable MILLRACE_SECRET_<NAME> or from a file in the secrets directory.
+// Errors do not repeat an unknown secret name, because it may be the secret itself.
+#include "nodes/services/endpoints/endpoint_factory.hpp"
+
+#include <cctype>
+#include <cstdlib>
+#include <fstream>
+#include <sstream>
+
+#include "nodes/common/path.hpp"
+#include "nodes/services/endpoints/command_runner.hpp"
+
+namespace millrace::endpoints {
+namespace {
+
+constexpr std::size_t redacted_bytes_min = 6;  // shorter values also occur in ordinary words
+
+error invalid_endpoint(std::string pointer, std::string detail) {
+  return {
+      "config.invalid", "The endpoint is not valid.", {{std::move(pointer), std::move(detail)}}};
+}
+
+bool url_has_password(std::string_view value) {
+  const auto scheme_end = value.find("://");
+  if (scheme_end == std::string_view::npos) return false;
+  value.remove_prefix(scheme_end + 3);
+  const auto authority = value.substr(0, value.find('/'));
+  const auto at = authority.rfind('@');
+  return at != std::string_view::npos && authority.find(':') < at;
+}
+
+}  // namespace
+
+definition documents_definition() {
+  definition out;
+  out.name = out.connector = documents_endpoint;
+  out.input = true;
+  return out;
+}
+
+address set_address(const std::string& plant) {
+  return {plant, bindings::set_kind, bindings::set_id};
+}
+
+connectors::setting_values values_of(const definition& endpoint) {
+  connectors::setting_values out;
+  for (const auto& one : endpoint.settings) out.values[one.name] = one.values;
+  return out;
+}
+
+void set_values(definition& endpoint, const connectors::setting_values& given) {
+  endpoint.settings.clear();
+  for (const auto& [name, values] : given.values) {
+    auto& one = endpoint.settings.emplace_back();
+    one.name = name;
+    one.values = values;
+  }
+}
+
+std::vector<std::string> secret_names(const definition& endpoint) {
+  std::vector<std::string> names;
+  const auto* protocol = connectors::find_connector(endpoint.connector);
+  if (protocol == nullptr) return names;
+  const auto given = values_of(endpoint);
+  for (const auto& declared : protocol->settings)
+    if (declared.secret)
+      for (auto& name : given.list(declared.name)) names.push_back(std::move(name));
+  return names;
+}
+
+std::string resolved_endpoint::redact(std::string text) const {
+  constexpr std::string_view mark = "[secret]";
+  for (const auto& value : secrets) {
+    if (value.size() < redacted_bytes_min) continue;
+    for (auto at = text.find(value); at != std::string::npos;
+         at = text.find(value, at + mark.size()))
+      text.replace(at, value.size(), mark);
+  }
+  return text;
+}
+
+result<std::unique_ptr<connectors::input>> resolved_endpoint::open_input() const {
+  if (!protocol->open_input) return invalid_endpoint("/direction", "the connector has no input");
+  return protocol->open_input(context);
+}
+
+result<std::unique_ptr<connectors::output>> resolved_endpoint::open_output() const {
+  if (!protocol->open_output) return invalid_endpoint("/direction", "the connector has no output");
+  return protocol->open_output(context);
+}
+
+std::optional<std::string> endpoint_factory::secret(const std::string& name) const {
+  if (!gateway::is_plant_name(name)) return std::nullopt;  // also keeps paths out
+  std::string variable = "MILLRACE_SECRET_";
+  for (const unsigned char c : name)
+    variable += std::isalnum(c) != 0 ? static_cast<char>(std::toupper(c)) : '_';
+  std::ostringstream content;
+  if (const char* set = std::getenv(variable.c_str()))
+    content << set;
+  else
+    content << std::ifstream(secrets_ / name, std::ios::binary).rdbuf();
+  auto value = std::move(content).str();
+  value.erase(value.find_last_not_of("\r\n") + 1);
+  if (value.empty()) return std::nullopt;
+  return value;
+}
+
+std::vector<std::string> endpoint_factory::missing_secrets(const definition& endpoint) const {
+  auto names = secret_names(endpoint);
+  std::erase_if(names, [this](const auto& name) { return secret(name).has_value(); });
+  return names;
+}
+
+result<resolved_endpoint> endpoint_factory::resolve(const std::string& plant,
+                                                    const definition& endpoint) const {
+  resolved_endpoint out{connectors::find_connector(endpoint.connector),
+                        {plant, endpoint.name, endpoint.system}};
+  if (out.protocol == nullptr)
+    return invalid_endpoint("/connector", "unknown connector; see `millrace connector list`");
+  auto checked = connectors::validate_settings(out.protocol->settings, values_of(endpoint));
+  if (!checked) return checked.error();
+  for (const auto& declared : out.protocol->settings) {
+    if (!checked->has(declared.name)) continue;
+    const auto pointer = "/settings/" + declared.name;
+    for (auto& value : checked->values[declared.name]) {
+      if (declared.type == connectors::setting_type::text && url_has_password(value))
+        return invalid_endpoint(pointer, "a URL must not contain a password; use a secret setting");
+      if (!declared.secret) continue;
+      const auto found = secret(value);
+      if (!found)
+        return invalid_endpoint(
+            pointer, "takes the NAME of a secret, and this node has no such secret; write it to " +
+                         (secrets_ / "NAME").string() + " or set MILLRACE_SECRET_<NAME>");
+      value = *found;
+      out.secrets.push_back(value);
+    }
+  }
+  out.context.settings = std::move(*checked);
+  out.context.reader = engine_.reader(plant);
+  out.context.allow_loopback = allow_loopback_;
+  out.context.submit = [&source = engine_,
+                        from = command_origin{plant, endpoint.name, endpoint.system}](
+                           const connectors::input_command& command, std::string_view key) {
+    return submit_command(source, from, command, key);
+  };
+  return out;
+}
+
+result<void> endpoint_factory::validate(const std::string& plant, definition& endpoint) const {
+  const auto resolved = resolve(plant, endpoint);
+  if (!resolved) return resolved.error();
+  const auto& protocol = *resolved->protocol;
+  connectors::directions sides{protocol.open_input != nullptr, protocol.open_output != nullptr};
+  if (protocol.enabled) sides = protocol.enabled(resolved->context.settings);
+  endpoint.input = endpoint.direction.empty() ? sides.in : endpoint.direction != "out";
+  endpoint.output = endpoint.direction.empty() ? sides.out : endpoint.direction != "in";
+  const auto hint = "; see `millrace connector describe " + protocol.name + '`';
+  if (!endpoint.input && !endpoint.output)
+    return invalid_endpoint("/settings", "they enable neither input nor output" + hint);
+  if ((endpoint.input && !sides.in) || (endpoint.output && !sides.out))
+    return invalid_endpoint("/direction", "not possible with these settings" + hint);
+  if (endpoint.input)
+    if (const auto opened = resolved->open_input(); !opened) return opened.error();
+  if (endpoint.output)
+    if (const auto opened = resolved->open_output(); !opened) return opened.error();
+  return {};
+}
+
+}  // namespace millrace::endpoints

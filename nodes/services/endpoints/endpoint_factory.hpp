@@ -1,0 +1,60 @@
+// Turns a replicated endpoint definition into what a connector needs on this node.
+// Secret names become secret values here and nowhere else.
+#pragma once
+
+#include <filesystem>
+
+#include "cluster/api/bindings.hpp"
+#include "nodes/services/endpoints/blocking_engine.hpp"
+
+namespace millrace::endpoints {
+
+using definition = endpoint_set::DefinitionT;
+
+/// The name of the built-in input behind `millrace ingest`, and of its connector.
+inline constexpr const char* documents_endpoint = "documents";
+/// Bindings from nodes' files are listed under this prefix plus the system.
+inline constexpr std::string_view file_endpoint_prefix = "config-";
+
+[[nodiscard]] definition documents_definition();
+[[nodiscard]] address set_address(const std::string& plant);
+[[nodiscard]] connectors::setting_values values_of(const definition& endpoint);
+void set_values(definition& endpoint, const connectors::setting_values& given);
+
+struct resolved_endpoint {
+  const connectors::connector* protocol = nullptr;
+  connectors::endpoint_context context;
+  std::vector<std::string> secrets = {};
+
+  /// The text without the values of secrets, which other systems may echo in their errors.
+  [[nodiscard]] std::string redact(std::string text) const;
+  [[nodiscard]] result<std::unique_ptr<connectors::input>> open_input() const;
+  [[nodiscard]] result<std::unique_ptr<connectors::output>> open_output() const;
+};
+
+/// Thread-safe. A secret is read on every call, so a changed file needs no restart.
+class endpoint_factory {
+ public:
+  endpoint_factory(blocking_engine& source, std::filesystem::path secrets, bool allow_loopback)
+      : engine_(source), secrets_(std::move(secrets)), allow_loopback_(allow_loopback) {}
+
+  /// Error: config.invalid (unknown connector, invalid setting, missing secret).
+  [[nodiscard]] result<resolved_endpoint> resolve(const std::string& plant,
+                                                  const definition& endpoint) const;
+  /// Sets `input` and `output`, and checks that those sides open. Error: config.invalid.
+  [[nodiscard]] result<void> validate(const std::string& plant, definition& endpoint) const;
+  /// The names of the endpoint's secrets that this node does not have.
+  [[nodiscard]] std::vector<std::string> missing_secrets(const definition& endpoint) const;
+
+ private:
+  [[nodiscard]] std::optional<std::string> secret(const std::string& name) const;
+
+  blocking_engine& engine_;
+  std::filesystem::path secrets_;
+  bool allow_loopback_;
+};
+
+/// The names of the secrets that an endpoint refers to.
+[[nodiscard]] std::vector<std::string> secret_names(const definition& endpoint);
+
+}  // namespace millrace::endpoints

@@ -1,0 +1,106 @@
+// The supervisor compares the inputs that run with those that should. A new version starts only
+// after the old one has finished, so one node never polls an endpoint twice at a time.
+#include "nodes/services/endpoints/endpoint_service.hpp"
+
+namespace millrace::endpoints {
+namespace {
+
+constexpr std::chrono::milliseconds supervision_interval{500};
+constexpr std::size_t jobs_per_class_max = 64;
+
+}  // namespace
+
+endpoint_service::endpoint_service(blocking_engine& target, rest_adapter& from_file,
+                                   service_options options)
+    : engine_(target),
+      from_file_(from_file),
+      factory_(target, std::move(options.secrets), options.allow_loopback),
+      inputs_(target, factory_),
+      reporter_(factory_, std::move(options.file_bindings)),
+      outputs_(factory_, from_file, [this] { reporter_.wake(); }) {}
+
+void endpoint_service::start(engine_api& api, local_node node) {
+  node_ = std::move(node);
+  engine_.attach(api);
+  outputs_.attach(node_);
+  reporter_.start(api, node_);
+  supervisor_.start([this] {
+    if (node_.enabled()) supervise();
+    return supervision_interval;
+  });
+}
+
+void endpoint_service::stop() {
+  {
+    const std::lock_guard lock(jobs_mutex_);
+    stopping_ = true;
+  }
+  engine_.stop();
+  reporter_.stop();
+  supervisor_.join();
+  pollers_.clear();
+  for (auto& running : jobs_) running.clear();
+}
+
+result<void> endpoint_service::run(job_class type, std::function<void()> job) {
+  const std::lock_guard lock(jobs_mutex_);
+  if (stopping_) return error{"node.not_ready", "The node is stopping."};
+  auto& running = jobs_[static_cast<std::size_t>(type)];
+  running.remove_if([](const auto& one) {
+    return one.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
+  });
+  if (running.size() >= jobs_per_class_max)
+    return error{"plant.overloaded", "Too many endpoint requests are under way. Retry later."};
+  try {
+    // The job releases its request when it ends, not when its future is removed.
+    running.push_back(std::async(std::launch::async,
+                                 [held = std::move(job)]() mutable { std::exchange(held, {})(); }));
+  } catch (const std::system_error&) {
+    return error{"plant.overloaded", "The node cannot start another thread. Retry later."};
+  }
+  return {};
+}
+
+result<mapped_request> endpoint_service::preview(const attempt& a) {
+  if (!node_.enabled()) return from_file_.preview(a);
+  const auto set = engine_.state<endpoint_set::StateT>(set_address(a.plant));
+  if (!set) return set.error();
+  const auto* endpoint = bindings::output_for(*set, a.system);
+  if (endpoint == nullptr) return from_file_.preview(a);
+  const auto resolved = factory_.resolve(a.plant, *endpoint->definition);
+  if (!resolved) return resolved.error();
+  const auto opened = resolved->open_output();
+  if (!opened) return opened.error();
+  return (*opened)->preview(a);
+}
+
+std::map<endpoint_service::input_name, endpoint_set::EndpointT> endpoint_service::wanted_inputs() {
+  std::map<input_name, endpoint_set::EndpointT> wanted;
+  for (const auto& name : node_.plants()) {
+    if (!node_.leads(name)) continue;
+    if (auto set = engine_.state<endpoint_set::StateT>(set_address(name), consistency::local))
+      for (const auto& one : set->endpoints)
+        if (one.definition->input) wanted[{name, one.definition->name}] = one;
+    const auto built_in = input_ledger(engine_, name, documents_endpoint).state(consistency::local);
+    if (built_in && built_in->waiting > 0)
+      wanted[{name, documents_endpoint}].definition =
+          std::make_unique<definition>(documents_definition());
+  }
+  return wanted;
+}
+
+void endpoint_service::supervise() {
+  const auto wanted = wanted_inputs();
+  for (auto& [name, poller] : pollers_)
+    if (const auto found = wanted.find(name);
+        found == wanted.end() || found->second.revision != poller->revision())
+      poller->task().request_stop();
+  std::erase_if(pollers_, [](const auto& entry) { return entry.second->task().finished(); });
+  for (const auto& [name, endpoint] : wanted)
+    if (!pollers_.contains(name))
+      pollers_[name] = std::make_unique<input_poller>(
+          inputs_, name.first, endpoint, [this, site = name.first] { return node_.leads(site); });
+  outputs_.close_outdated();
+}
+
+}  // namespace millrace::endpoints

@@ -1,0 +1,63 @@
+// The connectors' runtime on one node: routes deliveries, runs the inputs of the plants that the
+// node leads, and gives the gateway threads for calls that block.
+#pragma once
+
+#include <array>
+#include <future>
+#include <list>
+
+#include "nodes/services/endpoints/input_poller.hpp"
+#include "nodes/services/endpoints/node_reporter.hpp"
+#include "nodes/services/endpoints/output_router.hpp"
+
+namespace millrace::endpoints {
+
+/// Each class has its own limit, so that a flood of messages cannot lock operators out.
+enum class job_class : std::uint8_t { operations, push, anonymous_push };
+
+struct service_options {
+  std::filesystem::path secrets;
+  bool allow_loopback = false;
+  std::vector<file_binding> file_bindings;
+};
+
+class endpoint_service {
+ public:
+  /// `target` and `from_file` outlive the service.
+  endpoint_service(blocking_engine& target, rest_adapter& from_file, service_options options);
+
+  void start(engine_api& api, local_node node);
+  /// Ends inputs and jobs. Call before the engine stops, and `outputs().close_all()` after.
+  void stop();
+
+  [[nodiscard]] output_router& outputs() { return outputs_; }
+  [[nodiscard]] input_environment& inputs() { return inputs_; }
+  /// Whether the cluster's feature level includes replicated endpoints.
+  [[nodiscard]] bool enabled() const { return node_.enabled(); }
+  /// Looks for changed endpoints now instead of at the next interval.
+  void refresh() { supervisor_.wake(); }
+  /// Runs `job` on a thread of its own. Errors: plant.overloaded, node.not_ready.
+  [[nodiscard]] result<void> run(job_class type, std::function<void()> job);
+  /// What an attempt would send, on any node. Blocks.
+  [[nodiscard]] result<mapped_request> preview(const attempt& a);
+
+ private:
+  using input_name = std::pair<std::string, std::string>;  // plant and endpoint
+  [[nodiscard]] std::map<input_name, endpoint_set::EndpointT> wanted_inputs();
+  void supervise();
+
+  blocking_engine& engine_;
+  rest_adapter& from_file_;
+  local_node node_;
+  endpoint_factory factory_;
+  input_environment inputs_;
+  node_reporter reporter_;
+  output_router outputs_;
+  std::map<input_name, std::unique_ptr<input_poller>> pollers_;  // the supervisor's
+  std::mutex jobs_mutex_;
+  bool stopping_ = false;
+  std::array<std::list<std::future<void>>, 3> jobs_;
+  repeating_task supervisor_;
+};
+
+}  // namespace millrace::endpoints

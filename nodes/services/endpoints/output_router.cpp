@@ -1,0 +1,105 @@
+// Outputs are opened on first use. Each attempt holds a reference to its output, so an update
+// never cuts off a request under way.
+#include "nodes/services/endpoints/output_router.hpp"
+
+#include "nodes/services/endpoints/command_runner.hpp"
+
+namespace millrace::endpoints {
+
+result<output_router::output_ptr> output_router::route(std::string_view plant,
+                                                       System system) const {
+  const auto* here = node_.load();
+  if (here == nullptr) return error{"node.not_ready", "The node is starting or stopping."};
+  const auto set = here->set_of(plant);
+  if (!set) return set.error();
+  const auto* wanted = *set ? bindings::output_for(**set, system) : nullptr;
+  if (wanted == nullptr) {
+    if (!from_file_.bound(plant, system))
+      return error{"endpoint.unknown", "node " + std::to_string(here->number) +
+                                           " has no endpoint for " + EnumNameSystem(system) +
+                                           " of " + std::string(plant)};
+    if (!(*set && bindings::bound_by_file(**set, system)) && here->enabled()) unreported_();
+    return output_ptr();
+  }
+  const std::pair key(std::string(plant), system);
+  const std::lock_guard lock(mutex_);
+  if (const auto found = open_.find(key); found != open_.end()) {
+    if (found->second->endpoint.revision == wanted->revision) return found->second;
+    closing_.push_back(found->second);
+    open_.erase(found);
+  }
+  auto resolved = factory_.resolve(key.first, *wanted->definition);
+  if (!resolved) return resolved.error();
+  auto opened = resolved->open_output();
+  if (!opened) return opened.error();
+  return open_[key] = std::make_shared<open_output>(
+             open_output{*wanted, std::move(*resolved), std::move(*opened)});
+}
+
+void output_router::attempt_delivery(attempt a, std::function<void(attempt_result)> cb) {
+  const auto through = route(a.plant, a.system);
+  if (!through) {
+    attempt_result queued;
+    queued.detail = through.error().code + ": " + describe_error(through.error());
+    queued.tried = through.error().code != "node.not_ready";
+    return cb(std::move(queued));
+  }
+  if (!*through) return from_file_.attempt_delivery(std::move(a), std::move(cb));
+  (*through)->out->attempt_delivery(
+      std::move(a), [held = *through, finish = std::move(cb)](attempt_result outcome) {
+        outcome.detail = held->resolved.redact(std::move(outcome.detail));
+        finish(std::move(outcome));
+      });
+}
+
+delivery_limits output_router::limits(std::string_view plant, System system) const {
+  const auto through = route(plant, system);
+  if (!through) return {};
+  return *through ? (*through)->out->limits(plant, system) : from_file_.limits(plant, system);
+}
+
+result<mapped_request> output_router::preview(const attempt& a) const {
+  const auto through = route(a.plant, a.system);
+  if (!through) return through.error();
+  return *through ? (*through)->out->preview(a) : from_file_.preview(a);
+}
+
+bool output_router::is_outdated(const open_output& one) const {
+  const auto& at = one.resolved.context;
+  const auto& here = *node_.load();
+  const auto set = here.set_of(at.plant);
+  const auto* wanted = set && *set ? bindings::output_for(**set, at.system) : nullptr;
+  if (!here.leads(at.plant) || wanted == nullptr || wanted->revision != one.endpoint.revision)
+    return true;
+  if (one.resolved.secrets.empty()) return false;
+  const auto now = factory_.resolve(at.plant, *wanted->definition);
+  return !now || now->secrets != one.resolved.secrets;
+}
+
+void output_router::close_outdated() {
+  std::vector<output_ptr> idle;  // destroyed after the lock is released
+  std::unique_lock lock(mutex_);
+  auto outdated = open_;
+  lock.unlock();
+  std::erase_if(outdated, [this](const auto& entry) { return !is_outdated(*entry.second); });
+  lock.lock();
+  for (const auto& [key, one] : outdated)
+    if (const auto found = open_.find(key); found != open_.end() && found->second == one) {
+      closing_.push_back(one);
+      open_.erase(found);
+    }
+  for (auto& one : closing_)
+    if (one.use_count() == 1) idle.push_back(std::move(one));
+  std::erase(closing_, nullptr);
+}
+
+void output_router::close_all() {
+  node_ = nullptr;
+  std::unique_lock lock(mutex_);
+  auto all = std::exchange(closing_, {});
+  for (auto& entry : std::exchange(open_, {})) all.push_back(entry.second);
+  lock.unlock();
+  for (const auto& one : all) one->out.reset();
+}
+
+}  // namespace millrace::endpoints

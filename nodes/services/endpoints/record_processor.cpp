@@ -1,0 +1,255 @@
+// A record is settled before the next one is mapped, so a crash repeats at most one record, and
+// that record's commands replay under their idempotency keys.
+#include "nodes/services/endpoints/record_processor.hpp"
+
+namespace millrace::endpoints {
+namespace {
+
+using connectors::input_record;
+using connectors::mapped_record;
+using endpoint_input::Status;
+using record_reports = std::vector<record_report>;
+
+bool is_kept(Status status) { return status == Status::rejected || status == Status::waiting; }
+
+std::string record_id(const input_record& record) {
+  return short_digest(record.key.empty() ? record.content : "key\n" + record.key);
+}
+
+result<record_reports> as_list(result<record_report> report) {
+  if (!report) return report.error();
+  return record_reports{std::move(*report)};
+}
+
+}  // namespace
+
+std::mutex& input_environment::record_mutex(const std::string& plant, const std::string& endpoint) {
+  const std::lock_guard lock(mutex_);
+  return record_mutexes_[plant + '/' + endpoint];
+}
+
+input_options options_of(const rejected_record& kept, run_mode mode) {
+  return {mode, kept.sender, kept.systems, kept.overrides};
+}
+
+struct record_processor::work {
+  const input_record& record;
+  std::string id;
+  arrival how;
+  std::optional<mapped_record> unsplit = {};  // the verdict on a whole message, instead of `map`
+  endpoint_input::FoundT before = {};
+  endpoint_input::SettleT settlement = {};
+  record_report report = {};
+};
+
+result<std::unique_ptr<record_processor>> record_processor::open(input_environment& shared,
+                                                                 const std::string& plant,
+                                                                 definition endpoint,
+                                                                 input_options options) {
+  auto given = values_of(endpoint);
+  for (const auto& pair : options.overrides) {
+    const auto sign = pair.find('=');
+    given.values[pair.substr(0, sign)].push_back(pair.substr(sign + 1));
+  }
+  set_values(endpoint, given);
+  auto ready = shared.factory.resolve(plant, endpoint);
+  if (!ready) return ready.error();
+  auto opened = ready->open_input();
+  if (!opened) return opened.error();
+  return std::make_unique<record_processor>(shared, std::move(*ready), std::move(*opened),
+                                            std::move(options));
+}
+
+record_processor::record_processor(input_environment& shared, resolved_endpoint endpoint,
+                                   std::unique_ptr<connectors::input> opened, input_options options)
+    : shared_(shared),
+      resolved_(std::move(endpoint)),
+      input_(std::move(opened)),
+      options_(std::move(options)),
+      ledger_(shared.engine, resolved_.context.plant, resolved_.context.name,
+              options_.operator_name.empty() ? options_.sender : options_.operator_name) {}
+
+command_runner record_processor::make_runner() const {
+  const auto& at = resolved_.context;
+  const auto& person = options_.operator_name.empty() ? options_.sender : options_.operator_name;
+  return {shared_.engine, {at.plant, at.name, at.system, person, options_.allowed}, options_.mode};
+}
+
+result<record_reports> record_processor::take_polled(std::span<const input_record> records) {
+  return take_all(records, arrival::polled);
+}
+
+result<record_reports> record_processor::take_pushed(const connectors::pushed_message& message) {
+  const auto records = input_->split(message);
+  if (records) return take_all(*records, arrival::pushed);
+  const input_record whole{{}, message.body, message.source};
+  const mapped_record verdict{mapped_record::action::reject, {}, describe_error(records.error())};
+  auto runner = make_runner();
+  return as_list(take({whole, short_digest(record_id(whole)), arrival::pushed, verdict}, runner));
+}
+
+result<record_reports> record_processor::retry(const rejected_record& kept,
+                                               std::optional<std::string> correction) {
+  auto content = correction ? result<std::string>(std::move(*correction))
+                            : ledger_.load(kept.record, *kept.current);
+  if (!content) return content.error();
+  const input_record record{kept.key, std::move(*content), kept.source, kept.format};
+  auto runner = make_runner();
+  if (!kept.unsplit) return as_list(take({record, kept.record, arrival::retried}, runner));
+  const auto records = input_->split({record.content, {}, record.source});
+  if (!records) {
+    const mapped_record verdict{mapped_record::action::reject, {}, describe_error(records.error())};
+    return as_list(take({record, kept.record, arrival::retried, verdict}, runner));
+  }
+  auto reports = take_all(*records, arrival::pushed);
+  if (!reports) return reports;
+  const mapped_record verdict{mapped_record::action::filter, {}, "Replaced by its records."};
+  if (const auto closed = take({record, kept.record, arrival::retried, verdict}, runner); !closed)
+    return closed.error();
+  return reports;
+}
+
+result<record_reports> record_processor::take_all(std::span<const input_record> records,
+                                                  arrival how) {
+  auto runner = make_runner();
+  record_reports reports;
+  std::size_t last_committed = 0;
+  for (const auto& record : records) {
+    auto report = take({record, record_id(record), how}, runner);
+    if (!report) return report.error();
+    if (report->status == Status::committed) last_committed = reports.size();
+    reports.push_back(std::move(*report));
+  }
+  // Master data may follow its order in the same message.
+  for (std::size_t i = 0; i < last_committed; ++i) {
+    if (reports[i].status != Status::waiting || reports[i].code == "command.deadline") continue;
+    if (auto again = take({records[i], record_id(records[i]), arrival::retried}, runner))
+      reports[i] = std::move(*again);
+  }
+  return reports;
+}
+
+result<record_report> record_processor::take(work item, command_runner& runner) {
+  const std::lock_guard lock(shared_.record_mutex(resolved_.context.plant, resolved_.context.name));
+  auto found = ledger_.record(item.id);
+  if (!found) return found.error();
+  item.before = std::move(*found);
+  const auto known = item.before.record ? *item.before.record : endpoint_input::RecordRowT();
+  const bool dry = options_.mode == run_mode::dry_run;
+  auto& report = item.report;
+  report.key = display_text(item.record.key);
+  report.source = display_text(item.record.source);
+  if (item.how == arrival::retried && !dry && !is_kept(known.status)) {
+    report.status = known.status;  // another retry came first
+    return std::move(report);
+  }
+  item.settlement.outcome = std::make_unique<endpoint_input::RecordRowT>(known);
+  item.settlement.outcome->digest = short_digest(item.record.content);
+  const bool same_content = known.digest == item.settlement.outcome->digest;
+  if (known.status == Status::committed) {
+    report.status = Status::duplicate;
+    if (!same_content) report.reason = "This key was committed before with different content.";
+  } else if (known.status == Status::discarded && same_content && item.how == arrival::polled) {
+    report.status = Status::filtered;
+    report.reason = "An operator discarded this record.";
+  } else if (const auto applied = apply(item, runner); !applied) {
+    return applied.error();
+  }
+  report.reason = display_text(resolved_.redact(std::move(report.reason)));
+  if (!dry)
+    if (const auto settled = settle(item); !settled) return settled.error();
+  return std::move(report);
+}
+
+result<void> record_processor::apply(work& item, command_runner& runner) {
+  auto& report = item.report;
+  auto mapped = item.unsplit ? result<mapped_record>(*item.unsplit) : input_->map(item.record);
+  if (!mapped && mapped.error().code == "actor.quarantined")  // concerns this record only
+    mapped = mapped_record{mapped_record::action::wait, {}, mapped.error().detail};
+  if (!mapped) return mapped.error();
+  report.summary = display_text(mapped->summary);
+  report.reason = mapped->reason;
+  if (!mapped->subject.empty() && !mapped->version.empty()) {
+    item.settlement.subject = short_digest(mapped->subject);
+    item.settlement.version = display_text(mapped->version);
+    const auto last = ledger_.last_version(item.settlement.subject);
+    if (!last) return last.error();
+    if (item.settlement.version < *last) {
+      mapped->what = mapped_record::action::filter;
+      report.reason = "Outdated: a later version of " + mapped->subject + " has been applied.";
+    }
+  }
+  switch (mapped->what) {
+    case mapped_record::action::filter:
+      report.status = Status::filtered;
+      return {};
+    case mapped_record::action::reject:
+      report.status = Status::rejected;
+      return {};
+    case mapped_record::action::wait:
+      report.status = Status::waiting;
+      return {};
+    case mapped_record::action::submit:
+      break;
+  }
+  auto ran = runner.run(item.id, mapped->commands, *item.settlement.outcome, report);
+  // The record's own pending command has completed, so nothing was left to do.
+  if (report.status == Status::duplicate && item.before.rejection &&
+      item.before.rejection->code == "command.deadline")
+    report.status = Status::committed;
+  return ran;
+}
+
+result<rejected_record> record_processor::rejection_for(const work& item) {
+  const auto* old = item.before.rejection.get();
+  const auto& digest = item.settlement.outcome->digest;
+  // The original arriving again does not undo an operator's correction.
+  if (old != nullptr && item.how != arrival::retried && digest == old->original->digest &&
+      digest != old->current->digest)
+    return *old;
+  auto row = old != nullptr ? *old : rejected_record();
+  if (old == nullptr || digest != old->current->digest) {
+    const auto stored = ledger_.store(item.id, item.record.content);
+    if (!stored) return stored.error();
+    row.current = std::make_unique<endpoint_input::ContentT>(*stored);
+  }
+  row.key = item.report.key;
+  row.source = item.report.source;
+  row.format = display_text(item.record.format);
+  row.summary = item.report.summary;
+  row.code = item.report.code;
+  row.reason = item.report.reason;
+  row.waiting = item.report.status == Status::waiting;
+  row.unsplit = item.unsplit.has_value();
+  row.sender = options_.sender;
+  row.systems = options_.allowed;
+  row.overrides = options_.overrides;
+  return row;
+}
+
+result<void> record_processor::settle(work& item) {
+  auto& command = item.settlement;
+  auto& report = item.report;
+  command.record = item.id;
+  command.received = item.how != arrival::retried;
+  command.outcome->status = report.status;
+  for (const auto& part : {report.source, report.key, report.summary, report.reason})
+    if (!part.empty()) command.note += (command.note.empty() ? "" : "; ") + part;
+  if (!is_kept(report.status)) return ledger_.settle(command);
+
+  auto row = rejection_for(item);
+  if (!row) return row.error();
+  report.number = row->number;
+  command.outcome->status = row->waiting ? Status::waiting : Status::rejected;
+  if (!command.received && item.before.rejection &&
+      pack_table(*row) == pack_table(*item.before.rejection) &&
+      pack_table(*command.outcome) == pack_table(*item.before.record))
+    return {};
+  command.rejection = std::make_unique<rejected_record>(std::move(*row));
+  if (auto settled = ledger_.settle(command); !settled || report.number != 0) return settled;
+  if (const auto after = ledger_.record(item.id); after && after->record)
+    report.number = after->record->number;
+  return {};
+}
+
+}  // namespace millrace::endpoints

@@ -1,0 +1,82 @@
+// Takes records through one endpoint: deduplicate, map, run the commands, settle in the ledger.
+// Polling, pushed messages, retries and dry runs all take this path.
+#pragma once
+
+#include <mutex>
+
+#include "nodes/services/endpoints/command_runner.hpp"
+#include "nodes/services/endpoints/endpoint_factory.hpp"
+#include "nodes/services/endpoints/input_ledger.hpp"
+
+namespace millrace::endpoints {
+
+/// What the inputs of a node share. Thread-safe.
+class input_environment {
+ public:
+  input_environment(blocking_engine& target, const endpoint_factory& source)
+      : engine(target), factory(source) {}
+  /// Held while a record is mapped and applied, because a mapping may depend on actor state.
+  [[nodiscard]] std::mutex& record_mutex(const std::string& plant, const std::string& endpoint);
+
+  blocking_engine& engine;
+  const endpoint_factory& factory;
+
+ private:
+  std::mutex mutex_;
+  std::map<std::string, std::mutex> record_mutexes_;
+};
+
+struct input_options {
+  run_mode mode = run_mode::normal;
+  std::string sender = {};
+  system_set allowed = every_system;
+  std::vector<std::string> overrides = {};  // settings, as name=value
+  std::string operator_name = {};           // who retries or corrects
+  bool operator==(const input_options&) const = default;
+};
+
+/// The options with which a rejected record arrived.
+[[nodiscard]] input_options options_of(const rejected_record& kept, run_mode mode);
+
+/// One thread at a time. After an error nothing is lost, and the same call can be repeated.
+class record_processor {
+ public:
+  /// Error: config.invalid.
+  [[nodiscard]] static result<std::unique_ptr<record_processor>> open(input_environment& shared,
+                                                                      const std::string& plant,
+                                                                      definition endpoint,
+                                                                      input_options options = {});
+  record_processor(input_environment& shared, resolved_endpoint endpoint,
+                   std::unique_ptr<connectors::input> opened, input_options options);
+
+  [[nodiscard]] connectors::input& input() { return *input_; }
+  [[nodiscard]] const resolved_endpoint& resolved() const { return resolved_; }
+
+  /// One report for each record.
+  [[nodiscard]] result<std::vector<record_report>> take_polled(
+      std::span<const connectors::input_record> records);
+  [[nodiscard]] result<std::vector<record_report>> take_pushed(
+      const connectors::pushed_message& message);
+  /// With `correction`, those bytes replace the record's. The original bytes are kept.
+  [[nodiscard]] result<std::vector<record_report>> retry(
+      const rejected_record& kept, std::optional<std::string> correction = std::nullopt);
+
+ private:
+  enum class arrival : std::uint8_t { polled, pushed, retried };
+  struct work;
+  [[nodiscard]] command_runner make_runner() const;
+  result<std::vector<record_report>> take_all(std::span<const connectors::input_record> records,
+                                              arrival how);
+  result<record_report> take(work item, command_runner& runner);
+  result<void> apply(work& item, command_runner& runner);
+  result<void> settle(work& item);
+  result<rejected_record> rejection_for(const work& item);
+
+  input_environment& shared_;
+  resolved_endpoint resolved_;
+  std::unique_ptr<connectors::input> input_;
+  input_options options_;
+  input_ledger ledger_;
+};
+
+}  // namespace millrace::endpoints
