@@ -37,7 +37,7 @@ reference_state::reference_state(const kind& of, std::unique_ptr<state_object> s
     : kind_(&of), sequence_(sequence), state_(std::move(state)) {}
 
 reference_state::reference_state(const kind& of, bytes packed, std::uint64_t sequence,
-                                 std::shared_ptr<const recent_rows> rows)
+                                 std::shared_ptr<const published_rows> rows)
     : kind_(&of), sequence_(sequence), rows_(std::move(rows)), packed_(std::move(packed)) {}
 
 const void* reference_state::native() const {
@@ -381,7 +381,7 @@ void cell::growth::write(std::string_view table, std::string_view key,
   auto name = overlay_key(table, key);
   if (!scratch_ && of_.kind_->model().referenced) {
     auto& shared = of_.more().shared_rows;
-    if (!shared) shared = std::make_shared<recent_rows>();
+    if (!shared) shared = std::make_shared<published_rows>();
     shared->add(sequence_, name, row);
   }
   rows.put(std::move(name), std::move(row));

@@ -86,7 +86,7 @@ struct index_change {
   std::string after;
 };
 
-class recent_rows;
+class published_rows;
 
 /// A committed state that other actors may look up. Immutable; any thread.
 class reference_state {
@@ -95,20 +95,20 @@ class reference_state {
   /// `packed` is what `of` has saved. Most states are published and never looked at: this one is
   /// unpacked when somebody looks.
   reference_state(const kind& of, bytes packed, std::uint64_t sequence,
-                  std::shared_ptr<const recent_rows> rows = {});
+                  std::shared_ptr<const published_rows> rows = {});
 
   /// As schema::state.
   [[nodiscard]] const void* native() const;
   [[nodiscard]] std::uint64_t sequence() const { return sequence_; }
   /// Child rows that the store may not have yet; may be null.
-  [[nodiscard]] const recent_rows* rows() const { return rows_.get(); }
+  [[nodiscard]] const published_rows* rows() const { return rows_.get(); }
 
   bytes oldest_parked;  // engine::Parked, or empty; set before the state is shared
 
  private:
   const kind* kind_;
   std::uint64_t sequence_;
-  std::shared_ptr<const recent_rows> rows_;
+  std::shared_ptr<const published_rows> rows_;
   mutable std::once_flag unpacked_;
   mutable bytes packed_;
   mutable std::unique_ptr<state_object> state_;

@@ -4,7 +4,7 @@
 
 #include "cluster/cell/cell.hpp"
 #include "cluster/cell/parked_set.hpp"
-#include "cluster/cell/recent_rows.hpp"
+#include "cluster/cell/published_rows.hpp"
 #include "cluster/state/overlay_rows.hpp"
 
 namespace millrace {
@@ -27,7 +27,7 @@ struct retry_sweep {
 struct cell::extras {
   parked_set parked;
   overlay_rows rows;
-  std::shared_ptr<recent_rows> shared_rows;  // of a referenced kind
+  std::shared_ptr<published_rows> shared_rows;  // of a referenced kind
   std::uint64_t imaged_sequence = 0;
   std::vector<std::string>
       index_base;  // values of indexed fields as of the last image, when they have changed since

@@ -10,7 +10,7 @@
 
 namespace millrace {
 
-class recent_rows {
+class published_rows {
  public:
   using row_bytes = std::shared_ptr<const std::vector<std::uint8_t>>;  // null = erased
 
