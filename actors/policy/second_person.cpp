@@ -42,6 +42,8 @@ class guarded_kind final : public kind {
   void index_values(const state_object& state, std::vector<std::string>& out) const override {
     inner_->index_values(state, out);
   }
+  [[nodiscard]] bool handles_discards() const override { return inner_->handles_discards(); }
+  [[nodiscard]] std::size_t state_limit() const override { return inner_->state_limit(); }
 
   [[nodiscard]] decided decide(state_object& state, const input& in, context& ctx,
                                evolution& evo) const override {
