@@ -103,21 +103,29 @@ result<std::vector<rest_endpoint>> rest_endpoints(const node_config& c) {
   return out;
 }
 
-/// Covers what should be equal on all nodes, and nothing that may be secret or local.
-std::string endpoint_fingerprint(const endpoint_config& e) {
-  auto text = e.url.substr(0, e.url.find('?')) + '\n' + std::to_string(e.batch) + '\n';
-  if (const auto content = onboarding_file::read_file(e.mapping)) text += *content;
-  for (const auto& declared : connectors::rest_delivery_settings())
-    if (e.delivery.has(declared.name) && !declared.secret && !declared.name.ends_with("_file") &&
-        !declared.name.starts_with("proxy"))
-      text += '\n' + declared.name + '=' + e.delivery.text(declared.name);
-  return endpoints::short_digest(text).substr(0, 8);
+endpoints::file_binding file_binding_of(const endpoint_config& e) {
+  auto given = e.delivery;
+  given.values["secret_url"] = {e.url};
+  given.values["secrets"] = e.secrets;
+  given.values["allowed"] = e.allowed;
+  given.values["ca_file"] = {e.ca_file};
+  given.values["batch"] = {std::to_string(e.batch)};
+  for (const auto& [name, value] : e.headers)
+    given.values["secret_headers"].push_back(name + ": " + value);
+  if (const auto content = onboarding_file::read_file(e.mapping))
+    given.values["mapping"] = {*content};
+  // The fingerprint covers what should be equal on all nodes, and nothing secret or local.
+  auto text = e.url.substr(0, e.url.find('?'));
+  for (const auto& declared : connectors::find_connector("rest")->settings)
+    if (!given.text(declared.name).empty() && !declared.secret &&
+        !declared.name.ends_with("_file") && !declared.name.starts_with("proxy"))
+      text += '\n' + declared.name + '=' + given.text(declared.name);
+  return {e.plant, e.system, endpoints::short_digest(text).substr(0, 8), std::move(given)};
 }
 
 endpoints::service_options endpoint_options(const node_config& c) {
   endpoints::service_options o{c.secrets.empty() ? c.data + "/secrets" : c.secrets, c.dev, {}};
-  for (const auto& e : c.endpoints)
-    o.file_bindings.push_back({e.plant, e.system, endpoint_fingerprint(e)});
+  for (const auto& e : c.endpoints) o.file_bindings.push_back(file_binding_of(e));
   return o;
 }
 

@@ -144,7 +144,9 @@ class OneNode(unittest.TestCase):
                 node = cluster.live
                 prepare(cluster)
                 enforce(cluster, "H-1")
-                self.assertEqual(erp.requests[0].headers["authorization"], "Bearer from-file")
+                self.succeeds(endpoint(cluster, "test", "config-erp"))
+                self.assertEqual({(r.method, r.headers["authorization"]) for r in erp.requests},
+                                 {("POST", "Bearer from-file"), ("GET", "Bearer from-file")})
                 eventually("the binding is replicated", lambda: cluster.get(BASE + "/config-erp"))
                 self.assertIn("endpoint_set.in_node_file", endpoint(cluster, "remove", "config-erp").stderr)
                 node.stop()

@@ -159,15 +159,18 @@ endpoint_response test_endpoint(const endpoint_call& in) {
   if (!body) return body;
   const auto writes = flag_in(*body, "allow_writes");
   if (!writes) return writes.error();
-  const auto stored = in.read_endpoint();
-  if (!stored) return stored.error();
-  const auto& endpoint = *stored->definition;
-  const auto resolved = in.inputs().factory.resolve(in.plant, endpoint);
+  connectors::directions sides{.out = true};
+  const auto resolved = [&]() -> result<endpoints::resolved_endpoint> {
+    if (in.file_system() != System::none)
+      return in.g.endpoint_runtime->resolve_file_entry(in.plant, in.file_system());
+    const auto stored = in.read_endpoint();
+    if (!stored) return stored.error();
+    sides = {stored->definition->input, stored->definition->output};
+    return in.inputs().factory.resolve(in.plant, *stored->definition);
+  }();
   if (!resolved) return error{resolved.error().code, endpoints::describe_error(resolved.error())};
   auto protocol = *resolved->protocol;
-  protocol.enabled = [&](const auto&) {
-    return connectors::directions{endpoint.input, endpoint.output};
-  };
+  protocol.enabled = [&](const auto&) { return sides; };
   auto checks = json_value::make_array();
   bool passed = true;
   for (const auto& one : connectors::run_contract_checks(

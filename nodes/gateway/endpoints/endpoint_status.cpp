@@ -9,7 +9,8 @@
 namespace millrace::gateway {
 namespace {
 
-constexpr std::int64_t failing_after_ms = 10'000;  // of failed attempts, with the breaker closed
+constexpr std::int64_t failing_after_ms = 10'000;   // of failed attempts, with the breaker closed
+constexpr std::int64_t overdue_after_ms = 600'000;  // of a record that waits
 
 json_value file_summary(const std::string& content) {
   auto out = json_value::make_object({{"bytes", content.size()}, {"sha256", sha256_hex(content)}});
@@ -130,7 +131,19 @@ class plant_endpoints {
     if (const auto open = s.rejected - s.discarded - s.waiting; open > 0)
       problems_.push("rejected records need attention: " + std::to_string(open) + ". Run " +
                      command("rejected"));
+    else if (s.waiting > 0)
+      check_oldest_waiting();
     item_.set("input", std::move(out));
+  }
+
+  void check_oldest_waiting() {
+    const auto oldest =
+        endpoints::input_ledger(in_.blocking(), site_.plant, item_.text("name")).list(0, 1);
+    if (!oldest || oldest->empty()) return;
+    const auto& kept = oldest->front();
+    if (kept.received_at.plus_ms(overdue_after_ms) < wall_clock())
+      problems_.push("a record has waited since " + kept.received_at.to_string() + " (" +
+                     kept.reason + "). Run " + command("rejected"));
   }
 
   void add_output(System system) {
@@ -149,7 +162,7 @@ class plant_endpoints {
     if (q.waiting > 0 && (q.breaker != "closed" || stuck))
       problems_.push("deliveries fail (" + out.text("last_error") +
                      "); waiting: " + std::to_string(q.waiting) + ", breaker " + q.breaker +
-                     ". Run " + command(item_.has("version") ? "test" : "show"));
+                     ". Run " + command("test"));
     if (q.dead > 0)
       problems_.push("dead letters need attention: " + std::to_string(q.dead) +
                      ". See GET /v1/deadletters?plant=" + site_.plant);

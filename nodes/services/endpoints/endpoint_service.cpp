@@ -14,9 +14,10 @@ endpoint_service::endpoint_service(blocking_engine& target, rest_adapter& from_f
                                    service_options options)
     : engine_(target),
       from_file_(from_file),
-      factory_(target, std::move(options.secrets), options.allow_loopback),
+      options_(std::move(options)),
+      factory_(target, options_.secrets, options_.allow_loopback),
       inputs_(target, factory_),
-      reporter_(factory_, std::move(options.file_bindings)),
+      reporter_(factory_, options_.file_bindings),
       outputs_(factory_, from_file, [this] { reporter_.wake(); }) {}
 
 void endpoint_service::start(engine_api& api, local_node node) {
@@ -72,6 +73,24 @@ result<mapped_request> endpoint_service::preview(const attempt& a) {
   const auto opened = resolved->open_output();
   if (!opened) return opened.error();
   return (*opened)->preview(a);
+}
+
+result<resolved_endpoint> endpoint_service::resolve_file_entry(const std::string& plant,
+                                                               System system) const {
+  const file_binding* entry = nullptr;
+  for (const auto& one : options_.file_bindings)
+    if (one.system == system && (one.plant == plant || (one.plant == "*" && entry == nullptr)))
+      entry = &one;
+  if (entry == nullptr) return error{"endpoint.unknown", "This node's file has no such endpoint."};
+  const auto* protocol = connectors::find_connector("rest");
+  const auto values = connectors::validate_settings(protocol->settings, entry->settings);
+  if (!values) return values.error();
+  resolved_endpoint out{
+      protocol, {plant, {}, system, *values, engine_.reader(plant), options_.allow_loopback}};
+  for (const auto& declared : protocol->settings)
+    if (declared.secret)
+      std::ranges::copy(values->list(declared.name), std::back_inserter(out.secrets));
+  return out;
 }
 
 std::map<endpoint_service::input_name, endpoint_set::EndpointT> endpoint_service::wanted_inputs() {

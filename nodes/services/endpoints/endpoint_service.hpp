@@ -40,6 +40,9 @@ class endpoint_service {
   [[nodiscard]] result<void> run(job_class type, std::function<void()> job);
   /// What an attempt would send, on any node. Blocks.
   [[nodiscard]] result<mapped_request> preview(const attempt& a);
+  /// The entry in this node's file, for testing it. Error: endpoint.unknown.
+  [[nodiscard]] result<resolved_endpoint> resolve_file_entry(const std::string& plant,
+                                                             System system) const;
 
  private:
   using input_name = std::pair<std::string, std::string>;  // plant and endpoint
@@ -48,6 +51,7 @@ class endpoint_service {
 
   blocking_engine& engine_;
   rest_adapter& from_file_;
+  service_options options_;
   local_node node_;
   endpoint_factory factory_;
   input_environment inputs_;

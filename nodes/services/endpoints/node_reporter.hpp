@@ -13,7 +13,8 @@ namespace millrace::endpoints {
 struct file_binding {
   std::string plant;  // or "*"
   System system = System::none;
-  std::string fingerprint;  // of the entry without its secrets
+  std::string fingerprint;                   // of the entry without its secrets
+  connectors::setting_values settings = {};  // the entry for the rest connector, with secret values
 };
 
 class node_reporter {

@@ -16,6 +16,17 @@ std::string record_id(const input_record& record) {
   return short_digest(record.key.empty() ? record.content : "key\n" + record.key);
 }
 
+/// Every new leader would read the record again, so it must not end the process.
+result<mapped_record> map_or_reject(connectors::input& source, const input_record& record) {
+  try {
+    return source.map(record);
+  } catch (const std::exception& failure) {
+    return mapped_record{mapped_record::action::reject,
+                         {},
+                         std::string("The connector failed on this record: ") + failure.what()};
+  }
+}
+
 result<record_reports> as_list(result<record_report> report) {
   if (!report) return report.error();
   return record_reports{std::move(*report)};
@@ -163,7 +174,8 @@ result<record_report> record_processor::take(work item, command_runner& runner) 
 
 result<void> record_processor::apply(work& item, command_runner& runner) {
   auto& report = item.report;
-  auto mapped = item.unsplit ? result<mapped_record>(*item.unsplit) : input_->map(item.record);
+  auto mapped =
+      item.unsplit ? result<mapped_record>(*item.unsplit) : map_or_reject(*input_, item.record);
   if (!mapped && mapped.error().code == "actor.quarantined")  // concerns this record only
     mapped = mapped_record{mapped_record::action::wait, {}, mapped.error().detail};
   if (!mapped) return mapped.error();
