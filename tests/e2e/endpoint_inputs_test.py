@@ -11,21 +11,18 @@ import unittest
 from millrace_cluster import PROGRAM, ROOT, Cluster, Stub, eventually, run
 
 
-def receive(batch, material):
-    body = {"material": {"$from": material}, "quantity": {"$from": "/quantity"}, "unit": "EA"}
-    return {"kind": "batch", "id": batch, "command": "receive", "body": body}
-
-
+RECEIVE = {"kind": "batch", "id": "B", "command": "receive",
+           "body": {"material": {"$from": "/material"}, "quantity": {"$from": "/quantity"}, "unit": "EA"}}
+CHANGE = {"kind": "order", "id": "{/order}", "command": "change", "body": {"quantity": {"$from": "/quantity"}}}
 CREATE = {"kind": "order", "id": "{/order}", "command": "create",
           "body": {"material": {"$from": "/material"}, "quantity": {"$from": "/quantity"}, "unit": "EA"},
           "fall_back_on": ["order.exists"],
-          "fallback": [{"kind": "order", "id": "{/order}", "command": "change", "body": {"quantity": {"$from": "/quantity"}}}]}
-DEFINE = {"kind": "material", "id": "{/material}", "command": "define", "body": {"revision": "A", "base_unit": "EA"}}
+          "fallback": [CHANGE]}
 RULES = [
-    {"when": {"/type": "receipt"}, "commands": [receive("B", "/material")]},
-    {"when": {"/type": "material"}, "commands": [DEFINE]},
+    {"when": {"/type": "receipt"}, "commands": [RECEIVE]},
+    {"when": {"/type": "change"}, "commands": [CHANGE]},
     {"when": {"/type": "order"}, "subject": "{/order}", "version": "{/id}", "commands": [CREATE]},
-    {"when": {"/type": "both"}, "commands": [receive("B", "/stock"), CREATE]},
+    {"when": {"/type": "both"}, "commands": [RECEIVE, CHANGE]},
     {"when": {"/type": "note"}, "ignore": "Notes are not needed."},
 ]
 POLL = {"path": "/records?after={/cursor}", "cursor": "/id", "start": "0", "overlap": 0}
@@ -41,8 +38,8 @@ def receipt(number, quantity="1"):
     return {"id": number, "type": "receipt", "material": "M", "quantity": quantity}
 
 
-def order(number, material="M", quantity="5"):
-    return {"id": number, "type": "order", "order": "O", "material": material, "quantity": quantity}
+def order(number, quantity="5"):
+    return {"id": number, "type": "order", "order": "O", "material": "M", "quantity": quantity}
 
 
 def source(records):
@@ -136,23 +133,23 @@ class OneNode(InputCase):
         self.push([receipt(number) | {"type": "new"} for number in range(1, 56)])
         self.assertEqual(self.cli("discard", 2, "--reason", "entered by hand").returncode, 0)
         self.assertIn("exception.unknown", self.cli("retry", 2).stderr)
-        self.cluster.request("PATCH", self.base, {"settings": {"mapping": mapping([{"commands": [receive("B", "/material")]}])}})
+        self.cluster.request("PATCH", self.base, {"settings": {"mapping": mapping([{"commands": [RECEIVE]}])}})
         self.assertEqual(self.cli("retry", "--all").returncode, 0)
         self.assertEqual((self.counters(), self.status()["discarded"], self.stock()), ((54, 0, 0, 1), 1, 54))
 
     def test_a_waiting_record_resumes_without_repeating_its_first_command(self):
-        self.assertEqual(self.push(order(1, "LATE") | {"type": "both", "stock": "M"}), ["waiting"])
+        self.assertEqual(self.push(order(1) | {"type": "both"}), ["waiting"])
         self.assertEqual(self.cli("retry", 1).returncode, 1)
-        self.define("LATE")
+        self.cluster.must("erp", self.plant, "orders/O/create", {"material": "M", "quantity": "1", "unit": "EA"})
         eventually("the record is committed", lambda: self.counters() == (1, 0, 0, 0))
-        self.assertEqual((self.stock(), self.cluster.state(self.plant, "orders/O")["material"]), (5, "LATE"))
+        self.assertEqual((self.stock(), self.cluster.state(self.plant, "orders/O")["quantity"]), (5, "5"))
 
-    def test_master_data_may_follow_in_the_same_message_and_a_dry_run_writes_nothing(self):
-        records = [order(1, "LATE"), {"id": 2, "type": "material", "material": "LATE"}]
+    def test_a_prerequisite_may_follow_in_the_same_message_and_a_dry_run_writes_nothing(self):
+        records = [order(1, quantity="9") | {"type": "change"}, order(2)]
         self.assertEqual(self.push(records, "?dry_run=true"), ["committed"] * 2)
-        self.assertEqual((self.counters(), self.cluster.state(self.plant, "materials/LATE")), ((0, 0, 0, 0), {}))
+        self.assertEqual((self.counters(), self.cluster.state(self.plant, "orders/O")), ((0, 0, 0, 0), {}))
         self.push(records)
-        self.assertEqual(self.counters(), (2, 0, 0, 0))
+        self.assertEqual((self.counters(), self.cluster.state(self.plant, "orders/O")["quantity"]), ((2, 0, 0, 0), "9"))
 
     def test_an_outdated_snapshot_is_filtered(self):
         self.assertEqual(self.push([order(1), order(10, quantity="7"), order(9, quantity="6")]), ["committed", "committed", "filtered"])
@@ -168,8 +165,9 @@ class OneNode(InputCase):
 
         for number in (1, 2):
             self.assertEqual(interrupted(number, "batch\nB\nreceive", "batches/B/receive", {"material": "M"}), 200)
-        self.assertEqual(interrupted(3, "order\nO\ncreate", "orders/O/create", {"material": "WRONG"}), 409)
-        self.assertEqual(self.push([receipt(1), receipt(2, "100"), order(3)]), ["committed"] * 3)
+        self.assertEqual(interrupted(3, "order\nO\nchange", "orders/O/change", {}), 404)
+        records = [receipt(1), receipt(2, "100"), order(4, quantity="2"), order(3) | {"type": "change"}]
+        self.assertEqual(self.push(records), ["committed"] * 4)
         self.assertEqual((self.stock(), self.cluster.state(self.plant, "orders/O")["quantity"]), (2, "5"))
 
     def test_the_ledger_refuses_stale_writers(self):
