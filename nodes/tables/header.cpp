@@ -30,6 +30,13 @@ struct candidate {
 
 error bad_header(std::string detail) { return {"csv.invalid", std::move(detail)}; }
 
+/// "Supplier Lot" and "supplier_lot" are the same column.
+std::string column_key(std::string_view name) {
+  auto key = fold_case(trim_blanks(name));
+  std::ranges::replace(key, ' ', '_');
+  return key;
+}
+
 std::string separator_name(char c) { return c == '\t' ? "a tab" : std::string{'"', c, '"'}; }
 
 std::string comma_list(const std::vector<std::string>& names) {
@@ -79,7 +86,7 @@ result<void> check_columns(const candidate& found, const layout& expected) {
     const bool is_read = known.empty() || find_column(known, name);
     if (!is_read && expected.reject_unknown)
       return bad_header("unknown column " + name + "; the columns are " + comma_list(known));
-    if (is_read && !seen.insert(fold_case(name)).second)
+    if (is_read && !seen.insert(column_key(name)).second)
       return bad_header("column " + name + " is there twice");
   }
   return {};
@@ -112,9 +119,9 @@ bool rows_are_padded(const candidate& found) {
 
 std::optional<std::size_t> find_column(const std::vector<std::string>& columns,
                                        std::string_view name) {
-  const auto wanted = fold_case(trim_blanks(name));
+  const auto wanted = column_key(name);
   for (std::size_t i = 0; i < columns.size(); ++i)
-    if (fold_case(trim_blanks(columns[i])) == wanted) return i;
+    if (column_key(columns[i]) == wanted) return i;
   return std::nullopt;
 }
 

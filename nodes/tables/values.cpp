@@ -11,6 +11,7 @@ namespace millrace::tables {
 namespace {
 
 constexpr auto no_position = std::string_view::npos;
+constexpr auto rounded_by_spreadsheets = decimal::from_units(100'000'000'000);  // twelve digits
 
 error bad_value(std::string code, std::string_view cell, std::string_view cause) {
   return {std::move(code), '"' + std::string(cell) + "\" " + std::string(cause)};
@@ -43,7 +44,7 @@ std::string with_ascii_marks(std::string_view cell) {
 }
 
 /// An unsigned number in plain notation, if it is well-formed with that decimal sign.
-std::optional<std::string> plain_number(std::string_view text, char sign) {
+std::optional<std::string> plain_number(std::string_view text, char sign, bool may_group) {
   const auto parts = split_at(text, sign);
   const bool has_fraction = parts.size() == 2;
   if (parts.size() > 2 || parts.back().empty() || (has_fraction && !all_digits(parts[1])))
@@ -52,7 +53,7 @@ std::optional<std::string> plain_number(std::string_view text, char sign) {
   if (const auto at = whole.find_first_of(".,' "); at != no_position) {
     const char mark = whole[at];
     const auto groups = split_at(whole, mark);
-    if (at == 0 || at > 3 || whole[0] == '0' ||
+    if (!may_group || at == 0 || at > 3 || whole[0] == '0' ||
         !std::all_of(groups.begin() + 1, groups.end(), [](const auto& g) { return g.size() == 3; }))
       return std::nullopt;
     std::erase(whole, mark);
@@ -71,7 +72,11 @@ std::string iso_date(const std::string& text) {
   if (mark == no_position) return {};
   auto parts = split_at(text, text[mark]);
   if (parts.size() != 3) return {};
-  if (text[mark] == '.' && parts[2].size() == 4) std::swap(parts[0], parts[2]);
+  const auto month = std::string_view(" jan feb mar apr may jun jul aug sep oct nov dec ")
+                         .find(' ' + fold_case(parts[1]) + ' ');
+  if (month != no_position) parts[1] = std::to_string(month / 4 + 1);
+  if ((text[mark] == '.' || month != no_position) && parts[2].size() == 4)
+    std::swap(parts[0], parts[2]);
   return parts[0] + '-' + two_digits(parts[1]) + '-' + two_digits(parts[2]);
 }
 
@@ -108,7 +113,11 @@ result<decimal> read_number(std::string_view cell, decimal_sign sign) {
     text.erase(0, 1);
   else if (negative)
     text.pop_back();
-  const auto by_point = plain_number(text, '.'), by_comma = plain_number(text, ',');
+  const auto mantissa_size = std::min(text.find_first_of("Ee"), text.size());
+  const auto exponent = text.substr(mantissa_size);
+  text.resize(mantissa_size);
+  const auto by_point = plain_number(text, '.', exponent.empty());
+  const auto by_comma = plain_number(text, ',', exponent.empty());
   if (!by_point && !by_comma) return fail("is no decimal");
   const bool undecided = sign == decimal_sign::unknown ||
                          (sign == decimal_sign::assumed_point && text.find(',') != no_position);
@@ -121,9 +130,12 @@ result<decimal> read_number(std::string_view cell, decimal_sign sign) {
         "has a decimal point, but `decimal_comma` is true; a point may only separate "
         "groups of three digits");
   if (!comma && !by_point) return fail("has a decimal comma; set `decimal_comma` to true");
-  const auto value = decimal::parse(comma ? *by_comma : *by_point);
+  const auto value = decimal::parse_json_number((comma ? *by_comma : *by_point) + exponent);
+  if (value && !exponent.empty() && *value >= rounded_by_spreadsheets)
+    return fail("may have been rounded by a spreadsheet; write all digits");
   if (value) return negative ? -*value : *value;
   const auto& code = value.error().code;
+  if (code == "decimal.syntax") return fail("is no decimal");
   return bad_value(code, cell,
                    code == "decimal.scale" ? "has more than six decimal places" : "is too large");
 }
@@ -143,7 +155,7 @@ result<std::string> read_date(std::string_view cell) {
 result<timestamp> read_time(std::string_view cell, std::string_view zone, date_means date_only) {
   auto text = with_ascii_marks(cell);
   if (text.size() == 14 && all_digits(text)) text.insert(8, " ");
-  const auto gap = std::min(text.find_first_of("Tt "), text.size());
+  const auto gap = std::min(text.find_first_of("Tt ", 8), text.size());
   const auto day = text.substr(0, gap);
   if (!text.empty() && iso_date(day).empty()) return not_a_time(cell);
   const auto date = read_date(day);

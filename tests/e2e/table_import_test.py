@@ -110,7 +110,7 @@ class TableImport(unittest.TestCase):
 
     def test_catch_up_reads_local_times_and_numbers(self):
         self.onboard()
-        paper = self.write("paper.csv", "What;Report;Order;Operation;Batch;Quantity;Scrap;Unit;Final;Reason;occurred_at\n"
+        paper = self.write("paper.csv", "What;Report;Order;Operation;Batch;Quantity;Scrap;Unit;Final;Reason;Occurred At\n"
                            "Confirmation;C-1;1000042;0010;;1,500;0,25;EA;FALSE;;03.12.2025 08:00\n"
                            "Hold;H-1;1000042;;HSG-0001;;;;;Gehäuse;2025-07-03 08:00\n", "cp1252")
         report = self.cli("catch-up", self.plant, paper, code=1)

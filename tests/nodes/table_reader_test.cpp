@@ -97,6 +97,9 @@ BOOST_AUTO_TEST_CASE(a_number_is_read_as_meant_or_rejected) {
       {"1'234", "1234", "1234", "1234", "1234"},
       {"0012-", "-12", "-12", "-12", "-12"},
       {"12.05.2026", no, no, no, no},
+      {"1.200E+03", "1200", no, "1200", "1200"},
+      {"5e-05", "0.00005", "0.00005", "0.00005", "0.00005"},
+      {"5EA", no, no, no, no},
       {"1 2", no, no, no, no},
       {"-1-", no, no, no, no},
       {"-", no, no, no, no},
@@ -116,6 +119,8 @@ BOOST_AUTO_TEST_CASE(times_are_local_across_clock_changes) {
                                     {"2026-10-25 02:30", "time.range"},
                                     {"2026-03-29 02:30", "time.range"},
                                     {"03/04/2030", "time.syntax"},
+                                    {"24-OCT-2030", "2030-10-23T22:00:00Z"},
+                                    {"24-OCT-30", "time.syntax"},
                                     {"24.12.30", "time.syntax"},
                                     {"30.02.2030", "time.syntax"},
                                     {"2026-12-03 08:00 PM", "time.syntax"}})
