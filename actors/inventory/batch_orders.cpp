@@ -267,12 +267,18 @@ static lot::Recognition recognition_of(const lot::ProduceT& c, lot::StockType st
   return nobody_decides ? lot::Recognition::production_report : c.recognised_at;
 }
 
+/// Defining the material does not change this lot, so nothing else would retry the report.
+static made park_until_defined(step& s, const std::string& material) {
+  constexpr std::string_view retry_parked = "~parked";  // the cell's timer for parked facts
+  s.d.timer(retry_parked, s.ctx.now().plus_ms(s.ctx.reposting() ? 15'000 : 2'000));
+  return s.park(lot::Refusal::material_unknown,
+                "Material " + material + " is not defined at this plant.");
+}
+
 made produce(step& s, const lot::ProduceT& c) {
   if (s.ctx.has_row("movements", posting_key("produce", c.order, c.report))) return s.done();
   const auto* known = s.ctx.look_up<material>(c.material);
-  if (!known)
-    return s.park(lot::Refusal::material_unknown,
-                  "Material " + c.material + " is not defined at this plant.");
+  if (!known) return park_until_defined(s, c.material);
   if (!s.next.material.empty() && s.next.material != c.material)
     return s.park(lot::Refusal::material_mismatch,
                   "This lot is of material " + s.next.material + '.');

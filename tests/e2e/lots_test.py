@@ -131,7 +131,7 @@ class Lots(unittest.TestCase):
         self.receive(1, receipt="1", supplier="S1", supplier_lot=" A\u00a0")
         self.receive(1, receipt="2", supplier="S2", supplier_lot="B")
         self.assertEqual(self.state()["supplier_lot"], "A")
-        rows = self.cluster.items(f"/v1/plants/{self.plant}/batches/L/supplier_lots?limit=9")
+        rows = self.cluster.items(f"/v1/plants/{self.plant}/batches/L/supplier-lots?limit=9")
         self.assertEqual([one["row"] for one in rows], [{"supplier": "S2", "supplier_lot": "B"}])
         self.receive(1, receipt="2", supplier="S2", supplier_lot="B")
         for change in ({"expires": day(9)}, {"supplier": "S1"}, {"supplier_lot": "A"}, {"location": "X"}):
@@ -170,8 +170,15 @@ class Lots(unittest.TestCase):
         self.produce("O", "F")
         self.send("mes", "orders/O/reverse-production", report="F", reason="typo")
         self.produce("O", "F", "again")
-        path = f"/v1/plants/{self.plant}/batches/L/genealogy_down?limit=99"
+        path = f"/v1/plants/{self.plant}/batches/L/genealogy-down?limit=99"
         eventually("7 links", lambda: sum("removed_at" not in one["row"] for one in self.cluster.items(path)) == 7)
+
+    def test_production_posts_when_its_material_is_defined(self):
+        self.send("erp", "orders/O/create", material="LATE", **each(1))
+        self.cluster.command("erp", self.plant, "orders/O/release")
+        self.send("mes", "orders/O/report-production", report="F", batch="F", code="batch.material_unknown", **each(1))
+        self.send("erp", "materials/LATE/define", revision="A", base_unit="EA")
+        self.expect("batches/F", "allocatable", "1")
 
     def test_six_issues_of_two_empty_a_dozen(self):
         self.receive(12, "DOZEN")

@@ -439,6 +439,8 @@ BOOST_AUTO_TEST_CASE(in_the_erp_a_disposition_comes_from_blocked_stock) {
   posting.to = blocked;
   posting.reference = "posting/M-1";
   posting.at = g.now();
+  posting.erp_batch = "HSG-1";
+  posting.posting_date = g.now().to_string().substr(0, 10);
   g.then_delivered(System::erp, "usage/HSG-1", posting);
 }
 

@@ -402,8 +402,9 @@ BOOST_AUTO_TEST_CASE(held_stock_is_linked_at_once_stays_unposted_and_quality_is_
       .then_event_names({"OutputLinked", "HeldStockUsed"})
       .then_effects({"tell batch/PMP-1", "tell hold/H-1", "tell batch/PMP-1"})
       .then_sent<lot_kind>("PMP-1",
-                           [] {
+                           [&] {
                              auto i = inherit("H-1", "HSG-1");
+                             i.token = g.sent<actors::hold, hold::ExtendT>()->work.at(0).tokens;
                              i.placed_by = "dev-mes";
                              return i;
                            }())

@@ -202,7 +202,7 @@ BOOST_AUTO_TEST_CASE(every_quality_by_every_command) {
 
       // Facts: nothing of them is lost. What cannot be posted waits with its reason.
       {Command::Consume, by_order(fill<ConsumeT>()),
-       cells("!not_released !not_released = = !held !held !held =")},
+       cells("!not_released !not_released = = !held !held !held !expired")},
       {Command::ReverseConsume, by_order(fill<ReverseConsumeT>()), cells("=")},
       {Command::Produce, by_order(fill<ProduceT>()), cells("=")},
       {Command::ReverseProduce, by_order(fill<ReverseProduceT>()), cells("=")},

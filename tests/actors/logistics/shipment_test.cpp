@@ -314,3 +314,29 @@ BOOST_AUTO_TEST_CASE(every_command_in_every_life) {
              {"planned", "planned", "planned", "shipped", "cancelled"}}};
   t.check(goods::EnumValuesCommand());
 }
+
+BOOST_AUTO_TEST_CASE(the_limit_of_allocations_is_a_clear_rejection) {
+  auto two_items = plan();
+  two_items.items.push_back(two_items.items[0]);
+  two_items.items[1].item = "20";
+  given<shipment_kind> g;
+  g.when(two_items, System::wms);
+  goods::AllocationRequestedT requested;
+  requested.item = "20";
+  for (int n = 1; n < 10'000; ++n) g.and_event(requested);
+  g.when(allocate(1), System::wms).then_pending();
+  g.when(allocate(1, "B-2"), System::wms).then_refused("shipment.too_many");
+}
+
+BOOST_AUTO_TEST_CASE(a_partial_grant_in_the_lots_unit_counts_in_the_items_unit) {
+  lot::AllocatedT granted;
+  granted.quantity = ea(20);
+  granted.requested = std::make_unique<decimal>(ea(50));
+  granted.unit = "KGM";
+  planned()
+      .when(allocate(5), System::wms)
+      .when_granted<actors::batch>("batch/B-1", tag("allocate"), granted)
+      .then_state([](const goods::StateT& s) {
+        BOOST_CHECK(s.items[0].allocations.at(0).quantity == ea(2));
+      });
+}
