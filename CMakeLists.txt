@@ -16,10 +16,10 @@ if(CCACHE)
   set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_DEPEND=1 "${CCACHE}")
   add_compile_options("$<$<COMPILE_LANG_AND_ID:CXX,Clang>:SHELL:-Xclang -fno-pch-timestamp>")
 endif()
-find_program(MOLD mold)
-if(MOLD)
-  # Debian 12's mold now and then lays RELRO out so that the loader cannot protect it, and refuses the program.
-  add_link_options(-fuse-ld=mold -Wl,-z,norelro)
+# Not mold: Debian 12's version sometimes hangs, and sometimes lays out RELRO so that the loader refuses the program.
+find_program(LLD ld.lld)
+if(LLD)
+  add_link_options(-fuse-ld=lld)
 endif()
 
 find_package(Threads REQUIRED)
