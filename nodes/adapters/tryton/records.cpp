@@ -214,7 +214,6 @@ class record_mapper {
     }
     auto& adjust = add("batch", lot.id, "adjust-stock", std::move(body));
     adjust.wait_on = {"batch.short_stock"};
-    adjust.duplicate_on = {"request.key_reused"};  // a replay may choose another stock line
   }
 
   /// A shipment, unlike an adjustment, lets a later recall name the customer.

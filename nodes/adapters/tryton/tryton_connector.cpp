@@ -98,6 +98,10 @@ class tryton_output : public blocking_output {
 
   /// The calls depend on what Tryton has, so this shows the delivery that they would carry out.
   result<mapped_request> preview(const attempt& a) const override {
+    // Generation 0 marks the made-up hold of `endpoint test`, which would pass without any effect.
+    if (a.reference.starts_with("msg_" + a.plant + "_0_"))
+      return error{"mapping.no_delivery",
+                   "Tryton follows real holds only. Place and release a hold on a test lot."};
     const auto routed = route(a);
     if (!routed) return routed.error();
     mapped_request request;

@@ -1,0 +1,76 @@
+"""The connector contract against the real Tryton server."""
+
+import json
+import re
+import sys
+import unittest
+
+from connector_contract import FaultProxy, InputContract, OutputContract
+from millrace_cluster import ROOT, eventually
+
+sys.path.insert(0, str(ROOT / "nodes/demo/tryton"))
+from pump_company import Company  # noqa: E402
+from tryton_server import DATABASE, PASSWORD, Server, installed  # noqa: E402
+
+
+class ReplayingProxy(FaultProxy):
+    """Tryton only has a record's latest version, so older ones are added to a poll's response."""
+
+    def __init__(self, target):
+        self.products, self.replays = {}, []
+        super().__init__(target, lambda request: request.json["method"] == "model.stock.move.do")
+
+    def forward(self, request):
+        response = super().forward(request)
+        if not response or response[0] != 200 or b"boms.bom" not in request.body:
+            return response
+        body = json.loads(response[1])
+        rows = body.get("result", [])
+        self.products.update({(row["code"], row["name"]): row for row in rows})
+        while self.replays:
+            rows.append(self.replays.pop())
+        return 200, body, response[2]
+
+
+class Tryton(OutputContract, InputContract, unittest.TestCase):
+    env = {"MILLRACE_SECRET_TRYTON": PASSWORD}
+
+    @classmethod
+    def connect(cls):
+        server = Server(cls.cluster.directory)
+        cls.addClassCleanup(server.close)
+        cls.erp = Company(server)
+        cls.proxy = cls.enterClassContext(ReplayingProxy(server.url))
+        cls.add_endpoint("tryton", url=cls.proxy.url, database=DATABASE, username="millrace", password="tryton",
+                         timeout_ms="5000", poll_interval_ms="1000", overlap_s="15")
+
+    def prepare(self, name):
+        lot = self.erp.clerk.create("stock.lot", number=name, product=self.erp.products["PUMP"]["product"])
+        self.erp.move("PUMP", lot, 10, "SUP", "STO")
+        eventually("the lot arrives", lambda: self.cluster.state(self.plant, f"batches/{name}").get("stock"))
+
+    def bookings(self, name):
+        return len(self.erp.moves(["lot.number", "=", name], ["to_location.code", "=", "HOLD"]))
+
+    def send(self, name, version):
+        current = self.version(name) or 0
+        if version > current:
+            if name not in self.erp.products:
+                self.erp.add_product(name, "u")
+            template = self.erp.admin.call("product.template.search", [["code", "=", name]])
+            self.erp.admin.call("product.template.write", template, {"name": str(version)})
+            return
+        older = re.sub(r'"year": \d+', '"year": 2001', json.dumps(self.proxy.products[name, str(current)] | {"name": str(version)}))
+        self.proxy.replays.append(self.proxy.products.get((name, str(version)), json.loads(older)))
+        eventually("the old version is polled", lambda: not self.proxy.replays)
+
+    def version(self, name):
+        description = self.cluster.state(self.plant, f"materials/{name}").get("description", "")
+        return int(description) if description.isdigit() else None
+
+
+if __name__ == "__main__":
+    if not installed():
+        print("skipped: Tryton is not installed (./mill setup test)")
+        sys.exit(77)
+    unittest.main()
