@@ -123,10 +123,12 @@ rows changed_productions(session& s, const sweep_window& window) {
                  s.site().unit_field + ".symbol" + with_stamps(""),
              window.limit);
   if (productions.empty()) return productions;
+  // "not where" becomes NOT IN, which matches nothing if its subquery returns a NULL.
+  const auto posted =
+      list(is("state", "done"), list("production_input", "in", ids_of(productions)));
   const auto plans =
       s.all("production",
-            list(list("id", "in", ids_of(productions)),
-                 list("inputs", "not where", list(is("state", "done")))),
+            list(list("id", "in", ids_of(productions)), list("inputs", "not where", posted)),
             "id" + with_stamps("inputs.", {"state", "internal_quantity", "product.code",
                                            "product.default_uom.symbol"}));
   for (auto& production : productions) {
@@ -180,8 +182,9 @@ result<input_page> change_feed::poll(session& s, const std::string& cursor) {
     for (auto& row : found) {
       const auto key = record_key(name, row);
       const auto version = latest_stamp(row);
-      if (const auto at = timestamp::parse(version); at && at->micros() >= next)
-        offered_[key] = at->micros();
+      // The first sweep reads all history, of which only the end will be read again.
+      if (const auto at = timestamp::parse(version); since != 0 || (at && at->micros() >= next))
+        offered_[key] = s.server_time().micros();
       row.set("model", name);
       row.set("version", version);
       page.records.push_back({key, row.dump(), reference_to(name, id_of(row))});

@@ -20,7 +20,7 @@ class change_feed {
   void acknowledge() { seen_.merge(offered_); }
 
  private:
-  std::map<std::string, std::int64_t> seen_;     // record key -> its time stamp, in microseconds
+  std::map<std::string, std::int64_t> seen_;     // record key -> when it was read, in microseconds
   std::map<std::string, std::int64_t> offered_;  // the same for the last page
 };
 

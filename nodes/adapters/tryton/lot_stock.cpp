@@ -34,7 +34,7 @@ void wait_for_stock(session& s, const std::string& what, decimal available, deci
 }
 
 stock_place source_without_lot(session& s, const json_value& product, decimal quantity) {
-  if (!field(product, "consumable").truth())
+  if (!flag_of(product, "consumable"))
     for (const auto& row : s.all("product.product", list(is("id", id_of(product))), "quantity",
                                  dict({{"locations", list(s.site().warehouse)}})))
       if (s.quantity(row) < quantity)

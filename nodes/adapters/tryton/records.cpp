@@ -157,7 +157,7 @@ class record_mapper {
                       {"batch_managed", !field(row_, "lot_required").items().empty()},
                       {"conversions", conversions}});
     for (const auto& link : field(row_, "boms.").items())
-      if (field(link, "bom.active").truth() && !body.has("components"))
+      if (flag_of(link, "bom.active") && !body.has("components"))
         add_bom(body, field(link, "bom."), base_unit);
     add("material", code, "define", body);
   }

@@ -31,6 +31,10 @@ template <class... Items>
 [[nodiscard]] inline std::int64_t id_of(const json_value& row, std::string_view path = "id") {
   return field(row, path).integer();
 }
+/// On SQLite, Tryton returns booleans as 0 and 1.
+[[nodiscard]] inline bool flag_of(const json_value& row, std::string_view path) {
+  return field(row, path).truth() || field(row, path).integer() != 0;
+}
 [[nodiscard]] json_value ids_of(const rows& records);
 /// The value of a Reference field: "stock.move,12".
 [[nodiscard]] std::string reference_to(std::string_view model, std::int64_t id);

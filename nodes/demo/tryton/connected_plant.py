@@ -96,7 +96,8 @@ class Plant:
 
     def diagnosis(self) -> str:
         paths = (f"/v1/endpoints?plant={PLANT}", f"/v1/plants/{PLANT}/endpoints")
-        return "\n".join(map(str, [*map(self.cluster.get, paths), *self.problems(), self.server.log.read_text()[-2000:]]))
+        log = [line for line in self.server.log.read_text().splitlines() if " INFO " not in line]
+        return "\n".join(map(str, [*map(self.cluster.get, paths), *self.problems(), *log[-30:]]))
 
 
 @contextlib.contextmanager
