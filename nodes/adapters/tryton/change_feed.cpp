@@ -119,7 +119,7 @@ rows changed_productions(session& s, const sweep_window& window) {
       s.page("production",
              list(is("company", s.site().company), is("warehouse", s.site().warehouse),
                   list("state", "!=", "request"), window.changed({"", "inputs."})),
-             "number state product.code quantity planned_date planned_start_date write_uid " +
+             "number state product.code quantity planned_date planned_start_date " +
                  s.site().unit_field + ".symbol" + with_stamps(""),
              window.limit);
   if (productions.empty()) return productions;
@@ -132,7 +132,6 @@ rows changed_productions(session& s, const sweep_window& window) {
             "id" + with_stamps("inputs.", {"state", "internal_quantity", "product.code",
                                            "product.default_uom.symbol"}));
   for (auto& production : productions) {
-    production.set("own", id_of(production, "write_uid") == s.site().user);
     for (const auto& plan : plans)
       if (id_of(plan) == id_of(production)) production.set("inputs.", field(plan, "inputs."));
   }

@@ -269,8 +269,6 @@ class record_mapper {
   void end_order(const std::string& id, const std::string& life, bool cancelled) {
     if (life != "created" && !life.ends_with("released"))
       return decline(action::filter, "The production has ended and has no open order.");
-    if (!cancelled && field(row_, "own").truth())
-      return decline(action::filter, "Millrace finished this production.");
     add("order", id, cancelled || life == "created" ? "cancel" : "complete-technically",
         dict({{"reason", cancelled ? "Cancelled in Tryton" : "Finished in Tryton"}}))
         .wait_on = {"order.answer_pending"};

@@ -155,6 +155,12 @@ void session::fail_with(const json_value& reported) {
     fail(fault::server, "Tryton failed: " + type);
 }
 
+void session::confirm_warning(const std::string& name) {
+  create("res.user.warning", dict({{"user", site_.user}, {"name", name}, {"always", true}}));
+  // Releases that reserve this table for administrators have a method for other users.
+  if (take_rejection()) call("res.user.warning.skip", list(name, true));
+}
+
 json_value session::call(std::string_view method, json_value params, json_value context) {
   if (site_.company != 0) context.set("company", site_.company);
   context.set("language", "en");  // unit symbols are translated
@@ -164,10 +170,8 @@ json_value session::call(std::string_view method, json_value params, json_value 
     if (authorization_.empty()) log_in();
     const auto response = post(database_path_, "model." + std::string(method), params);
     if (response.has("result")) return field(response, "result");
-    if (text_at(response, "/error/0") == "UserWarning" && method != "res.user.warning.create")
-      create("res.user.warning", dict({{"user", site_.user},
-                                       {"name", text_at(response, "/error/1/0")},
-                                       {"always", true}}));
+    if (text_at(response, "/error/0") == "UserWarning" && !method.starts_with("res.user."))
+      confirm_warning(text_at(response, "/error/1/0"));
     else if (!response.is_null())
       fail_with(field(response, "error"));
   }

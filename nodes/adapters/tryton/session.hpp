@@ -87,6 +87,7 @@ class session {
   json_value post(const std::string& path, const std::string& method, const json_value& params);
   void log_in();
   void resolve_site();
+  void confirm_warning(const std::string& name);
   void fail_with(const json_value& reported);
 
   endpoint_context endpoint_;

@@ -78,6 +78,7 @@ def hold_and_ship(plant: Plant, mes: Mes) -> None:
 
 
 def audit(plant: Plant, production: int) -> None:
+    plant.wait_for("batches/OIL-1", allocatable="17.6")  # the unused reservation is free again
     expect("stock differences", plant.differences(), [])
     made = [("HSG-1", 10, "STO", "PROD"), ("OIL-1", 2.4, "STO", "PROD"), ("PMP-1", 10, "PROD", "STO")]
     held = [("PMP-1", 10.0, "STO", "HOLD"), ("PMP-1", 10.0, "HOLD", "STO")]

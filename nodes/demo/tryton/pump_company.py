@@ -98,7 +98,8 @@ class Company:
                       for move in found)
 
     def posted_by_millrace(self) -> list[tuple[str, float, str, str]]:
-        return self.moves(["create_uid.login", "=", "millrace"])
+        """Without picking moves, which Tryton re-creates in the name of the user who puts a shipment back."""
+        return self.moves(["create_uid.login", "=", "millrace"], ["shipment", "=", None])
 
     def notes(self, production: int) -> list[str]:
         return [note["message"] for note in self.clerk.search("ir.note", [["resource", "=", f"production,{production}"]], "message")]
