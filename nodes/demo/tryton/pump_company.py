@@ -6,6 +6,7 @@ from tryton_server import PASSWORD, Server, User
 
 PRICE = {"__class__": "Decimal", "decimal": "10"}
 BOM = {"HOUSING": 1, "OIL": 0.25}
+GROUPS = {"clerk": ["Stock", "Production"], "millrace": ["Stock", "Production", "Stock Force Expiration"]}
 
 
 class Company:
@@ -17,8 +18,8 @@ class Company:
         employer = {"companies": [["add", [company]]], "company": company}
         admin.call("res.user.write", [admin.id], employer)
         admin.company = company
-        for login, extra in {"clerk": [], "millrace": ["Stock Force Expiration"]}.items():
-            groups = admin.call("res.group.search", [["name", "in", ["Stock", "Production", *extra]]])
+        for login, names in GROUPS.items():
+            groups = admin.call("res.group.search", [["name", "in", names]])
             admin.create("res.user", name=login, login=login, password=PASSWORD, groups=[["add", groups]], **employer)
         self.clerk = User(server, "clerk", company)
         self.locations = {row["code"] or row["type"]: row["id"] for row in admin.search("stock.location", [], "code type")}
