@@ -70,6 +70,10 @@ class Input(unittest.TestCase):
         headers = {"X-Signature": "sha256=" + hmac.digest(SECRET.encode(), body.encode(), "sha256").hex()}
         self.assertEqual((self.push(body + " ", headers), self.push(body, headers)), (401, ["committed"]))
 
+    def test_credentials_are_refused_in_journaled_headers(self):
+        with Stub() as stub, self.assertRaisesRegex(AssertionError, "secret_headers"):
+            self.connect(url=stub.url, headers=["Authorization: Bearer x"])
+
     def test_page_numbers(self):
         self.poll(lambda query: (200, ORDERS[2 * int(query.get("page", 1)) - 2:][:2]), next_path="/?page={/page}")
         self.assert_all_read()
