@@ -21,7 +21,7 @@ REPORT = {"kind": "confirmation", "report": "C-1"}
 
 
 def endpoint(mapping="erp_simulator", **settings):
-    """In the settings, {url} and {port} are the test's stub and {pem} is a key with its certificate."""
+    """In the settings, {url} and {port} are the test's stub, {pem} a key with its certificate, {secret} a password file."""
 
     def decorate(test):
         test.settings = {"system": "erp", "url": "{url}", "mapping": f"{ROOT}/config/mappings/{mapping}.json"} | settings
@@ -40,12 +40,15 @@ class Outcomes(unittest.TestCase):
         cls.pem = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory())) / "both.pem"
         command = "openssl req -x509 -newkey ed25519 -nodes -subj /CN=test -addext subjectAltName=IP:127.0.0.1 -keyout -"
         cls.pem.write_bytes(subprocess.run(command.split(), check=True, capture_output=True).stdout)
+        secret = cls.pem.with_name("secret")
+        secret.touch(0o600)
+        secret.write_text("p:w\n")
         cls.plants, toml = {}, ""
         for number, name in enumerate(unittest.defaultTestLoader.getTestCaseNames(cls)):
             erp, settings = cls.enterClassContext(Erp()), {"plant": f"p{number}"} | getattr(cls, name).settings
             cls.plants[name] = settings["plant"], erp
             lines = "".join(f"{key} = {json.dumps(value)}\n" for key, value in settings.items())
-            toml += "[[endpoints]]\n" + lines.format(url=erp.url, port=erp.server.server_port, pem=cls.pem)
+            toml += "[[endpoints]]\n" + lines.format(url=erp.url, port=erp.server.server_port, pem=cls.pem, secret=secret)
         cls.cluster = cls.enterClassContext(Cluster(settings=toml))
 
     def setUp(self):
@@ -226,7 +229,7 @@ class Outcomes(unittest.TestCase):
         eventually("all are booked", lambda: self.outbox("acknowledged") == 4)
         self.assertGreater(time.monotonic() - start, 1.3)
 
-    @endpoint(plant="a.b", url="{url}/base/?sap-client=100", quote_idempotency_key=True, username="mill", password="p:w")
+    @endpoint(plant="a.b", url="{url}/base/?sap-client=100", quote_idempotency_key=True, username="mill", password_file="{secret}")
     def test_query_ids_and_basic_authentication(self):
         self.confirm()
         self.until("posted")
@@ -235,11 +238,11 @@ class Outcomes(unittest.TestCase):
         self.assertEqual((request.headers["webhook-id"], self.keys()), ("msg_a%2Eb_1_1", ['"msg_a.b_1_1"']))
         self.assertEqual(request.headers["authorization"], basic("mill:p:w"))
 
-    @endpoint(token_url="{url}/token", client_id="mill", client_secret="s", csrf_path="/csrf")
+    @endpoint(token_url="{url}/token", client_id="mill", client_secret_file="{secret}", csrf_path="/csrf")
     def test_oauth2_and_csrf_tokens_are_reused_and_renewed(self):
         def respond(request):
             if request.path == "/token":
-                valid = (request.headers["authorization"], request.body) == (basic("mill:s"), b"grant_type=client_credentials")
+                valid = (request.headers["authorization"], request.body) == (basic("mill:p%3Aw"), b"grant_type=client_credentials")
                 return (200, {"access_token": token, "expires_in": 3600}) if valid else (401, {})
             if request.headers["authorization"] != f"Bearer {token}":
                 return 401, {}
@@ -253,12 +256,12 @@ class Outcomes(unittest.TestCase):
             self.until("posted", order)
         self.assertEqual(([request.path for request in self.erp.requests].count("/token"), self.outbox("failures")), (2, 0))
 
-    @endpoint(proxy="{url}", proxy_username="u", proxy_password="p")
+    @endpoint(proxy="{url}", proxy_username="u", proxy_password_file="{secret}")
     def test_forward_proxy(self):
         self.confirm()
         self.until("posted")
         request = self.erp.requests[0]
-        self.assertEqual((request.path, request.headers["proxy-authorization"]), (f"{self.erp.url}/api/confirmations", basic("u:p")))
+        self.assertEqual((request.path, request.headers["proxy-authorization"]), (f"{self.erp.url}/api/confirmations", basic("u:p:w")))
 
     @endpoint(url="https://127.0.0.1:{port}", ca_file="{pem}", client_cert_file="{pem}", client_key_file="{pem}")
     def test_client_certificate(self):
@@ -269,9 +272,14 @@ class Outcomes(unittest.TestCase):
         self.confirm()
         self.assertEqual(self.until("posted")["document"], "D-1")
 
+    @endpoint(system="wms")
+    def test_report_says_that_no_erp_was_notified(self):
+        self.confirm()
+        self.assertIn("none was notified", json.dumps(self.cluster.get(f"/v1/plants/{self.plant}/orders/1/confirmations")))
+
     @endpoint("chat_webhook", system="ops", url="{url}/T/B/X?sig=hidden")
     def test_chat_gets_escaped_text_at_the_exact_url(self):
-        self.erp.respond = lambda _: None if len(self.erp.requests) == 1 else (200, "ok")
+        self.erp.respond = lambda request: (500, f"Cannot POST {request.path}") if len(self.erp.requests) == 1 else (200, "ok")
         self.must("qms", "nonconformances/N/raise", {"title": "gap <0.2 mm & burr >1 mm <!channel>"})
         eventually("the alert is sent again", lambda: len(self.erp.requests) == 2)
         self.assertEqual(self.erp.requests[1].path, "/T/B/X?sig=hidden")

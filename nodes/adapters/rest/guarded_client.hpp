@@ -24,6 +24,8 @@ struct http_outcome : http_answer {
   [[nodiscard]] bool ok() const { return status >= 200 && status < 300; }
 };
 
+/// True for Authorization, Cookie, X-Api-Key and similar names.
+[[nodiscard]] bool is_credential_header(std::string_view name);
 /// Accepts http and https without user, password or fragment. Error: config.invalid.
 [[nodiscard]] result<void> check_http_url(const std::string& url);
 /// "https://host:port" of a valid URL.

@@ -5,6 +5,41 @@
 #include "nodes/adapters/rest/guarded_client.hpp"
 
 namespace millrace {
+namespace {
+
+/// Error responses often echo the request, and their text ends up in logs and dead letters. In a
+/// 2xx only long values are replaced, which cannot be mistaken for data.
+void hide_echoed_secrets(http_outcome& response, const http_request& request,
+                         const http_access& access) {
+  if (response.ok() && request.method == "GET") return;
+  const auto hide = [&, size_min = response.ok() ? 20u : 6u](std::string_view secret) {
+    constexpr std::string_view mark = "[secret]";
+    if (secret.size() < size_min) return;
+    for (std::size_t at = 0; (at = response.body.find(secret, at)) != std::string::npos;
+         at += mark.size())
+      response.body.replace(at, secret.size(), mark);
+  };
+  for (const auto& [name, value] : request.headers)
+    if (is_credential_header(name)) hide(std::string_view(value).substr(value.rfind(' ') + 1));
+  hide(access.password);
+  hide(access.client_secret);
+  if (response.ok()) return;
+  const std::string_view url = request.url;
+  for (auto at = url.find('?'); at != std::string_view::npos; at = url.find('&', at + 1))
+    hide(url.substr(at + 1, url.find('&', at + 1) - at - 1));
+}
+
+}  // namespace
+
+bool is_credential_header(std::string_view name) {
+  const auto ends_it = [name](std::string_view suffix) {
+    return name.size() >= suffix.size() && curl_strnequal(name.data() + name.size() - suffix.size(),
+                                                          suffix.data(), suffix.size()) != 0;
+  };
+  return !ends_it("idempotency-key") &&
+         std::ranges::any_of(std::array{"authorization", "cookie", "key", "token", "secret"},
+                             ends_it);
+}
 
 guarded_transfer::guarded_transfer(CURL* easy, const guarded_client& client, http_request request,
                                    std::size_t response_bytes_max)
@@ -110,6 +145,7 @@ http_outcome guarded_transfer::finish(CURLcode how) {
     return std::move(outcome_);
   }
   curl_easy_getinfo(easy_, CURLINFO_RESPONSE_CODE, &outcome_.status);
+  hide_echoed_secrets(outcome_, request_, client_.access_);
   curl_off_t retry_after = 0;
   curl_easy_getinfo(easy_, CURLINFO_RETRY_AFTER, &retry_after);
   outcome_.retry_after_s = retry_after;

@@ -57,13 +57,6 @@ std::string rest_url_of(const setting_values& values) {
   return values.text(values.has("secret_url") ? "secret_url" : "url");
 }
 
-bool holds_credentials(std::string_view header) {
-  const auto name = fold_case(trim_blanks(header));
-  for (const auto* suffix : {"authorization", "cookie", "api-key", "apikey", "token", "secret"})
-    if (name.ends_with(suffix)) return true;
-  return false;
-}
-
 directions rest_directions(const setting_values& values) {
   const auto file = json_value::parse(values.text("mapping"));
   const bool in = file && file->has("inbound");
@@ -88,7 +81,7 @@ result<checked_endpoint> rest_endpoint_of(const endpoint_context& context) {
       const auto colon = line.find(':');
       if (colon == std::string::npos)
         return error{"config.invalid", "Each of " + name + " must have the form Name: value."};
-      if (name == "headers" && holds_credentials(line.substr(0, colon)))
+      if (name == "headers" && is_credential_header(trim_blanks(line.substr(0, colon))))
         return error{"config.invalid", "Put " + line.substr(0, colon) +
                                            " in secret_headers: headers is stored in the journal."};
       out.headers.emplace_back(line.substr(0, colon), trim_blanks(line.substr(colon + 1)));
