@@ -144,7 +144,9 @@ class backflush_page {
     if (last != nullptr && in_lot(*last, left, true) == left) {
       take(line, *last, left);
     } else if (paged_) {
-      search_lot(d_, state_, movement(line, left), ctx_);
+      auto m = movement(line, left);
+      m.known = static_cast<std::uint32_t>(state_.set_aside.size());  // until it has a lot
+      search_lot(d_, state_, std::move(m), ctx_);
       ++steps_;
     } else {
       consume(d_, state_, movement(line, left), ctx_);

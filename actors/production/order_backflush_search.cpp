@@ -132,6 +132,11 @@ made on_lots_found(const po::StateT& state, std::string_view subject, const answ
   const auto m = movement_of(ctx, po::ReportKind::consumption, s.report);
   if (!m || !awaits_lot(*m)) return d;
   const auto& component = *component_for(state, *m);
+  // A change of the order may have reserved the stock since the search started.
+  for (auto i = m->known; i < state.set_aside.size(); ++i)
+    if (const auto& entry = state.set_aside[i];
+        entry.line == m->line && entry.quantity.is_positive())
+      return post_from(state, *m, entry.batch, std::min(entry.quantity, m->quantity), ctx);
   auto ids = a.found;
   if (!s.best.empty()) ids.emplace_back(s.best);
   const auto offers = ranked_offers(ctx, ids);

@@ -254,6 +254,7 @@ result<void> assigned(po::StateT& state, const po::MovementAssignedT& e, evoluti
   if (!before) return missing("an assigned movement");
   if (auto* component = before->backflush ? component_of(state, *before) : nullptr)
     component->backflushed += e.movement->quantity - before->quantity;
+  if (before->backflush) use_set_aside(state, *e.movement);
   store_open(state, *e.movement, evo);
   return {};
 }
