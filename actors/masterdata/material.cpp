@@ -185,13 +185,14 @@ made withdraw_plan(const StateT& state, const WithdrawInspectionPlanT& c) {
   return d;
 }
 
-made set_conversions(const SetConversionsT& c, context& ctx) {
+made set_conversions(const StateT& state, const SetConversionsT& c, context& ctx) {
   if (auto no = materials::foreign_write(ctx, "conversions")) return std::move(*no);
   if (auto bad = check_conversions(c.conversions)) return std::move(*bad);
   made d;
   ConversionsSetT event;
   event.conversions = c.conversions;
   d.emit(std::move(event));
+  tell_waiters(d, state, {}, "conversions");
   return d;
 }
 
@@ -294,7 +295,7 @@ std::optional<made> decide_on_master(const StateT& state, const CommandUnion& co
     case Command::WithdrawInspectionPlan:
       return withdraw_plan(state, *command.AsWithdrawInspectionPlan());
     case Command::SetConversions:
-      return set_conversions(*command.AsSetConversions(), ctx);
+      return set_conversions(state, *command.AsSetConversions(), ctx);
     case Command::RetireRevision:
       return retire_revision(state, *command.AsRetireRevision(), ctx);
     case Command::MarkObsolete:

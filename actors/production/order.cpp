@@ -10,6 +10,7 @@
 #include "actors/production/order_lots.hpp"
 #include "actors/production/order_parts.hpp"
 #include "actors/production/production_confirmation.hpp"
+#include "cluster/feature_level.hpp"
 
 namespace millrace::actors {
 
@@ -144,6 +145,10 @@ po::PostingStatus post_to_erp(made& d, const po::StateT& state, context& ctx,
   post.posting = std::make_unique<millrace::production_confirmation::PostingT>(std::move(posting));
   d.tell<millrace::production_confirmation::schema>(ctx.id(), post, Lane::confirmation);
   return status;
+}
+
+bool lacks_erp(const context& ctx) {
+  return !ctx.bound(System::erp) && in_force(ctx, feature::connectors);
 }
 
 std::string code_of(po::Refusal why) { return "order." + po::schema::refusal_name(why); }

@@ -100,6 +100,7 @@ bool is_awaited(const po::MovementT& m, const answer& a) {
 made consumed(const po::StateT& state, po::MovementT m, const answer& a, context& ctx) {
   const auto posted = a.event<lot::schema, lot::ConsumedT>();
   po::ComponentConsumedT event;
+  event.not_notified = lacks_erp(ctx);
   event.report = m.report;
   take_posted(event, posted, m, ctx);
   m.posted_quantity = event.quantity;
@@ -125,6 +126,7 @@ made consumed(const po::StateT& state, po::MovementT m, const answer& a, context
 made produced(const po::StateT& state, po::MovementT m, const answer& a, context& ctx) {
   const auto posted = a.event<lot::schema, lot::ProducedT>();
   po::ProductProducedT event;
+  event.not_notified = lacks_erp(ctx);
   event.report = m.report;
   take_posted(event, posted, m, ctx);
   m.posted_quantity = event.quantity;
@@ -209,6 +211,7 @@ made on_reversal(const po::StateT& state, po::ReportKind kind, const po::Movemen
   made d;
   if (a.outcome == engine::Outcome::accepted) {
     po::MovementReversedT event;
+    event.not_notified = lacks_erp(ctx);
     event.kind = kind;
     event.report = m.report;
     event.reason = m.reason;

@@ -183,6 +183,7 @@ made confirm_operation(const po::StateT& state, const po::ConfirmOperationT& c, 
   made d, backflushed;
   event.backflushed = backflush(backflushed, state, event, ctx);
   event.erp_status = po::PostingStatus::posted;
+  event.not_notified = lacks_erp(ctx);
   if (ctx.bound(System::erp)) {
     millrace::production_confirmation::PostingT posting;
     posting.kind = po::ReportKind::confirmation;
@@ -210,6 +211,7 @@ made cancel_confirmation(const po::StateT& state, const po::CancelConfirmationT&
   if (row->cancelled) return d;
   if (auto why = unpostable(state)) return std::move(*why);
   po::ConfirmationCancelledT event;
+  event.not_notified = lacks_erp(ctx);
   event.confirmation = c.confirmation;
   event.reason = c.reason;
   event.confirmed = progress_after(

@@ -32,10 +32,12 @@ void count_posting(po::StateT& state, po::PostingStatus before, po::PostingStatu
   if (is_refused(after)) ++state.postings_refused;
 }
 
-std::unique_ptr<po::ErpT> first_posting(po::StateT& state, po::PostingStatus status,
-                                        timestamp stamp) {
+template <class Event>
+std::unique_ptr<po::ErpT> first_posting(po::StateT& state, const Event& e, timestamp stamp) {
+  const auto status = e.erp_status;
   auto erp = std::make_unique<po::ErpT>();
   erp->status = status;
+  if (e.not_notified) erp->reason = "No ERP is bound to this plant; none was notified.";
   if (status == po::PostingStatus::posted) erp->posted_at = stamp;
   count_posting(state, po::PostingStatus::none, status);
   return erp;
@@ -137,7 +139,7 @@ result<void> confirmed(po::StateT& state, const po::OperationConfirmedT& e, evol
   ++state.confirmations;
   auto row = confirmation_of(e);
   row.received_at = evo.stamp();
-  row.erp = first_posting(state, e.erp_status, evo.stamp());
+  row.erp = first_posting(state, e, evo.stamp());
   evo.put_row("confirmations", e.confirmation, row);
   return {};
 }
@@ -170,7 +172,7 @@ result<void> confirmation_cancelled(po::StateT& state, const po::ConfirmationCan
     state.dispatch = po::Dispatch::running;
   row->cancelled = true;
   row->cancel_reason = e.reason;
-  row->reversal = first_posting(state, e.erp_status, evo.stamp());
+  row->reversal = first_posting(state, e, evo.stamp());
   if (e.erp_status == po::PostingStatus::posted && row->erp)
     row->erp->status = po::PostingStatus::cancelled;
   evo.put_row("confirmations", e.confirmation, *row);
@@ -329,7 +331,7 @@ result<void> consumed(po::StateT& state, const po::ComponentConsumedT& e, evolut
   m->posted_quantity = e.quantity;
   m->planned_quantity = e.planned_quantity;
   m->linked = true;
-  m->erp = first_posting(state, e.erp_status, evo.stamp());
+  m->erp = first_posting(state, e, evo.stamp());
   store(evo, std::move(*m));
   return {};
 }
@@ -354,7 +356,7 @@ result<void> produced(po::StateT& state, const po::ProductProducedT& e, evolutio
   m->posted_quantity = e.quantity;
   m->planned_quantity = e.order_quantity;
   m->linked = true;
-  m->erp = first_posting(state, e.erp_status, evo.stamp());
+  m->erp = first_posting(state, e, evo.stamp());
   store(evo, std::move(*m));
   return {};
 }
@@ -446,7 +448,7 @@ result<void> reversed(po::StateT& state, const po::MovementReversedT& e, evoluti
   }
   m->status = po::MovementStatus::reversed;
   m->reverse_exception.clear();
-  m->reversal = first_posting(state, e.erp_status, evo.stamp());
+  m->reversal = first_posting(state, e, evo.stamp());
   if (e.erp_status == po::PostingStatus::posted && m->erp)
     m->erp->status = po::PostingStatus::cancelled;
   store(evo, std::move(*m));

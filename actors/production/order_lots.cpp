@@ -53,10 +53,14 @@ std::uint32_t output_count(const po::StateT& state) {
 bool lists_outgrown(const po::StateT& state, context& ctx) {
   const auto longest = std::max(state.inputs.size(), state.outputs.size());
   if (state.lists_full || longest == 0 || !in_force(ctx, feature::plant_data)) return false;
-  std::size_t size = 100 * state.outputs.size();
-  for (const auto& one : state.inputs)
+  std::size_t size = 0;  // estimated bytes in the serialized state
+  for (const auto& one : state.outputs) size += 60 + one.batch.size() + one.material.size();
+  for (const auto& one : state.inputs) {
     size += 90 + one.batch.size() + one.material.size() + one.report.size() + one.person.size() +
-            one.output.size() + 30 * (one.serials.size() + one.output_serials.size());
+            one.output.size() + one.operation.size();
+    for (const auto* names : {&one.serials, &one.output_serials})
+      for (const auto& serial : *names) size += 24 + serial.size();
+  }
   if (size >= listed_bytes_max) return true;
   return longest > listed_pages_max && longest >= listed_pages_max * page_size(ctx);
 }

@@ -180,6 +180,8 @@ result<void> evolve_reports(po::StateT& state, const po::schema::event& event, e
 /// has.
 po::PostingStatus post_to_erp(made& d, const po::StateT& state, context& ctx,
                               millrace::production_confirmation::PostingT posting);
+/// Whether a report has to say that no ERP was notified of it.
+[[nodiscard]] bool lacks_erp(const context& ctx);
 /// The child row of a confirmation, without what the platform adds later.
 [[nodiscard]] po::ConfirmationT confirmation_of(const po::OperationConfirmedT& e);
 /// "order.<name>".

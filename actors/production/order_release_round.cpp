@@ -86,12 +86,29 @@ std::vector<pr::CheckT> check_stock(draft& work) {
     const auto number = static_cast<std::uint32_t>(needs.size()) + 1;
     needs.push_back({one.material, one.operation, one.quantity, one.unit, {}, number});
     stock.push_back({one.material, one.operation, one.reserved, {}, one.reason, number});
+    if (one.reserved < one.quantity)
+      explain_unit(stock.back(), work.ctx.look_up<material>(one.material), one.unit);
   }
   if (stock.empty()) return {};
   for (const auto& one : work.state.reservations)
     if (const auto* source = work.ctx.look_up<lot_reference>(one.batch))
       add_suppliers(stock.front().suppliers, *source);  // suppliers are checked for the whole order
   return check_components(needs, stock, suppliers_of(work, stock), rules_of(work.ctx));
+}
+
+/// A material that does not exist cannot notify its waiters, so the release checks sooner at first.
+std::int64_t recheck_delay_ms(draft& work) {
+  const auto is_unknown = [&](const std::string& id) {
+    return work.ctx.look_up<material>(id) == nullptr;
+  };
+  const auto lacks_material = [&](const auto& need) {
+    return need.reserved < need.quantity && is_unknown(need.material);
+  };
+  if (!is_unknown(work.state.order->material) &&
+      std::ranges::none_of(work.state.needs, lacks_material))
+    return recheck_ms;
+  const auto waited_ms = (work.ctx.now().micros() - work.state.requested_at.micros()) / 1'000;
+  return std::clamp<std::int64_t>(waited_ms / 2, 1'000, recheck_ms);
 }
 
 /// An adjustment shows its blockers in the same way, but the order stays released.
@@ -113,7 +130,7 @@ void park(draft& work, std::vector<pr::CheckT> checks) {
   if (!work.state.adjusting) work.emit(std::move(event));
   tell_blocked(work, std::move(blockers));
   await_changes(work);
-  work.d.timer(recheck_timer, work.ctx.now().plus_ms(recheck_ms));
+  work.d.timer(recheck_timer, work.ctx.now().plus_ms(recheck_delay_ms(work)));
 }
 
 void end_adjustment(draft& work) {

@@ -242,6 +242,12 @@ void add_suppliers(std::vector<std::string>& to, const millrace::batch::StateT& 
   to.insert(to.end(), source.other_suppliers.begin(), source.other_suppliers.end());
 }
 
+void explain_unit(component_stock& found, const millrace::material::StateT* item,
+                  const std::string& unit) {
+  if (item != nullptr && !convert(*item, {}, unit, item->base_unit))
+    found.blocked = found.material + " has no conversion from " + unit + " to " + item->base_unit;
+}
+
 CheckT check_hold(const std::string& hold) {
   auto check = check_of("hold", hold);
   fail(check, "order.held", "Hold " + hold + " is open on the order.");

@@ -86,6 +86,10 @@ using work_centers = std::function<const millrace::work_center::StateT*(const st
 /// Appends the suppliers of all receipts into the lot.
 void add_suppliers(std::vector<std::string>& to, const millrace::batch::StateT& source);
 
+/// Names a missing conversion as the reason for a shortage. `item` may be null.
+void explain_unit(component_stock& found, const millrace::material::StateT* item,
+                  const std::string& unit);
+
 /// How many lots a shortage names with the reason why they cannot be used.
 inline constexpr std::size_t blocked_lots_named = 10;
 

@@ -76,6 +76,7 @@ void release_preview::cover(const component_need& need, component_stock& found,
     return taken_before(a.offer, b.offer, selection_);
   });
   const auto* item = from.item ? &*from.item : nullptr;
+  if (choice_ == 0) explain_unit(found, item, need.unit);
   std::size_t named = 0;
   for (auto& one : from.lots) {
     const auto open = need.quantity - found.available;

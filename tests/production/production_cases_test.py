@@ -313,6 +313,17 @@ class Release(unittest.TestCase):
             self.assertEqual(s.lines("consumed", f"Z{n}"), ["2"])
         self.assertEqual(s.consumed("LZ"), ["1"])
 
+    def test_a_release_goes_on_when_its_master_data_arrives(self):
+        s = new_shop()
+        s.release(1, line("K", 1, "LBR"), passes=False)
+        s.define("K", base_unit="KGM")
+        s.receive("L", 1, "K", "KGM")
+        reason = "K has no conversion from LBR to KGM"
+        eventually("the blocker names the unit", lambda: reason in str(s.state("orders/O")["blockers"]))
+        self.assertIn(reason, str(s.send("erp", "orders/O/check-release")))
+        s.send("erp", "materials/K/set-conversions", {"conversions": POUND["conversions"]})
+        becomes(lambda: s.state("orders/O")["life"], "released")
+
     def test_totals_are_rounded_instead_of_increments(self):
         s = new_shop()
         s.define("K", **POUND)
