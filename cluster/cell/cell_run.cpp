@@ -142,6 +142,7 @@ class cell::run {
   void park(asked& a, decided& d);
   void refuse(asked& a, std::string code, std::string detail);
   void refuse(asked& a, decided d);
+  [[nodiscard]] bool failed_twice(asked& a);
   void refuse_poison(asked& a);
   void fail(asked& a, const decided& d, std::string_view why);
   [[nodiscard]] fault& note_fault(hash128 id);
@@ -290,8 +291,7 @@ void cell::run::take(stimulus& s) {
     return refuse(a, "command.precondition",
                   "The actor stands at " + std::to_string(c_.env_->generation()) + '.' +
                       std::to_string(c_.sequence_));
-  if (const auto* known = known_fault(a.id); known && known->times > 1)
-    return refuse(a, known->code, "The decision failed twice: " + known->detail);
+  if (failed_twice(a)) return;
   if (s.source == engine::Source::timer && s.consumed->timer.starts_with('~')) return wake(a);
   if (!allowed(a)) return refuse_poison(a);
   if (s.dry_run) return rehearse(s, a);
@@ -304,6 +304,14 @@ bool cell::run::allowed(const asked& a) {
   if (a.s == nullptr || a.s->keyed || a.s->consumed) return c_.env_->deciding(a.id, c_.local_);
   const auto op = static_cast<std::uint64_t>(a.s->op);
   return c_.env_->deciding({command_fingerprint(c_.local_, a.command, a.body), op + 1}, c_.local_);
+}
+
+/// Refuses the input if so: deciding again would spoil the state again.
+bool cell::run::failed_twice(asked& a) {
+  const auto* known = known_fault(a.id);
+  if (!known || known->times < 2) return false;
+  refuse(a, known->code, "The decision failed twice: " + known->detail);
+  return true;
 }
 
 void cell::run::refuse_poison(asked& a) {
@@ -335,6 +343,7 @@ void cell::run::frame(stimulus& s, asked& a) {
       a.in = timer_input{s.consumed->timer};
       break;
     case engine::Source::delivery:
+      a.from.principal = s.delivery->by;
       a.in = delivered{s.tag,
                        s.system,
                        s.delivery->end,
@@ -831,6 +840,7 @@ void cell::run::take_exception(stimulus& s) {
   a.fact = &kept;
   a.command = kept.command;
   if (s.op == request::exception_op::discard) return discard(a);
+  if (failed_twice(a)) return;
   if (s.op == request::exception_op::retry || s.body.empty()) a.body = kept.body;
   a.in = command_input{a.command, a.body};
   if (s.op == request::exception_op::retry) a.from = sender_of(kept);
@@ -887,12 +897,13 @@ void cell::run::retry_failed(asked& a) {
   finish(a, decide(a));
 }
 
-/// The kind may take back what it did when it parked the fact. It cannot prevent the discard.
+/// The kind may take back what it did when it parked the fact. If that fails, the repeated request
+/// discards the fact without the kind.
 void cell::run::discard(asked& a) {
   context_.references.clear();
   decided d;
-  if (a.command != 0 && c_.kind_->handles_discards() && c_.env_->has_feature(feature::plant_data) &&
-      allowed(a)) {
+  if (a.command != 0 && !known_fault(a.id) && c_.kind_->handles_discards() &&
+      c_.env_->has_feature(feature::plant_data) && allowed(a)) {
     a.in = discard_input{{a.command, a.fact->body}};
     a.from = sender_of(*a.fact);
     d = decide(a);

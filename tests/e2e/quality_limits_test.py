@@ -123,6 +123,14 @@ class Quality(Plant):
         for task in range(1, 8):
             self.expect(f"orders/WIDE-{task}", "type", "rework")
 
+    def test_any_number_of_samples(self):
+        self.inspect("SAMPLED")
+        for n in range(202):
+            self.must("qms", "inspections/SAMPLED/draw-sample", {"sample": f"S{n}"} | each("0.25"))
+        again = self.cluster.command("qms", "hamburg", "inspections/SAMPLED/draw-sample", {"sample": "S201"} | each(1))
+        self.assertEqual(again.json["code"], "inspection.sample_exists")
+        self.assertEqual(self.state("inspections/SAMPLED")["more_samples"], 2)
+
     def test_byte_order_marks(self):
         text = json.dumps({"revision": "A", "base_unit": "EA"})
         self.must("erp", "materials/MARKED/define", text.encode("utf-8-sig"))

@@ -31,6 +31,7 @@ class host_harness final : public host_port,
   void start() {
     cells.clear();
     tasks.clear();
+    images_after_commit.clear();
     published.clear();
     activations.clear();
     evolves.clear();
@@ -71,6 +72,7 @@ class host_harness final : public host_port,
     group_status status{group_role::leader, term, log.size(), log.size(), log.size(), log.size()};
     if (from < committed_to)
       host->on_committed(std::span(log).subspan(from, committed_to - from), status, now);
+    for (const auto slot : std::exchange(images_after_commit, {})) image(slot);
   }
   void pass(std::int64_t us) {
     for (const auto end = now.micros() + us; now.micros() < end;) {
@@ -144,6 +146,7 @@ class host_harness final : public host_port,
   std::unique_ptr<memory_store> state;
   std::unique_ptr<plant_host> host;
   result<void> loaded;
+  std::vector<slot_number> images_after_commit;
   std::map<slot_number, std::unique_ptr<cell>> cells;
   std::map<slot_number, std::uint64_t> activations;                   // asked for so far
   std::map<slot_number, std::vector<std::function<void()>>> evolves;  // wait for another cell
@@ -240,7 +243,7 @@ class host_harness final : public host_port,
     tasks.push_back([this, slot] {
       if (!cells.contains(slot)) return;
       if (cells.at(slot)->in_flight()) {
-        image(slot);
+        images_after_commit.push_back(slot);
         return;
       }
       if (imageless.contains(std::string(cells.at(slot)->local())))

@@ -876,3 +876,20 @@ BOOST_AUTO_TEST_CASE(the_events_of_a_long_history_or_transaction_are_all_paged) 
   }
   BOOST_TEST(w->host->transaction("long")->back().what == "truncated");
 }
+
+BOOST_AUTO_TEST_CASE(a_large_edit_of_a_dead_letter_is_journaled_or_refused) {
+  auto w = host_harness::make();
+  w->send("1", command::add, 1);
+  w->send("1", command::send, 1, "A");
+  attempt_result dead;
+  dead.what = attempt_result::verdict::dead;
+  w->host->on_attempt(1, 1, dead, w->now);
+  w->run();
+  std::string outcomes;
+  for (const auto size : {entry_bytes_max, command_bytes_max}) {
+    w->host->deadletter(1, engine_api::deadletter_op::retry, bytes(size), "dev-ops", w->now,
+                        [&](result<void> r) { outcomes += r ? " done" : r.error().code; });
+    w->run();
+  }
+  BOOST_TEST(outcomes == "entry.too_large done");
+}
