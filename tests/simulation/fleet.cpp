@@ -71,7 +71,7 @@ node_number fleet::submit(request r, reply_handler handler) {
     }
   auto to = believed;
   if (const auto* other = world_.chance(0.1) ? proud(plant) : nullptr) to = other->number();
-  auto hear = [this, plant, to, handler = std::move(handler)](const reply& answer) {
+  auto hear = [this, plant, handler = std::move(handler)](const reply& answer) {
     if (answer.code == "plant.not_leader" || answer.code == "node.not_ready")
       believed_[plant] = answer.leader;
     handler(answer);
