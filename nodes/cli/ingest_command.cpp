@@ -141,6 +141,7 @@ class ingest_run {
   result<void> send_file(const std::string& file) {
     auto content = documents::read_document_file(file);
     if (!content) return content.error();
+    if (content->empty()) return error{"file.unreadable", "The file is empty."};
     const auto fragments = fragments_of(*content);
     if (fragments.size() > documents_per_request ||
         (fragments.size() > 1 && content->size() > ingest_request_bytes))

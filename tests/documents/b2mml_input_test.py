@@ -4,7 +4,6 @@ import re
 import unittest
 
 from document_fixture import DocumentCase, columns, document
-from millrace_cluster import eventually
 
 PLAN = {"plan": "P", "revision": "1", "characteristics": [{"name": "thickness", "lower": "2", "upper": "2.5", "unit": "MMT"}]}
 
@@ -63,7 +62,7 @@ class Input(DocumentCase):
     def test_lot_status(self):
         self.stock_the_plant()
         self.expect("batches/STEEL-1", allocatable="100.5", expires="2099-01-31T22:59:59.999999Z")
-        self.send(lot("Blocked", 10, ("2099", "2098")))
+        self.send(lot("Blocked", 10, ("2099", "2098")), system="qms")
         self.send(lot("Blocked", 12, ("2099", "2098")), "duplicate")
         self.send(lot("Released", 11), "filtered")
         self.send(lot("Maybe", 13), "rejected")
@@ -86,20 +85,24 @@ class Input(DocumentCase):
         self.send(document("schedule-v0401.xml"), "rejected", "rejected", to="endpoints/mes/records")
         self.expect("batches/STEEL-1", allocatable="0")
 
-    def test_results_outside_their_limits_hold_the_lot(self):
+    def test_results_of_both_forms_reach_one_inspection(self):
         self.stock_the_plant()
         self.must("qms", "materials/STEEL/set-inspection-plan", PLAN)
         self.send(document("test-result-v0701.xml"))
         result = "<b:TestResult><b:Result><b:ValueString>2.1</b:ValueString><b:UnitOfMeasure>mm</b:UnitOfMeasure></b:Result></b:TestResult>"
         self.send(lot("", 7, ("ExpiryDate</b:ID>", f"thickness</b:ID>{result}")))
         self.assertEqual(columns(self.state("inspections/STEEL-1-T-1")["results"], "value", "verdict"), [("2.75", "fail"), ("2.1", "pass")])
-        eventually("the lot is held", lambda: self.state("batches/STEEL-1").get("holds"))
+        self.expect("inspections/STEEL-1-T-1", verdict="fail")
 
     def test_a_failure_without_an_inspection_holds_the_lot(self):
         self.stock_the_plant()
         failed = ("</TestableObjectID>", "</TestableObjectID><EvaluatedCriterionResult>Fail</EvaluatedCriterionResult>")
         self.send(document("test-result-v0701.xml"), "waiting", to="documents?system=mes", system="mes")
         self.send(document("test-result-v0701.xml", failed), to="documents?system=mes", system="mes")
+        self.expect("batches/STEEL-1", allocatable="0")
+        hold = self.state("batches/STEEL-1")["holds"][0]["hold"]
+        self.must("qms", "batches/STEEL-1/release-hold", {"hold": hold, "reason": "wrong gauge"})
+        self.send(document("test-result-v0701.xml", failed, ("2.75", "3")), to="documents?system=mes", system="mes")
         self.expect("batches/STEEL-1", allocatable="0")
 
 

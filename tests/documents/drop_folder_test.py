@@ -84,6 +84,8 @@ class Folders(DocumentCase):
         self.send(json.dumps([a, b], indent=2).encode("utf-8-sig"), "committed", "committed", to="endpoints/erp/records")
         self.send(f"{json.dumps(b)}\n{{oops\n{json.dumps(c)}\n", "duplicate", "rejected", "committed", to="endpoints/erp/records")
         self.expect("batches/C", arrived="0.1")
+        self.send(json.dumps(a | {"Lot": "A\u0308"}), to="endpoints/erp/records")
+        self.expect("batches/%C3%84", arrived="0.1")
 
     def test_a_crash_in_the_middle_of_a_file(self):
         self.watch("file")

@@ -37,6 +37,14 @@ class IDocs(DocumentCase):
             self.expect("orders/4711", life=life)
         self.send(order(number=200), "rejected")
 
+    def test_completion_overtakes_the_release(self):
+        self.stock_the_plant()
+        self.send(order(("I0002", "I0045"), number=101))
+        self.send(order(), "filtered")
+        self.assertNotEqual(self.expect("orders/4711", life="technically_completed")["dispatch"], "dispatched")
+        self.send(document("performance-v0701.xml"))
+        self.wait_for("batches/STEEL-1", consumed="12.5", allocatable="88")
+
     def test_partial_release(self):
         partly = [("I0002", "I0042"), ("I0013", "I0002")]
         self.send(order(*partly))
@@ -102,7 +110,9 @@ class IDocs(DocumentCase):
     def test_command_line(self):
         self.assertEqual(self.ingest(FILES / "order.idoc.xml", "--dry-run")["records"][0]["commands"][0]["body"]["quantity"], "10")
         self.assertEqual(self.state("orders/4711"), {})
-        self.ingest(FILES / "missing.xml", FILES / "order.idoc.xml", "--token", "erp=dev-erp", exit_code=2)
+        empty = self.folder("in") / "empty.xml"
+        empty.touch()
+        self.ingest(FILES / "missing.xml", empty, FILES / "order.idoc.xml", "--token", "erp=dev-erp", exit_code=2)
         self.expect("orders/4711", quantity="10")
         many = self.folder("in") / "many.xml"
         lines = [f"<IDOC><E1CRHDL><ARBPL>W{i}</ARBPL></E1CRHDL></IDOC>\n" for i in range(205)]

@@ -110,13 +110,16 @@ void read_test_result(translation& t, element test, std::string lot) {
 
   // A failure must stop the lot even where no inspection can evaluate it.
   const bool testing = is_one_of(inspection.text("status"), {"released", "results_recorded"});
+  // A lot takes each hold id only once, so only a new inspection can lend its own.
+  const bool opens = creates && !found.results.empty();
+  const auto hold = opens ? id : "TEST-" + fingerprint(t.key() + lot).substr(0, 16);
   if (found.failed && !(testing && found.failure_recorded))
     t.send(System::qms, "batch", lot, "place-hold",
-           json_value::make_object({{"hold", id},
+           json_value::make_object({{"hold", hold},
                                     {"type", "quality"},
                                     {"reason", "Test " + test["ID"].text() + " failed."}}))
         .duplicate_on = {"batch.hold_exists"};
-  if (creates && !found.results.empty())
+  if (opens)
     t.send(System::qms, "inspection", id, "create", json_value::make_object({{"batch", lot}}))
         .duplicate_on = {"inspection.exists"};
   for (auto& body : found.results) {

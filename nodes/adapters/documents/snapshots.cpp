@@ -26,25 +26,24 @@ std::string reopen_order(translation& t, const order_snapshot& order, std::strin
   return "released";
 }
 
+void hold_order(translation& t, const order_snapshot& order, const char* reason) {
+  const auto hold = "ERP-LOCK-" + fingerprint(t.key()).substr(0, 12);
+  send_to_order(
+      t, order, "place-hold",
+      json_value::make_object({{"hold", hold}, {"type", "production"}, {"reason", reason}}));
+}
+
 void lock_order(translation& t, const order_snapshot& order, const json_value& known) {
   for (const auto& hold : items_of(known, "holds")) {
     if (!hold.text("hold").starts_with("ERP-LOCK-")) continue;
     if (!order.locked) t.note("Hold " + hold.text("hold") + " stays until the MES releases it.");
     return;
   }
-  if (order.locked)
-    send_to_order(
-        t, order, "place-hold",
-        json_value::make_object({{"hold", "ERP-LOCK-" + fingerprint(t.key()).substr(0, 12)},
-                                 {"type", "production"},
-                                 {"reason", "The order is locked in the ERP."}}));
+  if (order.locked) hold_order(t, order, "The order is locked in the ERP.");
 }
 
 void advance_order(translation& t, const order_snapshot& order, const std::string& life) {
-  const bool active = is_one_of(life, {"partially_released", "released"});
-  const auto cancel = [&](const char* reason) {
-    send_to_order(t, order, "cancel", json_value::make_object({{"reason", reason}}));
-  };
+  const bool active = is_one_of(life, {"created", "partially_released", "released"});
   switch (order.status) {
     case order_status::unstated:
       return;
@@ -58,17 +57,18 @@ void advance_order(translation& t, const order_snapshot& order, const std::strin
                            json_value::make_object({{"operations", order.released_operations}}));
     case order_status::completed:
     case order_status::closed:
-      // Completion needs a release, which would dispatch finished work to the shop floor.
-      if (life == "created") {
-        t.note("The order ended before Millrace saw its release, so it is recorded as cancelled.");
-        return cancel("Completed in the ERP without a release in Millrace.");
+      if (life == "created") {  // completion needs a release, which must not dispatch finished work
+        hold_order(t, order, "The order was already completed when it arrived from the ERP.");
+        send_to_order(t, order, "release");
       }
       if (active) send_to_order(t, order, "complete-technically");
       if (order.status == order_status::closed && life != "closed")
         send_to_order(t, order, "close");
       return;
     case order_status::cancelled:
-      if (active || life == "created") cancel("Cancelled in the ERP.");
+      if (active)
+        send_to_order(t, order, "cancel",
+                      json_value::make_object({{"reason", "Cancelled in the ERP."}}));
       return;
   }
 }

@@ -15,6 +15,17 @@ namespace {
 
 using documents::row_handler;
 
+/// Strings trimmed and in NFC, like the cells of a table.
+json_value with_clean_text(const json_value& value) {
+  if (value.is_string()) return to_nfc(trim_blanks(value.text()));
+  json_value::array items;
+  for (const auto& item : value.items()) items.push_back(with_clean_text(item));
+  if (value.is_array()) return items;
+  json_value::object members;
+  for (const auto& one : value.members()) members.push_back({one.key, with_clean_text(one.value)});
+  return value.is_object() ? json_value(std::move(members)) : value;
+}
+
 class file_input final : public documents::drop_folder_input {
  public:
   file_input(const endpoint_context& served, std::shared_ptr<const inbound_mapping> rules)
@@ -32,7 +43,7 @@ class file_input final : public documents::drop_folder_input {
           total > documents::fragment_bytes_max)
         return error{"file.too_large",
                      "The file has over 200,000 records or 128 MiB of them. Split it."};
-      if (!value.is_null()) record.key = mapping_->key(value);
+      if (!value.is_null()) record.key = mapping_->key(with_clean_text(value));
       if (record.key.empty()) {
         const auto hash =
             documents::fingerprint(scope + (value.is_null() ? record.content : value.dump()));
@@ -115,7 +126,7 @@ class file_input final : public documents::drop_folder_input {
                            ? json_value::parse(record.content)
                            : documents::read_csv_record(record, endpoint().settings, *zone);
     if (!value) return documents::rejection(value.error().detail);
-    return mapping_->map(*value, endpoint().plant, *zone);
+    return mapping_->map(with_clean_text(*value), endpoint().plant, *zone);
   }
 
   std::shared_ptr<const inbound_mapping> mapping_;
