@@ -189,7 +189,6 @@ BOOST_AUTO_TEST_CASE(maintenance_steps_out_of_order_are_refused) {
       .when(maintenance<StartMaintenanceT>(), System::cmms)
       .then_refused("work_center.maintenance_unknown");
   auto planned = known();
-  planned.rule("feature_level", "2");
   planned.when(maintenance<PlanMaintenanceT>(), System::cmms);
   planned.when(maintenance<PlanMaintenanceT>(), System::cmms)
       .then_refused("work_center.maintenance_exists");
@@ -220,6 +219,7 @@ BOOST_AUTO_TEST_CASE(what_is_open_has_its_limits) {
       .when(maintenance<StartMaintenanceT>(), System::cmms)
       .then_refused("work_center.downs_full");
   auto planned = known();
+  planned.rule("feature_level", "2");
   for (int i = 0; i < 200; ++i)
     planned.when(maintenance<PlanMaintenanceT>(("M-" + std::to_string(i)).c_str()), System::cmms);
   planned.when(maintenance<PlanMaintenanceT>("M-200"), System::cmms)
