@@ -72,9 +72,11 @@ class recall_scope {
       return;
     }
     if (!is_recalled(f.plant, f.input, f.serials)) return;
-    found.parked.push_back(&f);
+    const bool is_parked = !f.exception.empty();
+    if (is_parked) found.parked.push_back(&f);
     consumers_.insert(key_of(f.plant, f.order));
     const auto follow = [&](const std::string& output) {
+      if (!is_parked && (output == f.input || !order_of(f).outputs.contains(output))) return;
       if (links_.contains(key_of(f.plant, f.order, f.report, output))) return;
       if (f.output_serials.empty()) add_lot({f.plant, output});
       for (const auto& serial : f.output_serials) add_lot({f.plant, output, serial});
@@ -89,7 +91,15 @@ class recall_scope {
     const bool consumed = of.used_recalled_lot || consumers_.contains(key_of(f.plant, f.order));
     const auto recalled = [&](const std::string& id) { return is_recalled(f.plant, id, {}); };
     const bool may_backflush =
-        f.what != flow_type::production && std::ranges::any_of(of.set_aside, recalled);
+        f.what != flow_type::production && std::ranges::any_of(of.backflushed, [&](const auto& id) {
+          return materials_.contains(key_of(f.plant, id));
+        });
+    if (f.exception.empty()) {
+      const bool may_add_lot =
+          f.what == flow_type::production && consumed && !lots_.contains({f.plant, f.output});
+      if (may_backflush || may_add_lot) add_gap(f, {});
+      return;
+    }
     if (!consumed && !may_backflush && !recalled(f.input)) return;
     if (!f.output.empty()) add_lot({f.plant, f.output});
     if (f.what == flow_type::unreadable) return add_gap(f, "may hide a link between lots");
@@ -118,6 +128,9 @@ class recall_scope {
     if (!lots_.contains(id) && !lots_.contains({id.plant, id.batch})) found.lots.insert(id);
   }
   void add_gap(const parked_flow& f, const std::string& why) {
+    if (f.exception.empty())
+      return found.gaps.push_back("a report of order " + f.plant + '/' + f.order +
+                                  " is still being posted");
     found.parked.push_back(&f);
     found.gaps.push_back("exception " + f.exception + ' ' + why);
   }
@@ -152,6 +165,21 @@ std::optional<parked_flow> parked_flow_of(std::string_view actor, std::string_vi
         out, command, body);
   }
   return matters ? std::optional(std::move(out)) : std::nullopt;
+}
+
+parked_flow movement_flow_of(const address& of_order, const millrace::order::MovementT& m) {
+  const bool consumes = m.kind == millrace::order::ReportKind::consumption;
+  parked_flow out;
+  out.what = consumes ? flow_type::consumption : flow_type::production;
+  out.plant = of_order.plant;
+  out.order = of_order.id;
+  out.report = m.report;
+  out.material = m.material;
+  if (consumes) out.input = m.batch;
+  out.output = consumes ? m.output_batch : m.batch;
+  out.serials = m.serials;
+  out.output_serials = m.output_serials;
+  return out;
 }
 
 recall_additions additions_to(const genealogy_result& traced,

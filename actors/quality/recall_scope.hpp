@@ -1,5 +1,5 @@
-// What parked reports add to a recall. Material was used and made whether or not the report could
-// be posted, so the recall follows it, or says why it cannot. Pure.
+// What reports without a link add to a recall. Material was used and made whether or not the
+// report is posted, so the recall follows it, or says why it cannot. Pure.
 #pragma once
 
 #include <map>
@@ -8,9 +8,14 @@
 #include "actors/inventory/genealogy.hpp"
 #include "cluster/address.hpp"
 
+namespace millrace::order {
+struct MovementT;
+}
+
 namespace millrace::actors {
 
-/// An exception, reduced to what it says about the flow of material.
+/// A report, reduced to what it says about the flow of material. Without `exception` it is not
+/// parked, but it or its links may still be on their way to the lots.
 struct parked_flow {
   enum class type { consumption, production, confirmation, unreadable };
   type what = type::unreadable;
@@ -23,10 +28,13 @@ struct parked_flow {
 /// nullopt if the command has no bearing on genealogy. `actor` is "kind/id".
 [[nodiscard]] std::optional<parked_flow> parked_flow_of(std::string_view actor,
                                                         std::string_view command, bytes_view body);
+[[nodiscard]] parked_flow movement_flow_of(const address& of_order,
+                                           const millrace::order::MovementT& m);
 
 struct order_lots {
   bool used_recalled_lot = false;
-  std::set<std::string> outputs, set_aside;
+  std::set<std::string> outputs;
+  std::set<std::string> backflushed;  // materials: a backflush can take any of their lots
 };
 /// By plant and order.
 using recall_orders = std::map<std::pair<std::string, std::string>, order_lots>;

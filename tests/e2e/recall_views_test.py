@@ -4,7 +4,7 @@ import itertools
 import unittest
 import urllib.parse
 
-from millrace_cluster import Cluster, eventually
+from millrace_cluster import Cluster, Stub, eventually, run
 
 NUMBERS = itertools.count()
 ONE = {"quantity": "1", "unit": "EA"}
@@ -31,7 +31,8 @@ class RecallAndViews(unittest.TestCase):
         return got.json
 
     def receive(self, lot, **more):
-        self.send("erp", f"batches/{lot}/receive", **{"material": "C", "quantity": "50", "unit": "EA", "supplier_lot": "X"} | more)
+        self.send("erp", f"batches/{lot}/receive",
+                  **{"material": "C", "quantity": "50", "unit": "EA", "supplier_lot": "X"} | more)
 
     def order(self):
         self.send("erp", "orders/1/create", material="P", quantity="50", unit="EA")
@@ -100,6 +101,21 @@ class RecallAndViews(unittest.TestCase):
         self.send("mes", "orders/1/report-consumption", 202, report="C", material="C", **ONE)
         self.assertIn("consumption of C without a lot", self.cluster.get(self.recall)["incomplete"][0])
 
+    def test_a_recall_right_after_a_backflush_has_every_output(self):
+        with Cluster(settings='[rules]\n"work.page_size" = 2\n') as self.cluster:
+            self.setUp()
+            self.send("erp", "materials/B/define", revision="A", base_unit="EA",
+                      routing=[{"operation": "10", "work_center": "W"}],
+                      components=[{"material": "C", "operation": "10", "issue": "backflush_platform"} | ONE])
+            self.receive("L", quantity="200")
+            self.send("erp", "orders/1/create", material="B", quantity="200", unit="EA")
+            self.send("erp", "orders/1/request-release")
+            outputs = [f"F{n:03}" for n in range(200)]
+            for lot in outputs:
+                self.send("mes", "orders/1/report-production", report=lot, batch=lot, **ONE)
+            self.send("mes", "orders/1/confirm-operation", confirmation="C", operation="10", unit="EA", **{"yield": "200"})
+            self.assertEqual(self.recalled(), outputs + ["L"])
+
     def test_epcis_has_the_plants_offset_and_an_id_for_each_exact_output(self):
         self.receive("L")
         self.order()
@@ -117,10 +133,22 @@ class RecallAndViews(unittest.TestCase):
         for serial in serials:
             self.send("qms", "batches/L/place-hold", hold=serial, reason="x", serials=[serial])
         self.assertEqual([hold["hold"] for hold in self.cluster.get(f"{self.base}/batches/L/serials/SN134")["holds"]], ["SN134"])
-        eventually("all are enforced", lambda: len(self.cluster.get(f"{self.base}/holds?status=enforced&limit=200")["items"]) == 135)
+        eventually("all are enforced",
+                   lambda: len(self.cluster.get(f"{self.base}/holds?status=enforced&limit=200")["items"]) == 135)
         pages = [page["holds"] for page in self.pages(f"/v1/views/hold-board?plant={self.plant}")]
         self.assertEqual([(page["count"], page["total"]) for page in pages], [(100, 135), (35, 135)])
         self.assertIn("erp", pages[1]["items"][0]["not_notified"])
+
+    def test_the_doctor_reports_a_zone_that_an_earlier_version_accepted(self):
+        def with_invalid_zone(request):
+            got = self.cluster.request("GET", request.path)
+            return got.status, got.body.replace(b"Asia/Tokyo", b"Asia/Tokio")
+
+        self.assertNotIn("time zone", run("cluster", "doctor", "--url", self.cluster.url).stdout)
+        with Stub(with_invalid_zone) as node:
+            doctor = run("cluster", "doctor", "--url", node.url)
+        self.assertEqual(doctor.returncode, 1)
+        self.assertIn(f'{self.plant} has the unknown time zone "Asia/Tokio"', doctor.stdout)
 
     def test_time_zones_and_units_are_validated(self):
         self.assertIn("time_zone", self.send("ops", "describe", 422, time_zone="Europe/Hamburg")["detail"])

@@ -12,6 +12,7 @@
 #include "schemas/masterdata/material_kind.hpp"
 #include "schemas/platform/ownership_kind.hpp"
 #include "schemas/platform/plant_kind.hpp"
+#include "schemas/production/batch_run_generated.h"
 #include "schemas/production/order_kind.hpp"
 #include "schemas/production/order_release_kind.hpp"
 #include "schemas/quality/hold_kind.hpp"
@@ -748,11 +749,11 @@ BOOST_FIXTURE_TEST_CASE(a_recall_names_what_holds_the_lot_and_where_it_has_gone,
   engine.row_tables["hamburg/batch/HSG-1/genealogy_down"] = {down_link("1", "PMP-1", 10)};
   engine.row_tables["hamburg/batch/HSG-1/shipped"] = {shipped("1", "S-2", 40)};
   engine.row_tables["hamburg/batch/PMP-1/shipped"] = {shipped("1", "S-1", 4)};
-  // The double's list does not filter: only the received lot is in this plant's list.
+  engine.filters = true;
   const auto pump = engine.actors.extract("hamburg/batch/PMP-1");
   auto a = get("/v1/views/recall?supplier=ACME&supplier_lot=L-17");
   BOOST_TEST(a.status == 200);
-  BOOST_REQUIRE_EQUAL(engine.listed.size(), 1u);
+  BOOST_REQUIRE(!engine.listed.empty());
   BOOST_TEST(engine.listed[0].filters[0].first == "supplier_lot");
   BOOST_TEST(engine.listed[0].filters[1].second == "ACME");
   BOOST_TEST(a.at("/complete") == "false");
@@ -773,6 +774,50 @@ BOOST_FIXTURE_TEST_CASE(a_recall_names_what_holds_the_lot_and_where_it_has_gone,
   BOOST_TEST(a.status == 200);
   BOOST_TEST(get("/v1/views/recall").status == 422);
   BOOST_TEST(get("/v1/views/recall?supplier_lot=L-17&plant=nowhere").status == 404);
+}
+
+BOOST_FIXTURE_TEST_CASE(a_recall_sees_reports_that_have_not_reached_the_lot, fixture) {
+  engine.filters = true;
+  batch::StateT lot;
+  engine.put("hamburg", "batch", "F", lot);
+  lot.material = "C";
+  lot.supplier_lot = "X";
+  engine.put("hamburg", "batch", "L", lot);
+  order::StateT state;
+  state.movements_open = 1;
+  state.outputs.emplace_back().batch = "F";
+  state.components.emplace_back().material = "C";
+  state.components[0].issue = material::Issue::backflush_platform;
+  engine.put("hamburg", "order", "1", state);
+  batch_run::StateT run;
+  run.order = "1";
+  run.materials_open = 1;
+  engine.put("hamburg", "batch_run", "R", run);
+  const auto recall_with = [&](const std::string& table, const auto& row) {
+    engine.row_tables["hamburg/" + table] = {{"consumption~1", tests::packed_table(row)}};
+    auto a = get("/v1/views/recall?supplier_lot=X");
+    engine.row_tables.clear();
+    return a.at("/made_of_it") + ' ' + a.at("/complete");
+  };
+  BOOST_TEST(recall_with("order/1/backflushes", order::BackflushT()) == "0 false");
+  batch_run::MaterialRowT forwarded;
+  forwarded.material = "C";
+  BOOST_TEST(recall_with("batch_run/R/materials", forwarded) == "0 false");
+  order::ConsumptionRowT used;
+  used.movement = std::make_unique<order::MovementT>();
+  used.movement->kind = order::ReportKind::consumption;
+  used.movement->material = "C";
+  BOOST_TEST(recall_with("order/1/consumptions", used) == "0 false");
+  used.movement->batch = "OTHER";
+  BOOST_TEST(recall_with("order/1/consumptions", used) == "0 true");
+  used.movement->batch = "L";
+  BOOST_TEST(recall_with("order/1/consumptions", used) == "1 true");
+  order::ProductionRowT made;
+  made.movement = std::make_unique<order::MovementT>();
+  made.movement->kind = order::ReportKind::production;
+  made.movement->batch = "G";
+  engine.row_tables["hamburg/order/1/productions"] = {{"1", tests::packed_table(made)}};
+  BOOST_TEST(recall_with("order/1/consumptions", used) == "1 false");
 }
 
 BOOST_FIXTURE_TEST_CASE(check_release_changes_nothing, fixture) {

@@ -10,6 +10,7 @@ namespace {
 
 constexpr std::size_t group_reads_max = 128;
 constexpr std::uint32_t group_page_items = 500;
+constexpr std::uint32_t group_page_orders = 16;  // an order can take megabytes
 
 }  // namespace
 
@@ -43,7 +44,7 @@ void read_group::actor(const address& where, visitor<actor_view> visit) {
 }
 
 void read_group::list(list_query query, visitor<actor_view> visit, std::function<bool()> enough) {
-  query.limit = group_page_items;
+  query.limit = query.kind == "order" ? group_page_orders : group_page_items;
   enqueue<list_page>(
       query.plant, [this, query](done<list_page> cb) { g_.engine.list(query, std::move(cb)); },
       [this, query, visit, enough](const list_page& got) {

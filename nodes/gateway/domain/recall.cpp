@@ -1,5 +1,5 @@
 // GET /v1/views/recall: finds the lots that received a supplier lot, traces them downwards, and
-// traces again as long as parked reports lead to further lots.
+// traces again as long as reports without a link lead to further lots.
 #include <algorithm>
 #include <map>
 #include <set>
@@ -8,10 +8,9 @@
 
 #include "actors/quality/recall_scope.hpp"
 #include "nodes/common/json_text.hpp"
-#include "nodes/gateway/domain/read_group.hpp"
+#include "nodes/gateway/domain/open_reports.hpp"
 #include "nodes/gateway/domain/tracing.hpp"
 #include "schemas/masterdata/supplier_generated.h"
-#include "schemas/production/batch_run_generated.h"
 #include "schemas/production/order_generated.h"
 #include "schemas/text.hpp"
 
@@ -51,14 +50,16 @@ class recall : public std::enable_shared_from_this<recall> {
   void start(const std::vector<plant_status>& plants, const std::string& only) {
     const auto reads = new_reads();
     for (const auto& site : plants) {
+      for (const auto& [name, why] : site.quarantined_actors)
+        if (name.starts_with("batch/") || name.starts_with("order/") ||
+            name.starts_with("batch_run/"))
+          quarantined_[site.plant].insert(site.plant + '/' + name + " is quarantined");
       if (!only.empty() && site.plant != only) continue;
       find_receipts(*reads, site.plant);
-      // Before the links: a report that is posted meanwhile is then seen at least once.
-      read_parked(*reads, site.plant);
-      for (const auto& [name, why] : site.quarantined_actors)
-        if (name.starts_with("batch/")) gaps_.insert(site.plant + '/' + name + " is quarantined");
+      gaps_.merge(quarantined_[site.plant]);
     }
-    reads->run([self = shared_from_this()] { self->trace(); });
+    reads->run(
+        [self = shared_from_this()] { self->read_reports(self->new_plants(self->received_)); });
   }
 
  private:
@@ -76,16 +77,9 @@ class recall : public std::enable_shared_from_this<recall> {
         received_.insert({v.where.plant, v.where.id});
       });
     }
-    const auto later = [this, &reads, site] {
-      reads.list({site, "batch", {{"sources", "several"}}, {}},
-                 [this, &reads](const actor_view& v) { read_later_receipts(reads, v.where); });
-    };
-    if (!supplier_.empty()) {
-      // The supplier has every receipt, but lags behind the lots of a commissioned plant.
-      reads.actor({site, "plant", site}, [later](const actor_view&) { later(); });
-      return read_supplier(reads, {site, "supplier", supplier_});
-    }
-    later();
+    reads.list({site, "batch", {{"sources", "several"}}, {}},
+               [this, &reads](const actor_view& v) { read_later_receipts(reads, v.where); });
+    if (!supplier_.empty()) return read_supplier(reads, {site, "supplier", supplier_});
     reads.list({site, "supplier", {}, {}},
                [this, &reads](const actor_view& v) { read_supplier(reads, v.where); });
   }
@@ -107,21 +101,21 @@ class recall : public std::enable_shared_from_this<recall> {
     });
   }
 
-  void read_parked(read_group& reads, const std::string& site) {
-    if (!plants_read_.insert(site).second) return;
-    reads.exceptions(site, [this, &reads](const exception_view& x) {
-      auto flow = actors::parked_flow_of(x.actor, x.command, x.body);
-      if (!flow || (options_.at.given() && x.raised_at > options_.at)) return;
-      flow->exception = public_exception_id(x.plant, x.id);
-      flow->plant = x.plant;
-      parked_.push_back(*flow);
-      read_order(reads, x.plant, flow->order);
-      if (flow->run.empty()) return;
-      reads.actor({x.plant, "batch_run", flow->run},
-                  [this, &reads, n = parked_.size() - 1](const actor_view& v) {
-                    parked_[n].order = unpack_table<batch_run::StateT>(v.state).order;
-                    read_order(reads, v.where.plant, parked_[n].order);
-                  });
+  template <class Lots>
+  std::set<std::string> new_plants(const Lots& lots) {
+    std::set<std::string> out;
+    for (const auto& one : lots)
+      if (plants_read_.insert(one.plant).second && g_.engine.has_plant(one.plant))
+        out.insert(one.plant);
+    return out;
+  }
+
+  /// Before the links: a report that is posted meanwhile is then seen at least once.
+  void read_reports(const std::set<std::string>& plants) {
+    for (const auto& site : plants) gaps_.merge(quarantined_[site]);
+    read_open_reports(new_reads(), plants, options_.at, [self = shared_from_this()](auto found) {
+      std::ranges::move(found, std::back_inserter(self->flows_));
+      self->trace();
     });
   }
 
@@ -132,7 +126,11 @@ class recall : public std::enable_shared_from_this<recall> {
     if (!is_new || id.empty()) return lots;
     reads.actor({site, "order", id}, [&reads, &lots](const actor_view& v) {
       const auto state = unpack_table<order::StateT>(v.state);
-      for (const auto& one : state.set_aside) lots.set_aside.insert(one.batch);
+      for (const auto& one : state.components) {
+        if (one.issue != material::Issue::backflush_platform) continue;
+        lots.backflushed.insert(one.material);
+        lots.backflushed.insert(one.alternatives.begin(), one.alternatives.end());
+      }
       for (const auto& one : state.outputs)
         if (!one.removed) lots.outputs.insert(one.batch);
       if (state.more_outputs == 0) return;
@@ -160,9 +158,11 @@ class recall : public std::enable_shared_from_this<recall> {
 
   /// An order without a posted output has no link, so the lots' movements are asked.
   void find_consumers() {
+    if (const auto more = new_plants(traced_.nodes); !more.empty()) return read_reports(more);
     const auto reads = new_reads();
+    for (const auto& one : flows_) read_order(*reads, one.plant, one.order);
     for (const auto& n : traced_.nodes) {
-      if (g_.engine.has_plant(n.plant)) read_parked(*reads, n.plant);
+      if (n.serial.empty()) whole_lots_.insert({n.plant, n.batch});
       if (!lots_read_.insert({n.plant, n.batch}).second) continue;
       if (n.in_transit) gaps_.insert("stock of lot " + n.batch + " is on its way to another lot");
       if (!n.consumed) continue;
@@ -175,34 +175,37 @@ class recall : public std::enable_shared_from_this<recall> {
                         .used_recalled_lot = true;
                   });
     }
-    reads->run([self = shared_from_this()] { self->follow_parked(); });
+    reads->run([self = shared_from_this()] { self->check_other_outputs(); });
   }
 
-  void follow_parked() {
-    additions_ = actors::additions_to(traced_, parked_, orders_);
+  /// Links are recorded after their consumption, so only the order can tell that an output is
+  /// clear.
+  void check_other_outputs() {
+    const auto reads = new_reads();
+    for (const auto& [id, lots] : orders_) {
+      const address where{id.first, "order", id.second};
+      const auto is_listed = [&](const auto& one) {
+        return whole_lots_.contains({where.plant, one});
+      };
+      if (options_.at.given() || !lots.used_recalled_lot ||
+          std::ranges::all_of(lots.outputs, is_listed) || !orders_checked_.insert(id).second)
+        continue;
+      reads->rows(where, "consumptions", {}, [this, where](const row_view& r) {
+        const auto m = unpack_table<order::ConsumptionRowT>(r.row).movement;
+        if (m && m->status == order::MovementStatus::posted)
+          flows_.push_back(actors::movement_flow_of(where, *m));
+      });
+    }
+    reads->run([self = shared_from_this()] { self->follow_reports(); });
+  }
+
+  void follow_reports() {
+    additions_ = actors::additions_to(traced_, flows_, orders_);
     const auto before = reported_.size();
     reported_.merge(additions_.lots);
     if (reported_.size() != before) return trace();
     gaps_.insert(additions_.gaps.begin(), additions_.gaps.end());
-    check_other_outputs();
-  }
-
-  /// An output of a consuming order is clear only once it is linked to all of its inputs.
-  /// Its links may have arrived during the trace, which is therefore repeated once.
-  void check_other_outputs() {
-    if (outputs_checked_) return respond();
-    const auto reads = new_reads();
-    for (const auto& [id, lots] : orders_)
-      for (const auto& output : lots.outputs) {
-        if (!lots.used_recalled_lot || lots_read_.contains({id.first, output})) continue;
-        outputs_checked_ = true;
-        reads->actor({id.first, "batch", output}, [this](const actor_view& v) {
-          if (!unpack_table<batch::StateT>(v.state).awaiting.empty())
-            gaps_.insert("lot " + v.where.id + " is still being linked to its inputs");
-        });
-      }
-    reads->run(
-        [self = shared_from_this()] { self->outputs_checked_ ? self->trace() : self->respond(); });
+    respond();
   }
 
   void respond() {
@@ -258,15 +261,16 @@ class recall : public std::enable_shared_from_this<recall> {
   call_ptr call_;
   trace_options options_;
   std::string supplier_, supplier_lot_;
-  std::set<actors::lot_id> received_, lots_read_;
-  std::set<actors::lot_id> reported_;  // reached only through parked reports
+  std::set<actors::lot_id> received_, lots_read_, whole_lots_;
+  std::set<actors::lot_id> reported_;  // reached only through `flows_`
   std::set<std::string> unavailable_, plants_read_, gaps_;
-  std::vector<actors::parked_flow> parked_;
+  std::vector<actors::parked_flow> flows_;
+  std::map<std::string, std::set<std::string>> quarantined_;  // gaps, by plant
   actors::recall_orders orders_;
   actors::recall_additions additions_;
   actors::genealogy_result traced_;
   std::vector<tracing::shipped> shipments_;
-  bool outputs_checked_ = false;
+  std::set<actors::recall_orders::key_type> orders_checked_;
 };
 
 }  // namespace

@@ -1,0 +1,127 @@
+// The reads are no snapshot, so they run in the order in which a report travels: exception, batch
+// run, backflush, the order's movement, exception again. A report that moves on is met later.
+#include "nodes/gateway/domain/open_reports.hpp"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "schemas/production/batch_run_generated.h"
+#include "schemas/production/order_generated.h"
+
+namespace millrace::gateway {
+namespace {
+
+using actors::parked_flow;
+
+bool may_be_backflushing(const order::State& state) {
+  if (state.confirmations() == 0 || state.components() == nullptr) return false;
+  return std::any_of(state.components()->begin(), state.components()->end(), [](const auto* one) {
+    return one->issue() == material::Issue::backflush_platform;
+  });
+}
+
+class report_search : public std::enable_shared_from_this<report_search> {
+ public:
+  report_search(std::set<std::string> plants, timestamp at,
+                std::function<void(std::vector<parked_flow>)> then)
+      : plants_(std::move(plants)), at_(at), then_(std::move(then)) {}
+
+  void run(read_group& reads, std::size_t step) {
+    constexpr std::array steps{&report_search::read_exceptions, &report_search::read_runs,
+                               &report_search::read_backflushes, &report_search::read_movements,
+                               &report_search::read_exceptions};
+    if (step == steps.size()) return then_(std::move(found_));
+    for (const auto& site : plants_) (this->*steps[step])(reads, site);
+    reads.run([self = shared_from_this(), &reads, step] { self->run(reads, step + 1); });
+  }
+
+ private:
+  [[nodiscard]] bool is_later(timestamp received) const { return at_.given() && received > at_; }
+
+  void read_exceptions(read_group& reads, const std::string& site) {
+    reads.exceptions(site, [this, &reads](const exception_view& x) {
+      auto flow = actors::parked_flow_of(x.actor, x.command, x.body);
+      if (!flow || is_later(x.raised_at)) return;
+      flow->exception = public_exception_id(x.plant, x.id);
+      flow->plant = x.plant;
+      if (!exceptions_.insert(flow->exception).second) return;
+      found_.push_back(*flow);
+      if (flow->run.empty()) return;
+      reads.actor({x.plant, "batch_run", flow->run},
+                  [this, n = found_.size() - 1](const actor_view& v) {
+                    found_[n].order = unpack_table<batch_run::StateT>(v.state).order;
+                  });
+    });
+  }
+
+  parked_flow& add(parked_flow::type what, const std::string& site, const std::string& order_id) {
+    auto& flow = found_.emplace_back();
+    flow.what = what;
+    flow.plant = site;
+    flow.order = order_id;
+    return flow;
+  }
+
+  /// A run does not keep the output that a consumption named, so its reports are not followed.
+  void read_runs(read_group& reads, const std::string& site) {
+    reads.list({site, "batch_run", {}, {}}, [this, &reads, site](const actor_view& v) {
+      const auto* state = flatbuffers::GetRoot<batch_run::State>(v.state.data());
+      if (state->materials_open() == 0) return;
+      reads.rows(v.where, "materials", {},
+                 [this, site, id = flatbuffers::GetString(state->order())](const row_view& r) {
+                   const auto entry = unpack_table<batch_run::MaterialRowT>(r.row);
+                   if (entry.status != batch_run::MaterialStatus::reported) return;
+                   const auto what = r.key.starts_with("consumption")
+                                         ? parked_flow::type::consumption
+                                         : parked_flow::type::production;
+                   add(what, site, id).material = entry.material;
+                 });
+    });
+  }
+
+  void read_backflushes(read_group& reads, const std::string& site) {
+    reads.list({site, "order", {}, {}}, [this, &reads](const actor_view& v) {
+      const auto* state = flatbuffers::GetRoot<order::State>(v.state.data());
+      if (state->movements_open() == 0 && !may_be_backflushing(*state)) return;
+      orders_[v.where.plant].push_back(v.where.id);
+      reads.rows(v.where, "backflushes", {}, [this, where = v.where](const row_view& r) {
+        if (!is_later(unpack_table<order::BackflushT>(r.row).started_at))
+          add(parked_flow::type::confirmation, where.plant, where.id);
+      });
+    });
+  }
+
+  void read_movements(read_group& reads, const std::string& site) {
+    for (const auto& id : orders_[site])
+      reads.actor({site, "order", id}, [this, &reads](const actor_view& v) {
+        if (flatbuffers::GetRoot<order::State>(v.state.data())->movements_open() == 0) return;
+        read_unanswered<order::ConsumptionRowT>(reads, v.where, "consumptions");
+        read_unanswered<order::ProductionRowT>(reads, v.where, "productions");
+      });
+  }
+
+  template <class Row>
+  void read_unanswered(read_group& reads, const address& where, const std::string& table) {
+    reads.rows(where, table, {}, [this, where](const row_view& r) {
+      const auto m = unpack_table<Row>(r.row).movement;
+      if (m && m->status == order::MovementStatus::reported && !is_later(m->received_at))
+        found_.push_back(actors::movement_flow_of(where, *m));
+    });
+  }
+
+  std::set<std::string> plants_, exceptions_;
+  timestamp at_;
+  std::function<void(std::vector<parked_flow>)> then_;
+  std::map<std::string, std::vector<std::string>> orders_;  // by plant: may have open movements
+  std::vector<parked_flow> found_;
+};
+
+}  // namespace
+
+void read_open_reports(const std::shared_ptr<read_group>& reads, std::set<std::string> plants,
+                       timestamp at, std::function<void(std::vector<parked_flow>)> then) {
+  std::make_shared<report_search>(std::move(plants), at, std::move(then))->run(*reads, 0);
+}
+
+}  // namespace millrace::gateway
