@@ -8,6 +8,7 @@
 #include <thread>
 #include <utility>
 
+#include "cluster/base/sha256.hpp"
 #include "schemas/time_zone.hpp"
 
 namespace millrace::onboarding_file {
@@ -220,8 +221,8 @@ class sender {
       } else if (entry.find("replayed") != nullptr && all[i].attempt < attempts_max) {
         stopped.insert(address);
         again.push_back({all[i].command, all[i].attempt + 1});
-      } else {
-        refused(*all[i].command, *problem);
+      } else if (const auto noted = refused(*all[i].command, *problem); !noted) {
+        return noted.error();
       }
       decided = true;
     }
@@ -234,16 +235,47 @@ class sender {
     if (const auto* e = entry.find("exception"))
       out_.exceptions.push_back(s.command->address + ": " + e->text("code"));
   }
-  void refused(const line_command& c, const json_value& problem) {
-    if (says_the_same(node_, plan_, c, problem)) return;
+  /// The lot's stock is already there, and what the rejected hold meant to cover is unknown.
+  /// Returns the sentence that tells the user. No key is sent: a replay would hide a release.
+  result<std::string> hold_whole_lot(const line_command& c) {
+    const auto id = "import-" + sha256_hex(c.address + '\x1f' + c.body.text("hold")).substr(0, 12);
+    const auto body =
+        json_value::make_object({{"hold", id},
+                                 {"reason", "Stands in for hold " + c.body.text("hold") +
+                                                ", whose line an import rejected"}});
+    const auto lot = percent_encode(c.address.substr(c.address.find('/') + 1));
+    long status = 0;
+    const auto placed =
+        node_.call(system_, "POST", "/v1/plants/" + plan_.plant + "/batches/" + lot + "/place-hold",
+                   body, status);
+    if (!placed) return placed.error();
+    if (status == 404) return std::string();
+    const bool exists = placed->text("code") == "batch.hold_exists";
+    if (status == 200 || (exists && placed->text("detail").ends_with("is open on this lot.")))
+      return " The whole lot is under quality hold " + id +
+             " instead. Release that once the corrected line is imported.";
+    if (exists) return " The lot is NOT held: hold " + id + ", placed instead, was released.";
+    return error{placed->text("code"), c.address + " could not be held, so the import stopped: " +
+                                           placed->text("detail")};
+  }
+
+  result<void> refused(const line_command& c, const json_value& problem) {
+    if (says_the_same(node_, plan_, c, problem)) return {};
     refused_.insert(c.address);
-    const auto own = rejection_of(plan_, c, problem);
+    auto own = rejection_of(plan_, c, problem);
+    if (c.command == "place-hold" && c.address.starts_with("batches/") &&
+        problem.text("code") != "batch.hold_exists") {
+      const auto held = hold_whole_lot(c);
+      if (!held) return held.error();
+      own.reason += (held->empty() || own.reason.ends_with('.') ? "" : ".") + *held;
+    }
     const auto& file = plan_.files[own.at.file];
     for (const auto& at : c.lines)
       if (at != own.at)
         out_.rejected.push_back(
             {at, {}, "not taken with " + file.path + ':' + std::to_string(own.at.line)});
     out_.rejected.push_back(own);
+    return {};
   }
 
   node_client& node_;

@@ -216,9 +216,15 @@ class builder {
     };
     records holds;
     const records no_stock;
+    std::map<std::string, std::string> digests;  // by lot and hold
     const auto take = [&](const record& r) {
       const auto found = lots_.find(r.at("batch"));
-      const auto fault = hold_fault(r, found == lots_.end() ? no_stock : found->second.stock);
+      auto fault = hold_fault(r, found == lots_.end() ? no_stock : found->second.stock);
+      const auto digest = digest_of(plan_, hold(r));
+      if (digests.try_emplace(r.at("batch") + '\x1f' + r.at("hold"), digest).first->second !=
+          digest)
+        fault = finding{"hold",
+                        r.at("hold") + " is there twice for this lot; give each line its own id"};
       if (!fault) return holds.push_back(r);
       reject(r, fault->pointer, fault->detail);
       withhold(r.at("batch"));

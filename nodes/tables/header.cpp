@@ -106,12 +106,17 @@ bool looks_like_data(const raw_row& above, const candidate& found, const layout&
          static_cast<std::size_t>(std::ranges::count(above.cells, "")) + 3 <= above.cells.size();
 }
 
-/// An unquoted "12,5" also adds a cell. Between commas, padding counts only if every row has it.
-bool rows_are_padded(const candidate& found) {
-  if (found.separator != ',') return true;
-  for (auto i = *found.best + 1; i < found.rows.size(); ++i)
-    if (!found.rows[i].is_blank() && found.rows[i].cells.size() <= found.columns().size())
-      return false;
+/// An unquoted separator in a value also adds a cell, and looks like padding if the row's last
+/// value is empty. Rows may therefore differ only if that value is always there, and never between
+/// commas.
+bool rows_are_padded(const candidate& found, const layout& expected) {
+  const bool may_differ =
+      found.separator != ',' && find_column(expected.required, found.columns().back());
+  for (auto i = *found.best + 1; i < found.rows.size(); ++i) {
+    const auto& one = found.rows[i];
+    if (one.is_blank() || one.cells.size() > found.columns().size()) continue;
+    if (!may_differ || one.cells.back().empty()) return false;
+  }
   return true;
 }
 
@@ -154,7 +159,7 @@ result<header> find_header(std::string_view text, const layout& expected) {
     return bad_header("line " + std::to_string(out.lines) + ": " + checked.error().detail);
   out.columns = found.columns();
   out.separator = found.separator;
-  out.allows_padding = rows_are_padded(found);
+  out.allows_padding = rows_are_padded(found, expected);
   return out;
 }
 

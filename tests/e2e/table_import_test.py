@@ -46,7 +46,8 @@ class TableImport(unittest.TestCase):
         return self.cluster.state(self.plant, actor)
 
     def test_ordinary_exports_are_read_as_meant(self):
-        self.write("materials.csv", "MATNR;REVLV;MEINS;MAKTX;batch_managed\n4711;A;ST;Kadłub;X\n100200;A;ST;;X\n815;A;KG;;\n", "cp1250")
+        self.write("materials.csv",
+                   "MATNR;REVLV;MEINS;MAKTX;batch_managed\n4711;A;ST;Kadłub;X\n100200;A;ST;;X\n815;A;KG;;\n", "cp1250")
         self.edit("gdansk.toml", '"materials.csv"', '"materials.csv"\nencoding = "windows-1250"')
         self.edit("sap_ecc.toml", "[codes.stock_type]", '[codes.truth]\n"" = "false"\n[codes.stock_type]\n"" = "unrestricted"')
         self.write("lots.csv", "CHARG\tMATNR\tLIFNR\tLICHA \tVfdat\nHSG-0001\t4711\tACME\tL-17\xa0\t00.00.0000\n"
@@ -99,6 +100,28 @@ class TableImport(unittest.TestCase):
         self.write("holds.csv", f"{HOLDS};location\n1;HSG-0002;Q3;pores;0001\n")
         self.onboard()
         self.assertEqual(self.state("batches/HSG-0002")["allocatable"], "0")
+
+    def test_a_hold_that_only_the_node_rejects_holds_the_whole_lot(self):
+        self.write("holds.csv", f"{HOLDS};quantity;unit\n1;HSG-0002;Q3;pores;5;KG\n")
+        for _ in range(2):
+            self.assertRegex(self.onboard(code=1), "holds.csv:2: unit: .* The whole lot is under quality hold import-")
+        lot = self.state("batches/HSG-0002")
+        self.assertEqual((lot["allocatable"], len(lot["holds"])), ("0", 1))
+        self.cluster.must("qms", self.plant, "batches/HSG-0002/release-hold", {"hold": lot["holds"][0]["hold"], "reason": "x"})
+        self.assertIn("NOT held", self.onboard(code=1))
+        self.edit("holds.csv", "KG", "ST")
+        self.onboard()
+        self.assertEqual([hold["quantity"] for hold in self.state("batches/HSG-0002")["holds"]], ["5"])
+        paper = self.write("paper.csv", "what,report,batch,reason,location\nhold,H,HSG-0001,x,1\nhold,I,NONE,x,\n")
+        self.assertEqual(self.cli("catch-up", self.plant, paper, code=1).count("under quality hold"), 1)
+        self.assertEqual(self.state("batches/HSG-0001")["allocatable"], "0")
+
+    def test_a_hold_never_covers_less_than_its_lines_say(self):
+        for rest, place in [("location\n1;HSG-0002;Q3;x;0002\n1;HSG-0002;Q3;x;0001", "QMNUM: 1 is there twice"),
+                            ("person\n1;HSG-0001;Q3;x;\n2;HSG-0002;Q3;cracks; pores;", "6 fields")]:
+            self.write("holds.csv", f"{HOLDS};{rest}\n")
+            self.assertIn(f"holds.csv:3: {place}", self.onboard(code=1))
+            self.assertEqual(self.state("batches/HSG-0002"), {})
 
     def test_a_value_changed_after_its_import_is_not_dropped(self):
         self.onboard()
