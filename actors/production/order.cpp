@@ -259,7 +259,10 @@ decision<order::schema> order::on_continue(const schema::state& state, const con
 
 decision<order::schema> order::on_timer(const schema::state& state, std::string_view name,
                                         context& ctx) {
-  return order_parts::search_again(state, split_local(name).second, ctx);
+  using namespace order_parts;
+  const auto [task, subject] = split_local(name);
+  return task == "late_lots" ? link_late_lots(state, number_in(subject), ctx)
+                             : search_again(state, subject, ctx);
 }
 
 decision<order::schema> order::on_discarded(const schema::state&, const schema::command& command,

@@ -2,6 +2,7 @@
 // order asks the lot, which alone decides. A report that the lot cannot post
 // waits there as an exception and comes back as an answer when it is posted.
 #include <algorithm>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -317,6 +318,14 @@ std::size_t room_taken(const po::StateT& state) {
   return room;
 }
 
+constexpr std::int64_t late_lot_ms_min = 500;
+constexpr std::int64_t late_lot_ms_max = 10'000;
+
+/// A lot that does not exist yet knows nothing of a report parked here, so the order polls for it.
+void watch_late_lots(made& d, std::int64_t delay_ms, const context& ctx) {
+  d.timer("late_lots/" + std::to_string(delay_ms), ctx.now().plus_ms(delay_ms));
+}
+
 /// Parks a report for a backflushed line, unless it replaces a backflush that was withdrawn.
 std::optional<made> check_backflushed(const po::StateT& state, po::MovementT& m, context& ctx) {
   const auto line = line_for(state, m);
@@ -385,8 +394,12 @@ made report_consumption(const po::StateT& state, const po::ReportConsumptionT& c
   auto answered = not_yet(state, movement, lots, ctx);
   if (!answered) answered = check_backflushed(state, movement, ctx);
   if (answered) {
-    if (answered->outcome == engine::Outcome::parked && choose_lot(movement, ctx))
+    if (answered->outcome == engine::Outcome::parked && choose_lot(movement, ctx)) {
       link_parked(*answered, state, movement, ctx);
+      if (unbounded && !ctx.reposting() &&
+          ctx.look_up_state<lot::schema>(movement.batch) == nullptr)
+        watch_late_lots(*answered, late_lot_ms_min, ctx);
+    }
     return std::move(*answered);
   }
   made d;
@@ -394,6 +407,23 @@ made report_consumption(const po::StateT& state, const po::ReportConsumptionT& c
     movement.linked = take_over_parked(d, movement, ctx);
   ask_lot<po::ConsumptionReportedT>(d, state, std::move(movement), ctx);
   if (!ctx.reposting()) d.wait();
+  return d;
+}
+
+made link_late_lots(const po::StateT& state, std::int64_t waited_ms, context& ctx) {
+  made d;
+  std::set<std::string> absent;
+  for (const auto& fact : ctx.parked<po::schema, po::ReportConsumptionT>()) {
+    auto m = movement_from(fact.command, ctx.now());
+    if (!choose_lot(m, ctx) || absent.contains(m.batch) || ctx.has_row("consumptions", m.report) ||
+        ctx.has_row("parked_inputs", parked_input_key(m.report, m.batch)))
+      continue;
+    if (ctx.look_up_state<lot::schema>(m.batch) == nullptr) absent.insert(m.batch);
+    link_parked(d, state, m, ctx);
+    if (!d.events.empty()) break;  // the change has all other parked reports tried again
+  }
+  if (!absent.empty() || !d.events.empty())
+    watch_late_lots(d, std::min(2 * waited_ms, late_lot_ms_max), ctx);
   return d;
 }
 

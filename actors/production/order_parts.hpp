@@ -76,6 +76,8 @@ made on_serials_claimed(const po::StateT& state, std::string_view report_id, con
                         context& ctx);
 /// Tells the material that the report's serial numbers may be produced again.
 void free_serials(made& d, const po::MovementT& m, context& ctx);
+/// Links parked reports whose lot has arrived since.
+made link_late_lots(const po::StateT& state, std::int64_t waited_ms, context& ctx);
 made discard_consumption(const po::ReportConsumptionT& c, context& ctx);
 /// Asks again for movements whose answer was lost when the order's state was at its size limit.
 made resume_movements(const po::StateT& state, std::string_view rows, const continuation& c,

@@ -261,6 +261,16 @@ class Genealogy(unittest.TestCase):
         s.settles()
         becomes(lambda: [s.inputs(lot) for lot in outputs], [["L3", "L4"]] * 4)
 
+    def test_parked_consumption_is_linked_when_its_lot_arrives(self):
+        s = new_shop()
+        s.release(1)
+        s.produce("F")
+        for report in ("R1", "R2"):
+            s.consume(report, "LATE", status=202, operation="99")
+        s.receive("LATE", 5)
+        s.hold("LATE")
+        becomes(lambda: (s.inputs("F"), s.holds("F")), (["LATE", "LATE"], ["H"]))
+
     def test_expiry_is_judged_at_the_time_of_use(self):
         s = new_shop()
         s.receive("L", 10, expires="2020-06-01T00:00:00Z")
