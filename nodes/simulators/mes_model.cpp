@@ -134,7 +134,7 @@ class mes final : public model {
 
   api_answer cancel(const api_call& call) {
     const auto found = orders_.find(call.path[2]);
-    if (found == orders_.end()) return {200, json_value::make_object()};
+    if (found == orders_.end()) return {200, json_value::make_object({{"workOrder", "none"}})};
     if (!found->second.done.empty()) return refused(409, "the work order has been started");
     found->second.status = "cancelled";
     return {200, json_value::make_object({{"workOrder", found->second.number}})};

@@ -315,6 +315,7 @@ BOOST_FIXTURE_TEST_CASE(a_started_work_order_refuses_change_and_cancellation, wi
   mes.post("/run", R"({"order":"42","step":"0010"})");
   BOOST_TEST(mes.post("/api/work-orders/42/change", R"({"planned":"13"})").status == 409);
   BOOST_TEST(mes.post("/api/work-orders/42/cancel", "{}").status == 409);
+  BOOST_TEST(mes.post("/api/work-orders/unknown/cancel", "{}").body.text("workOrder") == "none");
 }
 
 BOOST_FIXTURE_TEST_CASE(reports_are_retried_under_their_key_until_they_are_answered,
