@@ -3,18 +3,17 @@
 import unittest
 
 from connector_contract import FaultProxy, InputContract, OutputContract
+from millrace_cluster import eventually
 from rest_erp import EXAMPLE, MATERIAL, Erp, order
 
 
 class Rest(OutputContract, InputContract, unittest.TestCase):
-    slow_s = 3
-
     @classmethod
     def connect(cls):
         cls.erp = cls.enterClassContext(Erp())
         cls.proxy = cls.enterClassContext(FaultProxy(cls.erp.url))
         cls.cluster.must("erp", cls.plant, "materials/M/define", MATERIAL)
-        cls.add_endpoint("rest", url=cls.proxy.url, mapping=EXAMPLE, timeout_ms="2000", poll_interval_ms="200")
+        cls.add_endpoint("rest", url=cls.proxy.url, mapping=EXAMPLE, settle_ms="100", poll_interval_ms="200")
 
     def bookings(self, name):
         return sum(posting["object"] == name for posting in self.erp.postings)
@@ -24,6 +23,22 @@ class Rest(OutputContract, InputContract, unittest.TestCase):
 
     def version(self, name):
         return int(self.cluster.state(self.plant, f"orders/{name}").get("quantity", 0))
+
+    def update(self, **settings):
+        got = self.cluster.request("PATCH", f"/v1/plants/{self.plant}/endpoints/{self.endpoint}", {"settings": settings})
+        self.assertEqual(got.status, 200, got)
+
+    def test_slow_system(self):
+        """Only this test has a short timeout. The response is withheld until a lookup has found the booking."""
+        self.update(timeout_ms="1000", settle_ms="30000")
+        self.addCleanup(self.update, timeout_ms="30000", settle_ms="100")
+
+        def withhold(forward):
+            response = forward()
+            eventually("the booking is found", lambda: self.acknowledged(self.name))
+            return response
+
+        self.deliver_through(withhold)
 
     def test_endpoint_test_places_and_releases_one_hold_when_told_to(self):
         result = self.endpoint_test("--allow-writes")
