@@ -52,6 +52,13 @@ maybe_transaction find_open(const pc::StateT& state, std::uint64_t number, conte
   return if_open(ctx.row<pc::TransactionT>(table, std::to_string(number)));
 }
 
+/// Posted with a reason in place of a document, as after a 202: the ERP may still reject it.
+maybe_transaction find_unconfirmed(ReportKind kind, std::string_view report, context& ctx) {
+  auto t = find_indexed(kind, report, ctx);
+  if (t && (t->status != PostingStatus::posted || t->reason.empty())) t.reset();
+  return t;
+}
+
 std::string outbox_key(const context& ctx) { return "order/" + std::string(ctx.id()); }
 
 /// Removes the transaction's delivery, which would be sent again or block the order's later ones.
@@ -289,7 +296,8 @@ made report_posting(const pc::StateT& state, const pc::ReportPostingT& c, contex
       c.status != PostingStatus::refused)
     return made::refuse(pc::Refusal::status_invalid,
                         "The ERP reports posted, partly_posted or refused.");
-  const auto t = find_open(state, c.kind, c.report, ctx);
+  auto t = find_open(state, c.kind, c.report, ctx);
+  if (!t && c.status != PostingStatus::posted) t = find_unconfirmed(c.kind, c.report, ctx);
   if (!t && is_repeated(state, c, ctx)) return {};
   if (!t)
     return made::park(pc::Refusal::posting_unknown,
@@ -330,6 +338,20 @@ made correct(const pc::StateT& state, const pc::CorrectT& c, context& ctx) {
   d.effects.back().AsDelivery()->replaces = in_force(ctx, feature::connectors);
   tell_order(d, *t, PostingStatus::sent, {}, c.reason, {}, ctx);
   return d;
+}
+
+/// An operator retries the dead letter. Until its outcome, it cannot be corrected or cancelled.
+void mark_retried(made& d, const pc::TransactionT& t, context& ctx) {
+  if (t.status != PostingStatus::refused && !t.outcome_unknown) return;
+  pc::PostingSentT sent;
+  sent.number = t.number;
+  d.emit(std::move(sent));
+  tell_order(d, t, PostingStatus::sent, {}, {}, {}, ctx);
+}
+
+std::string why_no_document(const delivered& in) {
+  if (in.not_sent) return "No ERP was notified: none is bound, or the plant is not live.";
+  return std::string(in.document.empty() ? in.detail : "");
 }
 
 made cancel(const pc::StateT& state, const pc::CancelT& c, context& ctx) {
@@ -378,8 +400,9 @@ decision<production_confirmation::schema> production_confirmation::on_delivered(
   made d;
   switch (in.end) {
     case engine::DeliveryEnd::acknowledged:
-      end(d, *t, PostingStatus::posted, std::string(in.document),
-          in.not_sent ? "No ERP was notified: none is bound, or the plant is not live." : "", ctx);
+      end(d, *t, PostingStatus::posted, std::string(in.document), why_no_document(in), ctx);
+      // A correction from below feature level 3 waits behind the delivery that is now booked.
+      if (t->attempts > 1) withdraw(d, t->number, ctx);
       break;
     case engine::DeliveryEnd::dead:
       if (in.unknown)
@@ -392,6 +415,7 @@ decision<production_confirmation::schema> production_confirmation::on_delivered(
       break;
     case engine::DeliveryEnd::retried:
     case engine::DeliveryEnd::edited:
+      if (in.unknown) mark_retried(d, *t, ctx);
       break;
   }
   return d;

@@ -64,6 +64,28 @@ result<void> change(pc::StateT& state, evolution& evo, std::uint64_t number, con
   return {};
 }
 
+/// The ERP rejects a transaction that counted as posted: it is open again.
+void reopen(pc::StateT& state, evolution& evo, std::uint64_t number) {
+  auto row = evo.row<pc::TransactionT>(table, std::to_string(number));
+  if (!row || row->status != PostingStatus::posted) return;
+  --state.posted;
+  row->status = PostingStatus::sent;
+  row->posted_at = {};
+  evo.put_row(table, std::to_string(number), *row);
+  if (state.unlisted > 0 && number >= state.unlisted_from) {
+    ++state.unlisted;
+    return;
+  }
+  row->posting.reset();
+  state.open.insert(std::ranges::lower_bound(state.open, number, {}, &pc::TransactionT::number),
+                    *std::move(row));
+  if (state.open.size() <= listed_max) return;
+  ++state.unlisted;
+  if (state.open.back().status == PostingStatus::refused) ++state.unlisted_refused;
+  state.unlisted_from = state.open.back().number;
+  state.open.pop_back();
+}
+
 result<void> accept(pc::StateT& state, const pc::PostingAcceptedT& e, evolution& evo) {
   if (!e.posting) return error{"kind.fault", "PostingAccepted without a posting"};
   pc::TransactionT t;
@@ -137,6 +159,7 @@ result<void> take(pc::StateT& state, const pc::EventUnion& event, evolution& evo
     }
     case Event::PostingPartlyPosted: {
       const auto& e = *event.AsPostingPartlyPosted();
+      reopen(state, evo, e.number);
       return change(state, evo, e.number, [&](auto& t) {
         t.status = PostingStatus::partly_posted;
         t.document = e.document;
@@ -145,6 +168,7 @@ result<void> take(pc::StateT& state, const pc::EventUnion& event, evolution& evo
     }
     case Event::PostingRefused: {
       const auto& e = *event.AsPostingRefused();
+      reopen(state, evo, e.number);
       return change(state, evo, e.number, [&](auto& t) {
         t.status = PostingStatus::refused;
         t.reason = e.reason;

@@ -21,6 +21,25 @@ hash128 place_id(std::string_view what, std::string_view where, std::uint64_t a,
   append_key(key, b);
   return command_key(what, where, key);
 }
+
+stimulus delivery_input(std::string_view plant, const delivery_end& d,
+                        std::unique_ptr<engine::DeliveryDoneT> how) {
+  stimulus s;
+  s.source = engine::Source::delivery;
+  s.system = d.system;
+  s.lane = d.lane;
+  s.id = place_id("delivery", plant, how->number, static_cast<std::uint64_t>(how->end));
+  s.correlation = d.correlation;
+  s.consumed = std::make_unique<engine::ConsumedT>();
+  s.consumed->number = how->number;
+  s.delivery = std::move(how);
+  s.tag = d.tag;
+  return s;
+}
+
+/// A posting can replace or remove its dead letter, so an operator's retry has to be ordered with
+/// its commands. Other kinds receive only the outcome.
+bool receives_retries(std::string_view kind_name) { return kind_name == "production_confirmation"; }
 }  // namespace
 
 // ---- messages ----
@@ -212,17 +231,8 @@ void plant_host::end_delivery(delivery_end d) {
     host_record(std::move(r));
     return;
   }
-  stimulus s;
-  s.source = engine::Source::delivery;
-  s.system = d.system;
-  s.lane = d.lane;
-  s.id = place_id("delivery", options_.plant, d.number, static_cast<std::uint64_t>(d.end));
-  s.correlation = std::move(d.correlation);
-  s.consumed = std::make_unique<engine::ConsumedT>();
-  s.consumed->number = d.number;
-  s.delivery = std::move(done_how);
-  s.tag = std::move(d.tag);
-  give(intern(d.actor, *k), waiter::kind::delivery, std::move(s));
+  give(intern(d.actor, *k), waiter::kind::delivery,
+       delivery_input(options_.plant, d, std::move(done_how)));
 }
 
 // ---- operators ----
@@ -242,6 +252,16 @@ void plant_host::deadletter(std::uint64_t number, engine_api::deadletter_op op, 
     cb(not_leader());
     return;
   }
+  if (discards_.contains(number)) {
+    cb(error{"deadletter.not_open", "it is being discarded or retried"});
+    return;
+  }
+  delivery_end d;
+  d.number = number;
+  d.actor = v.actor;
+  d.tag = v.tag;
+  d.system = v.system;
+  d.correlation = v.correlation;
   switch (op) {
     case engine_api::deadletter_op::retry: {
       engine::RecordT r;
@@ -254,21 +274,20 @@ void plant_host::deadletter(std::uint64_t number, engine_api::deadletter_op op, 
       r.delivery->end = edited.empty() ? engine::DeliveryEnd::retried : engine::DeliveryEnd::edited;
       r.delivery->body = std::move(edited);
       r.delivery->by = std::move(by);
-      host_record(std::move(r), std::move(cb));
+      const auto* k = kinds_->find(split_local(v.actor).first);
+      if (k == nullptr || !receives_retries(k->model().name) ||
+          !port_->allows(feature::connectors)) {
+        host_record(std::move(r), std::move(cb));
+        break;
+      }
+      r.delivery->unknown = true;  // from now on it may be booked
+      discards_[number] = std::move(cb);
+      give(intern(v.actor, *k), waiter::kind::delivery,
+           delivery_input(options_.plant, d, std::move(r.delivery)));
       break;
     }
     case engine_api::deadletter_op::discard: {
-      if (discards_.contains(number)) {
-        cb(error{"deadletter.not_open", "it is being discarded"});
-        return;
-      }
       discards_[number] = std::move(cb);
-      delivery_end d;
-      d.number = number;
-      d.actor = v.actor;
-      d.tag = v.tag;
-      d.system = v.system;
-      d.correlation = v.correlation;
       d.end = engine::DeliveryEnd::discarded;
       d.by = std::move(by);
       end_delivery(std::move(d));

@@ -389,12 +389,21 @@ bool outbox::replace(const filing& f, const fetch& load) {
   const bool removes = f.member == 0;
   const auto queue = queue_of_.find(queue_name(f.system, f.key));
   if (queue == queue_of_.end()) return removes;
-  const auto number = queues_[queue->second].front;
-  if (!bring_back(number, load)) return removes;
-  if (const auto& first = *find(number).what->what; first.tag != f.tag || first.actor != f.actor)
-    return removes;
-  end(number, removes ? engine::DeliveryEnd::discarded : engine::DeliveryEnd::edited, {}, {},
-      f.body.get(), f.filed_at, f.origin.index);
+  const auto matches = [&](std::uint64_t candidate) {
+    const auto filed = content(candidate, *find(candidate).what, load, nullptr);
+    return filed && filed->tag == f.tag && filed->actor == f.actor;
+  };
+  auto number = queues_[queue->second].front;
+  if (!removes) {
+    if (!matches(number) || !bring_back(number, load)) return false;
+    end(number, engine::DeliveryEnd::edited, {}, {}, f.body.get(), f.filed_at, f.origin.index);
+    return true;
+  }
+  while (number != 0) {
+    const auto behind = find(number).what->behind;
+    if (matches(number)) remove(at(f.system), number);
+    number = behind;
+  }
   return true;
 }
 

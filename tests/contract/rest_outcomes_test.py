@@ -25,6 +25,8 @@ def endpoint(mapping="erp_simulator", **settings):
 
     def decorate(test):
         test.settings = {"system": "erp", "url": "{url}", "mapping": f"{ROOT}/config/mappings/{mapping}.json"} | settings
+        if not mapping:
+            del test.settings["mapping"]
         return test
 
     return decorate
@@ -105,6 +107,17 @@ class Outcomes(unittest.TestCase):
         self.assertEqual(self.until("posted")["document"], "D-1")
         eventually("the hold is enforced", self.enforced)
 
+    @endpoint(system="wms")
+    def test_unreadable_response_is_not_booked_when_only_an_error_is_mapped(self):
+        mapping = {"mapping": "m", "version": 1, "deliveries": {"*": {"path": "", "body": {}, "error": "/error"}}}
+        settings = {"url": self.erp.url, "mapping": json.dumps(mapping)}
+        self.must("ops", "endpoints", {"name": "erp", "system": "erp", "connector": "rest", "settings": settings})
+        self.answer(200, "<html>Please sign in</html>")
+        self.confirm()
+        self.until_error("not valid JSON")
+        self.answer(200, "ok")
+        self.until("posted")
+
     @endpoint()
     def test_correction_takes_the_place_of_the_dead_letter(self):
         self.answer(200, {"error": {"message": "period closed"}})
@@ -138,6 +151,66 @@ class Outcomes(unittest.TestCase):
         self.answer(*BOOKED)
         self.must("erp", "production-confirmations/1/correct", REPORT | {"reason": "again"})
         self.until("posted")
+
+    @endpoint(None)
+    def test_erp_refuses_after_a_202_without_a_mapping(self):
+        self.answer(202, "")
+        self.confirm()
+        self.assertIn("HTTP 202", self.until("posted")["reason"])
+        self.must("erp", "production-confirmations/1/report-posting", REPORT | {"status": "refused"})
+        self.assertEqual(self.posting()["status"], "refused")
+        self.answer(*BOOKED)
+        self.must("erp", "production-confirmations/1/correct", REPORT | {"reason": "again"})
+        self.assertEqual(self.until("posted")["document"], "D-1")
+
+    @endpoint()
+    def test_retried_posting_cannot_be_corrected_or_cancelled(self):
+        self.answer(422, {})
+        self.confirm()
+        self.until("refused")
+        self.answer(423, {})
+        body = self.cluster.get(f"/v1/deadletters?plant={self.plant}")["items"][0]["body"]
+        body["confirmation"]["posting_date"] = "2021-01-01"
+        self.assertEqual(self.cluster.request("POST", f"/v1/deadletters/{self.plant}~1/retry", {"body": body}).status, 200)
+        self.assertEqual(self.posting()["status"], "sent")
+        for command in ("correct", "cancel"):
+            got = self.cluster.command("erp", self.plant, f"production-confirmations/1/{command}", REPORT | {"reason": "x"})
+            self.assertEqual(got.json["code"], "production_confirmation.not_refused")
+        self.answer(422, {})
+        self.until("refused")
+        self.assertEqual(self.erp.requests[-1].json["BUDAT"], "2021-01-01")
+        self.answer(*BOOKED)
+        self.must("erp", "production-confirmations/1/correct", REPORT | {"posting_date": "2021-02-01", "reason": "x"})
+        self.until("posted")
+        self.assertEqual(self.erp.requests[-1].json["BUDAT"], "2021-02-01")
+
+    @endpoint()
+    def test_posting_booked_by_hand_leaves_the_middle_of_the_queue(self):
+        self.answer(423, {})
+        for report in ("C-1", "C-2", "C-3"):
+            self.confirm(report=report)
+        self.until("sent", report="C-3")
+        self.must("erp", "production-confirmations/1/report-posting", REPORT | {"report": "C-2", "status": "posted"})
+        self.answer(*BOOKED)
+        self.until("posted", report="C-3")
+        self.assertEqual({request.json["RUECK"] for request in self.erp.requests}, {"C-1", "C-3"})
+
+    @endpoint()
+    def test_movements_carry_the_type_lot_and_date_that_the_erp_posts_by(self):
+        def sent(movement):
+            bodies = eventually(movement, lambda: [r.json for r in self.erp.requests if r.json.get("BWART") == movement])
+            return bodies[0]["CHARG"], bodies[0].get("BUDAT")
+
+        one = {"quantity": "1", "unit": "EA"}
+        self.must("erp", "batches/R/receive", one | {"material": "M", "stock": "returns"})
+        self.must("wms", "batches/R/transfer-stock", one | {"from_stock": "returns", "to_stock": "unrestricted"})
+        self.assertEqual(sent("453")[0], "R")
+        self.must("wms", "batches/B/post-movement", one | {"posting": "S", "movement": "551", "posting_date": "2020-11-30"})
+        self.assertEqual(sent("551"), ("L1", "2020-11-30"))
+        self.confirm()
+        consumption = {"report": "G", "material": "M", "batch": "B", "occurred_at": "2020-11-30T22:30:00Z"}
+        self.must("mes", "orders/1/report-consumption", one | consumption)
+        self.assertEqual(sent("261"), ("L1", "2020-12-01"))
 
     @endpoint()
     def test_slow_system_gets_one_request(self):

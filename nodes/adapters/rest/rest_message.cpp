@@ -69,6 +69,11 @@ std::string reported_error(const rest_answer& answer, std::string_view pointer) 
   return shortened(text);
 }
 
+/// A sign-in page or truncated JSON, either of which may hide an error. A plain "ok" is neither.
+bool is_unreadable(const std::string& body) {
+  return body.find_first_of("<{[") != std::string::npos && !json_value::parse(body);
+}
+
 /// Whether the system can report the outcome later by a command of its own.
 bool is_reported_later(const attempt& a) {
   return a.kind == "production_confirmation" || a.kind == "stock_reconciliation";
@@ -93,6 +98,12 @@ void check_success(attempt_result& out, const rest_answer& answer, const respons
     out.detail = status + " without the document that the mapping names";
     if (const auto text = reason_of(answer.body); !text.empty()) out.detail += ": " + text;
     out.unknown = out.answered = true;
+  } else if (!rules.error_pointer.empty() && is_unreadable(answer.body)) {
+    out.what = attempt_result::verdict::retry;
+    out.detail = status + " with a body that is not valid JSON: " + reason_of(answer.body);
+    out.unknown = out.answered = true;
+  } else if (answer.status == 202 && out.document.empty() && is_reported_later(a)) {
+    out.detail = status + ": accepted without a document";
   }
 }
 

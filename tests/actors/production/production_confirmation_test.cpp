@@ -261,6 +261,47 @@ BOOST_AUTO_TEST_CASE(every_status_of_a_transaction_by_every_command_and_delivery
   t.check(EnumValuesCommand());
 }
 
+BOOST_AUTO_TEST_CASE(booking_a_corrected_posting_withdraws_its_other_deliveries) {
+  CorrectT c;
+  c.report = "C-1";
+  c.reason = "new period";
+  auto g = refused();
+  g.when(c, System::erp).when_delivered("1", System::erp);
+  const auto* withdrawal = g.last().effects.back().AsDelivery();
+  BOOST_REQUIRE(withdrawal != nullptr);
+  BOOST_CHECK(withdrawal->replaces && withdrawal->type == 0 && withdrawal->tag == "1");
+}
+
+BOOST_AUTO_TEST_CASE(postings_that_were_only_accepted_can_be_refused_in_any_order) {
+  constexpr std::size_t count = 150;
+  given<subject> g;
+  g.id("1");
+  for (std::size_t n = 1; n <= count; ++n) {
+    g.when_from("order/1", post(ReportKind::confirmation, std::to_string(n).c_str()));
+    g.when_delivered(std::to_string(n), System::erp, engine::DeliveryEnd::acknowledged, {},
+                     "HTTP 202");
+  }
+  const auto report_all = [&](PostingStatus status) {
+    auto report = word(status);
+    for (std::size_t n = 0; n < count; ++n) {
+      report.report = std::to_string(n * 11 % count + 1);
+      g.when(report, System::erp).then_accepted();
+    }
+  };
+  report_all(PostingStatus::refused);
+  g.then_state([](const StateT& s) {
+    BOOST_CHECK_EQUAL(s.posted, 0u);
+    BOOST_CHECK_EQUAL(s.open.size(), 100u);
+    BOOST_CHECK_EQUAL(s.unlisted, 50u);
+    BOOST_CHECK_EQUAL(s.unlisted_refused, 50u);
+  });
+  report_all(PostingStatus::posted);
+  g.then_state([](const StateT& s) {
+    BOOST_CHECK_EQUAL(s.posted, 150u);
+    BOOST_CHECK(s.backlog == Backlog::none);
+  });
+}
+
 BOOST_AUTO_TEST_CASE(a_long_backlog_lives_in_rows_and_drains_whole) {
   constexpr std::size_t count = 700;
   given<subject> g;
