@@ -75,7 +75,7 @@ def measure(program: str, send: Callable[[Cluster, list[str]], float], count: in
         seconds = send(cluster, documents(count))
         extra = memory_mb(cluster, "VmHWM") - before
         for n in (0, count // 4 - 1):
-            eventually("the reports are posted", lambda: cluster.state(PLANT, f"batches/STEEL{n}-1").get("consumed") == "12.5")
+            eventually("the reports are posted", lambda: bool(cluster.state(PLANT, f"batches/STEEL{n}-1").get("consumed") == "12.5"))
     print(f"{send.__name__:12} {count:6} documents {seconds:7.2f} s {count / seconds:7.0f}/s {extra:6.0f} MB extra", flush=True)
     return seconds, extra
 
