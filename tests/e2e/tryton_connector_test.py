@@ -194,6 +194,47 @@ class Connector(unittest.TestCase):
         self.assertEqual(self.plant.state("holds/TOO-LATE")["escaped"][0]["customer"], "NORDIC")
         self.assertEqual((self.erp.stock(lot, "HOLD"), self.erp.stock(lot, "CUS")), (6, 4))
 
+    def test_partial_hold_spares_picked_stock_or_waits_for_its_shipment(self):
+        lot = self.stocked("PICKED")
+        shipment = self.erp.assign_shipment("PUMP", lot, 4)
+        self.assertEqual(self.clerk.press("stock.shipment.out", shipment, "pick"), "picked")
+        self.place("PICKED", "FITS", quantity="3", unit="EA")
+        self.assertEqual([self.erp.stock(lot, code) for code in ("HOLD", "STO", "OUT")], [3, 3, 4])
+        self.plant.send("qms", "batches/PICKED/place-hold", hold="OVER", reason="test", quantity="5", unit="EA")
+        eventually("the hold waits", lambda: "can still ship lot PICKED" in str(self.plant.cluster.get(f"/v1/endpoints?plant={PLANT}")))
+        self.assertNotEqual(self.plant.state("holds/OVER")["status"], "enforced")
+        self.clerk.press("stock.shipment.out", shipment, "cancel")
+        self.plant.wait_for("holds/OVER", status="enforced")
+        self.assertEqual(self.erp.stock(lot, "HOLD"), 8)
+
+    def test_hold_survives_an_edited_date_and_a_second_record_of_the_lot(self):
+        first, lost = self.stocked("RENEW"), []
+        self.place("RENEW", "RENEW")
+        Connector.fault = lambda request, forward: forward() if lost or not writes(request) else lost.append(forward())
+
+        def wait_until_stopped(lot):
+            eventually("the lot is expired", lambda: self.clerk.read("stock.lot", lot, SHELF_LIFE) not in (None, DATE))
+
+        self.clerk.call("stock.lot.write", [first], {SHELF_LIFE: DATE})
+        wait_until_stopped(first)
+        second, = self.erp.receive(("PUMP", "RENEW", 5))
+        wait_until_stopped(second)
+        self.assertRaises(Refused, self.erp.move, "PUMP", second, 5, "STO", "CUS")
+        self.lift("RENEW", "RENEW")
+        self.assertEqual([self.clerk.read("stock.lot", lot, SHELF_LIFE) for lot in (first, second)], [DATE, None])
+
+    def test_frozen_date_fails_the_hold_but_not_a_posting(self):
+        production, order = self.plant.release_pumps(4)
+        lot, frozen = self.stocked("FROZEN"), (200, {"id": 1, "error": ["UserError", ["The period is closed.", ""]]})
+        Connector.fault = lambda request, forward: frozen if b"stock.lot.write" in request.body else forward()
+        self.plant.send("qms", "batches/FROZEN/place-hold", hold="FROZEN", reason="test")
+        self.wait_for_problem("The period is closed")
+        self.plant.send("mes", f"orders/{order}/report-production", report="P", batch="FROZEN", quantity="4", unit="EA")
+        self.plant.wait_for_postings(order, 1)
+        self.assertEqual(self.erp.moves(["production_output", "=", production]), [("FROZEN", 4, "PROD", "STO")])
+        self.assertEqual(self.erp.stock(lot, "HOLD"), 14)
+        self.assertNotEqual(self.plant.state("holds/FROZEN")["status"], "enforced")
+
     def test_hold_is_not_enforced_before_the_stock_is_in_tryton(self):
         busy = 200, {"id": 1, "error": ["ConcurrencyException", ["busy"]]}
         Connector.fault = lambda request, forward: busy if b"stock.lot.create" in request.body else forward()

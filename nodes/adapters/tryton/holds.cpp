@@ -8,6 +8,12 @@ namespace {
 
 constexpr std::string_view saved_date_label = "on hold; the shelf life date was ";
 
+bool must_expire(const session& s, const plant_lot& lot) {
+  const auto policy = s.endpoint().settings.text("expire_held_lots");
+  if (policy == "never" || !lot.any_blocked()) return false;
+  return policy == "always" || lot.held_whole || lot.blocked == lot.total;
+}
+
 /// Each plant that holds the lot keeps a note with the real date. The last one restores it.
 void set_expired(session& s, const json_value& record, bool expired) {
   const auto resource = reference_to("stock.lot", id_of(record));
@@ -37,6 +43,17 @@ void set_expired(session& s, const json_value& record, bool expired) {
     if (was_expired && own.size() == notes.size()) write(real);
     s.call("ir.note.delete", list(ids_of(own)));
   }
+}
+
+/// Returns why Tryton has kept a date. A closed stock period freezes the dates of its lots.
+std::optional<std::string> align_dates(session& s, const linked_lot& lot) {
+  std::optional<std::string> rejection;
+  for (const auto& record : lot.records) {
+    if (!s.ok()) break;
+    set_expired(s, record, must_expire(s, lot.ours));
+    if (auto why = s.take_rejection()) rejection = std::move(why);
+  }
+  return rejection;
 }
 
 /// A transfer of an interrupted attempt must not complete after the stock has been counted.
@@ -98,11 +115,19 @@ bool transfer_once(session& s, const linked_lot& lot, lot_ledger& ledger,
   const auto hold = s.site().hold;
   const auto missing = target_of(lot) - blocked.own;
   if (lot.ours.held_whole || missing.is_positive()) {
-    for (const auto& [place, there] : ledger.stock) {
-      if (place.location == hold || !there.is_positive()) continue;
-      relocate(s, lot, ledger, place, hold, lot.ours.held_whole ? there : std::min(there, missing));
-      return true;
-    }
+    // A partial hold first takes stock that no document is waiting for.
+    auto preferred = ledger.stock;
+    if (!lot.ours.held_whole)
+      for (const auto& move : ledger.assigned)
+        preferred[{id_of(move, "lot"), id_of(move, "from_location")}] -=
+            s.quantity(move, "internal_quantity");
+    for (const auto* stock : {&preferred, &ledger.stock})
+      for (const auto& [place, there] : *stock) {
+        if (place.location == hold || !there.is_positive()) continue;
+        relocate(s, lot, ledger, place, hold,
+                 lot.ours.held_whole ? there : std::min(there, missing));
+        return true;
+      }
     return false;
   }
   for (const auto& [place, taken] : blocked.taken_from) {
@@ -115,7 +140,7 @@ bool transfer_once(session& s, const linked_lot& lot, lot_ledger& ledger,
 }
 
 /// Puts documents back to waiting whose assigned stock has gone to the hold location. Returns one
-/// that Tryton does not put back, such as a packed shipment.
+/// that is not put back, such as a picked or packed shipment.
 std::string withdraw_assignments(session& s, lot_ledger& ledger) {
   std::string stuck;
   for (const auto& move : ledger.assigned) {
@@ -129,24 +154,22 @@ std::string withdraw_assignments(session& s, lot_ledger& ledger) {
         production != 0 ? reference_to("production", production) : move.text("shipment");
     if (document.empty())
       s.transition("stock.move", id_of(move), "draft");
-    else if (s.transition(document.substr(0, document.find(',')), referenced_id(document),
+    else if (move.text("state") == "draft" ||
+             s.transition(document.substr(0, document.find(',')), referenced_id(document),
                           "wait") != "waiting")
       stuck = document;
   }
   return stuck;
 }
 
-}  // namespace
+struct alignment {
+  decimal blocked;
+  std::optional<failure> gap;  // why Tryton can still ship blocked stock, or keeps refusing it
+};
 
-decimal align_blocked_stock(session& s, const linked_lot& lot) {
+alignment align_lot(session& s, const linked_lot& lot) {
   if (!s.ok() || lot.records.empty()) return {};
-  const auto policy = s.endpoint().settings.text("expire_held_lots");
-  const bool any = lot.ours.held_whole || lot.ours.blocked.is_positive();
-  const bool whole = lot.ours.held_whole || (any && lot.ours.blocked == lot.ours.total);
-  const bool expired = policy == "always" ? any : policy == "whole" && whole;
-  for (const auto& record : lot.records) set_expired(s, record, expired);
-  // A closed stock period freezes the date. The stock is moved all the same.
-  const auto date_rejected = s.take_rejection();
+  const auto date_rejected = align_dates(s, lot);
   delete_unfinished_transfers(s, lot);
   lot_ledger ledger;
   blocked_stock blocked;
@@ -154,18 +177,34 @@ decimal align_blocked_stock(session& s, const linked_lot& lot) {
     ledger = read_ledger(s, lot);
     blocked = blocked_in(s, ledger);
   } while (s.ok() && transfer_once(s, lot, ledger, blocked));
-  if (any)
-    if (const auto stuck = withdraw_assignments(s, ledger); !stuck.empty() && !expired)
-      s.fail(fault::not_yet,
-             stuck + " can still ship lot " + lot.ours.number + ". Cancel it in Tryton.");
-  if (date_rejected) s.fail(fault::rejected, *date_rejected);
-  return blocked.total;
+  const auto stuck = lot.ours.any_blocked() ? withdraw_assignments(s, ledger) : std::string();
+  if (date_rejected) return {blocked.total, failure{fault::rejected, *date_rejected}};
+  if (stuck.empty() || must_expire(s, lot.ours)) return {blocked.total, std::nullopt};
+  return {blocked.total, failure{fault::not_yet, stuck + " can still ship lot " + lot.ours.number +
+                                                     ". Cancel it in Tryton."}};
+}
+
+}  // namespace
+
+decimal align_blocked_stock(session& s, const linked_lot& lot) {
+  const auto aligned = align_lot(s, lot);
+  if (aligned.gap) s.fail(aligned.gap->what, aligned.gap->detail);
+  return aligned.blocked;
+}
+
+void renew_hold_date(session& s, const linked_lot& lot) {
+  if (!must_expire(s, lot.ours)) return;
+  auto resources = list();
+  for (const auto& record : lot.records) resources.push(reference_to("stock.lot", id_of(record)));
+  const auto placed =
+      list(list("resource", "in", resources),
+           list("message", "like", s.note_prefix() + std::string(saved_date_label) + '%'));
+  if (!s.page("ir.note", placed, "id", 1).empty()) align_dates(s, lot);
 }
 
 void align_after(session& s, const linked_lot& lot, const json_value& move) {
-  if (lot.ours.held_whole || lot.ours.blocked.is_positive() ||
-      id_of(move, "from_location") == s.site().hold)
-    align_blocked_stock(s, lot);
+  // The posting is booked, so a gap must not fail it. The hold's own delivery reports the gap.
+  if (lot.ours.any_blocked() || id_of(move, "from_location") == s.site().hold) align_lot(s, lot);
 }
 
 }  // namespace millrace::connectors::tryton

@@ -10,7 +10,11 @@ namespace millrace::connectors::tryton {
 /// shelf life date. Never frees stock that someone else put there. Returns the blocked quantity.
 decimal align_blocked_stock(session& s, const linked_lot& lot);
 
-/// The same after a posting, if the posting's `move` can have changed anything.
+/// Sets the shelf life date of a held lot again, after a Tryton user has changed it or has added a
+/// record with the same number. Writes nothing unless a delivery has already placed the hold.
+void renew_hold_date(session& s, const linked_lot& lot);
+
+/// The same as `align_blocked_stock` after a posting, if its `move` can have changed anything.
 void align_after(session& s, const linked_lot& lot, const json_value& move);
 
 }  // namespace millrace::connectors::tryton

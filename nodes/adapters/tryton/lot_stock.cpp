@@ -91,14 +91,17 @@ linked_lot link_lot(session& s, const std::string& material, const std::string& 
 
 lot_ledger read_ledger(session& s, const linked_lot& lot) {
   lot_ledger ledger;
+  // The customer moves of a picked shipment are drafts, and packing does not check the stock.
+  const auto picked =
+      list(is("state", "draft"), list("shipment.state", "=", "picked", "stock.shipment.out"));
   const auto domain = list(list("lot", "in", ids_of(lot.records)), is("company", s.site().company),
-                           list("state", "in", list("assigned", "done")));
+                           list("OR", list("state", "in", list("assigned", "done")), picked));
   for (auto& move : s.all("stock.move", domain,
                           "state lot internal_quantity shipment production_input from_location "
                           "to_location from_location.warehouse to_location.warehouse")) {
     const bool takes = id_of(move, "from_location.warehouse") == s.site().warehouse;
     const bool puts = id_of(move, "to_location.warehouse") == s.site().warehouse;
-    if (move.text("state") == "assigned") {
+    if (move.text("state") != "done") {
       if (takes) ledger.assigned.push_back(std::move(move));
       continue;
     }

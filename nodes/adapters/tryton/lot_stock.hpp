@@ -27,7 +27,7 @@ struct stock_place {
 
 struct lot_ledger {
   std::map<stock_place, decimal> stock;  // in the warehouse
-  rows done, assigned;                   // moves that touch the warehouse
+  rows done, assigned;                   // moves of the warehouse; picked counts as assigned
 };
 
 /// Sums the lot's moves. Unlike Tryton's own figure, this counts moves dated after the server's

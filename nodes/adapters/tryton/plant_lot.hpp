@@ -18,6 +18,8 @@ struct plant_lot {
   decimal blocked = {};  // held, or in blocked stock
   /// Stock of the types that Tryton cannot tell from unrestricted stock, by type.
   std::map<std::string, decimal> other_types = {};
+
+  [[nodiscard]] bool any_blocked() const { return held_whole || blocked.is_positive(); }
 };
 
 /// Errors are temporary.

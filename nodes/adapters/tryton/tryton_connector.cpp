@@ -1,11 +1,16 @@
 // Settings, input, output and connection check of the tryton connector.
 #include "nodes/adapters/tryton/tryton_connector.hpp"
 
+#include <map>
+#include <mutex>
+
 #include "nodes/adapters/rest/rest_settings.hpp"
 #include "nodes/adapters/tryton/change_feed.hpp"
 #include "nodes/adapters/tryton/deliveries.hpp"
+#include "nodes/adapters/tryton/holds.hpp"
 #include "nodes/adapters/tryton/records.hpp"
 #include "schemas/json.hpp"
+#include "schemas/text.hpp"
 
 namespace millrace::connectors {
 namespace tryton {
@@ -78,6 +83,30 @@ attempt_result result_of(const failure& failed, bool may_have_booked) {
   return out;
 }
 
+/// Shared by a plant's input and output, so that the renewal of a hold cannot overtake its release.
+std::mutex& writer_mutex(const session& s) {
+  static std::mutex guard;
+  static std::map<std::string, std::mutex> by_plant;
+  const std::lock_guard lock(guard);
+  return by_plant[s.endpoint().plant];
+}
+
+/// A user's receipt or edit can leave a held lot with a valid shelf life date.
+void renew_hold(session& s, const input_record& record) {
+  const auto row = json_value::parse(record.content);
+  if (!s.ok() || !row || field(*row, "own").truth()) return;
+  const auto number =
+      field(*row, row->text("model") == "stock.lot" ? "number" : "lot.number").text();
+  if (!is_actor_id(number)) return;
+  const auto lot =
+      match_plant_lot(*s.endpoint().reader, number, field(*row, "product.code").text());
+  if (!lot) return s.fail(fault::not_yet, lot.error().detail);
+  if (!lot->any_blocked()) return;
+  const std::lock_guard lock(writer_mutex(s));
+  renew_hold_date(s, link_lot(s, lot->material, lot->id));
+  static_cast<void>(s.take_rejection());  // one lot must not stop the input for good
+}
+
 class tryton_output : public blocking_output {
  public:
   explicit tryton_output(session opened) : session_(std::move(opened)) {}
@@ -85,6 +114,7 @@ class tryton_output : public blocking_output {
   attempt_result deliver(const attempt& a) override {
     const auto routed = route(a);
     if (!routed) return result_of({fault::rejected, routed.error().detail}, false);
+    const std::lock_guard lock(writer_mutex(session_));
     session_.begin();
     session_.may_have_booked = a.may_repeat;
     attempt_result out;
@@ -124,19 +154,32 @@ class tryton_input : public input {
   explicit tryton_input(session opened) : session_(std::move(opened)) {}
 
   result<input_page> poll(const std::string& cursor) override {
+    if (const auto renewed = renew_holds(); !renewed) return renewed.error();
     return feed_.poll(session_, cursor);
   }
-  result<void> acknowledge(const input_page&, std::span<const record_outcome>) override {
+  result<void> acknowledge(const input_page& page, std::span<const record_outcome>) override {
     feed_.acknowledge();
-    return {};
+    unchecked_ = page.records;
+    return renew_holds();
   }
   result<mapped_record> map(const input_record& record) override {
     return map_record(session_.endpoint(), record.content);
   }
 
  private:
+  /// Runs after the commit, because a renewal overwrites the date that the record reports.
+  result<void> renew_holds() {
+    if (unchecked_.empty()) return {};
+    session_.begin();
+    for (const auto& record : unchecked_) renew_hold(session_, record);
+    if (!session_.ok()) return error{"client.connection", session_.failed()->detail};
+    unchecked_.clear();
+    return {};
+  }
+
   session session_;
   change_feed feed_;
+  std::vector<input_record> unchecked_;
 };
 
 std::vector<check_result> check_endpoint(const endpoint_context& endpoint) {
