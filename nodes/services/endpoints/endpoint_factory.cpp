@@ -9,6 +9,7 @@
 
 #include "nodes/common/path.hpp"
 #include "nodes/services/endpoints/command_runner.hpp"
+#include "nodes/services/endpoints/credentials.hpp"
 
 namespace millrace::endpoints {
 namespace {
@@ -18,15 +19,6 @@ constexpr std::size_t redacted_bytes_min = 6;  // shorter values also occur in o
 error invalid_endpoint(std::string pointer, std::string detail) {
   return {
       "config.invalid", "The endpoint is not valid.", {{std::move(pointer), std::move(detail)}}};
-}
-
-bool url_has_password(std::string_view value) {
-  const auto scheme_end = value.find("://");
-  if (scheme_end == std::string_view::npos) return false;
-  value.remove_prefix(scheme_end + 3);
-  const auto authority = value.substr(0, value.find('/'));
-  const auto at = authority.rfind('@');
-  return at != std::string_view::npos && authority.find(':') < at;
 }
 
 }  // namespace
@@ -123,8 +115,9 @@ result<resolved_endpoint> endpoint_factory::resolve(const std::string& plant,
     if (!checked->has(declared.name)) continue;
     const auto pointer = "/settings/" + declared.name;
     for (auto& value : checked->values[declared.name]) {
-      if (declared.type == connectors::setting_type::text && url_has_password(value))
-        return invalid_endpoint(pointer, "a URL must not contain a password; use a secret setting");
+      if (auto problem = credential_problem(declared.name, value);
+          !declared.secret && !problem.empty())
+        return invalid_endpoint(pointer, std::move(problem));
       if (!declared.secret) continue;
       const auto found = secret(value);
       if (!found)
@@ -132,7 +125,7 @@ result<resolved_endpoint> endpoint_factory::resolve(const std::string& plant,
             pointer, "takes the NAME of a secret, and this node has no such secret; write it to " +
                          (secrets_ / "NAME").string() + " or set MILLRACE_SECRET_<NAME>");
       value = *found;
-      out.secrets.push_back(value);
+      std::ranges::copy(secret_parts(declared.name, value), std::back_inserter(out.secrets));
     }
   }
   out.context.settings = std::move(*checked);
