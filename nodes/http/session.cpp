@@ -239,8 +239,13 @@ bool session::continue_body() {
 }
 
 void session::dispatch() {
-  enter(phase::handling, state_.bounds.handling_ms_max);
+  // An upload commits its records one by one, and sending it again would take as long.
+  constexpr std::uint32_t upload_time_factor = 60;
   auto request = parser_.take();
+  const auto path = std::string_view(request.target).substr(0, request.target.find('?'));
+  const bool upload =
+      request.method == "POST" && (path.ends_with("/documents") || path.ends_with("/records"));
+  enter(phase::handling, state_.bounds.handling_ms_max * (upload ? upload_time_factor : 1));
   head_only_ = request.method == "HEAD";
   state_.handler->handle(
       std::make_shared<live_exchange>(shared_from_this(), ++number_, std::move(request)));

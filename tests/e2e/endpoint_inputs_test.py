@@ -152,7 +152,8 @@ class OneNode(InputCase):
         self.assertEqual((self.counters(), self.cluster.state(self.plant, "orders/O")["quantity"]), ((2, 0, 0, 0), "9"))
 
     def test_an_outdated_snapshot_is_filtered(self):
-        self.assertEqual(self.push([order(1), order(10, quantity="7"), order(9, quantity="6")]), ["committed", "committed", "filtered"])
+        self.assertEqual(self.push([order(1), order(10, quantity="7"), order(9, quantity="6")]),
+                         ["committed", "committed", "filtered"])
         self.assertEqual(self.cluster.state(self.plant, "orders/O")["quantity"], "7")
 
     def test_an_interrupted_run_is_neither_doubled_nor_lost(self):
@@ -160,7 +161,8 @@ class OneNode(InputCase):
             record = hashlib.sha256(f"key\n{number}".encode()).hexdigest()[:32]
             step = int.from_bytes(hashlib.sha256(f"{step}\n\n0".encode()).digest()[:8], "big")
             key = "in-" + hashlib.sha256(f"{self.plant}/erp/{record}/{step}/0".encode()).hexdigest()[:32]
-            return self.cluster.request("POST", f"/v1/plants/{self.plant}/{path}", body | {"quantity": "1", "unit": "EA"}, "runtime",
+            return self.cluster.request("POST", f"/v1/plants/{self.plant}/{path}", body | {"quantity": "1", "unit": "EA"},
+                                        "runtime",
                                         {"Idempotency-Key": key, "Correlation-Id": key}).status
 
         for number in (1, 2):
@@ -174,7 +176,8 @@ class OneNode(InputCase):
         self.cluster.must("ops", self.plant, "endpoint-inputs/erp/move-cursor", {"cursor": "new"})
         stale = self.cluster.command("ops", self.plant, "endpoint-inputs/erp/move-cursor", {"cursor": "old"})
         self.assertEqual(stale.json["code"], "endpoint_input.cursor_moved")
-        late = self.cluster.command("ops", self.plant, "endpoint-inputs/erp/settle", {"record": "r", "outcome": {"status": "committed"}})
+        late = self.cluster.command("ops", self.plant, "endpoint-inputs/erp/settle",
+                                    {"record": "r", "outcome": {"status": "committed"}})
         self.assertEqual(late.json["code"], "endpoint_input.not_open")
 
     def test_a_failing_poll_is_reported_and_a_reset_reads_again(self):
@@ -186,6 +189,42 @@ class OneNode(InputCase):
             self.assertEqual(self.cli("update", "--reset-cursor").returncode, 0)
             eventually("the source is read again", lambda: self.counters() == (2, 2, 0, 0))
             self.assertEqual((self.stock(), self.cli("remove").returncode), (2, 0))
+
+
+class LongPushes(InputCase):
+    def test_a_command_without_an_outcome_waits_and_is_applied_once(self):
+        self.cluster = cluster = Cluster()
+        config = cluster.nodes[0].config
+        with cluster, Stub(lambda _: (200, {"document": "D"})) as mes:
+            self.connect("hamburg", mapping=mapping())
+            cluster.must("ops", "hamburg", "endpoints",
+                         {"name": "mes", "system": "mes", "connector": "rest", "settings": {"url": mes.url}})
+            cluster.must("erp", "hamburg", "materials/P/define",
+                         {"revision": "A", "base_unit": "EA", "routing": [{"operation": "0010", "work_center": "W"}]})
+            cluster.must("erp", "hamburg", "orders/O/create", {"material": "P", "revision": "A", "quantity": "5", "unit": "EA"})
+            cluster.must("erp", "hamburg", "orders/O/request-release")
+            eventually("the order is released", lambda: cluster.state("hamburg", "orders/O")["life"] == "released")
+            cluster.live.stop()
+            config.write_text(config.read_text().replace("[http]", "[http]\nhandling_ms_max = 4000"))  # less than the push takes
+            cluster.start()
+            booking, mes.respond = mes.respond, lambda _: (503, {})
+            got = cluster.live.request("POST", f"{self.base}/records", [order(1, "7") | {"type": "both"}, receipt(2)])
+            self.assertEqual([(r["status"], r["code"]) for r in got.json["records"]],
+                             [("waiting", "command.deadline"), ("committed", "")])
+            mes.respond = booking
+            eventually("the record is committed", lambda: self.counters() == (2, 0, 0, 0))
+            self.assertEqual((cluster.state("hamburg", "orders/O")["quantity"], self.stock()), ("7", 8))
+
+    def test_a_push_that_a_stop_interrupts_can_be_sent_again(self):
+        records = [receipt(number) for number in range(200)]
+        with Cluster() as self.cluster, concurrent.futures.ThreadPoolExecutor() as pool:
+            self.connect("hamburg", mapping=mapping())
+            pool.submit(self.cluster.live.request, "POST", f"{self.base}/records", records)
+            eventually("the push has started", self.stock)
+            self.assertEqual(self.cluster.live.stop(), 0)
+            self.cluster.start()
+            self.push(records)
+            self.assertEqual((self.counters()[0], self.stock()), (200, 200))
 
 
 class Guide(unittest.TestCase):
@@ -223,7 +262,8 @@ class ThreeNodes(InputCase):
             message = [receipt(number) for number in range(300, 320)]
             with concurrent.futures.ThreadPoolExecutor() as pool:
                 list(pool.map(lambda node: eventually("the push succeeds", lambda: node.request(
-                    "POST", f"{self.base}/records", message).status == 200), [node for node in self.cluster.nodes if node.running]))
+                    "POST", f"{self.base}/records", message).status == 200),
+                    [node for node in self.cluster.nodes if node.running]))
             eventually("nothing waits", lambda: not self.status()["waiting"])
             self.assertEqual((self.counters()[0], self.stock()), (216, 216))
 
