@@ -1,5 +1,5 @@
 // Decisions and events of a plant's endpoints.
-// A binding from a node's file outlives the entry, so a wrong file never unbinds a system.
+// A file binding lasts while any node's last report has the entry, even if that node is down.
 #include "actors/platform/endpoint_set.hpp"
 
 #include "actors/common/by_whom.hpp"
@@ -73,8 +73,23 @@ set_decision unbind_file_system(const eps::StateT& state, const eps::UnbindT& c,
   return std::move(set_decision().emit(std::move(event)));
 }
 
-set_decision report_node(const eps::ReportNodeT& c) {
+set_decision abandon_system(const eps::StateT& state, const eps::AbandonT& c, context& ctx) {
+  if (c.system == System::none)
+    return set_decision::refuse_with("request.invalid", "The system is missing.");
+  if (bindings::is_bound(state, c.system))
+    return set_decision::refuse(eps::Refusal::still_bound, "Remove the system's endpoint first.");
+  if (std::ranges::count(state.abandoned, c.system) > 0) return set_decision();
+  eps::AbandonedT event;
+  event.system = c.system;
+  event.reason = c.reason;
+  event.by = by_whom(ctx);
+  return std::move(set_decision().emit(std::move(event)));
+}
+
+set_decision report_node(const eps::StateT& state, const eps::ReportNodeT& c) {
   if (!c.report) return set_decision::refuse_with("request.invalid", "The report is missing.");
+  if (c.if_absent && std::ranges::count(state.nodes, c.report->node, &eps::NodeReportT::node) > 0)
+    return set_decision();
   eps::NodeReportedT event;
   event.report = std::make_unique<eps::NodeReportT>(*c.report);
   return std::move(set_decision().emit(std::move(event)));
@@ -98,18 +113,15 @@ void store_node_report(eps::StateT& state, const eps::NodeReportT& report) {
   std::erase_if(state.nodes, [&](const auto& one) { return one.node == report.node; });
   state.nodes.push_back(report);
   std::ranges::sort(state.nodes, {}, &eps::NodeReportT::node);
-  for (const auto& entry : report.entries)
-    if (!bindings::bound_by_file(state, entry.system)) state.file_systems.push_back(entry.system);
 }
 
-/// A file binding ends by itself once an endpoint has replaced it and no file has it any more.
-void drop_replaced_bindings(eps::StateT& state) {
-  std::erase_if(state.file_systems, [&](System system) {
-    return bindings::output_for(state, system) != nullptr &&
-           std::ranges::none_of(state.nodes, [&](const auto& report) {
-             return bindings::file_entry(report, system) != nullptr;
-           });
-  });
+void derive_bindings(eps::StateT& state) {
+  state.file_systems.clear();
+  for (const auto& report : state.nodes)
+    for (const auto& entry : report.entries)
+      if (entry.plant.empty() && !bindings::bound_by_file(state, entry.system))
+        state.file_systems.push_back(entry.system);
+  std::erase_if(state.abandoned, [&](System system) { return bindings::is_bound(state, system); });
 }
 
 }  // namespace
@@ -124,7 +136,9 @@ decision<endpoint_set::schema> endpoint_set::decide(const schema::state& state,
     case eps::Command::Unbind:
       return unbind_file_system(state, *command.AsUnbind(), ctx);
     case eps::Command::ReportNode:
-      return report_node(*command.AsReportNode());
+      return report_node(state, *command.AsReportNode());
+    case eps::Command::Abandon:
+      return abandon_system(state, *command.AsAbandon(), ctx);
     case eps::Command::NONE:
       break;
   }
@@ -142,7 +156,6 @@ result<void> endpoint_set::evolve(schema::state& state, const schema::event& eve
       break;
     case eps::Event::Unbound: {
       const auto system = event.AsUnbound()->system;
-      std::erase(state.file_systems, system);
       for (auto& report : state.nodes)
         std::erase_if(report.entries, [&](const auto& entry) { return entry.system == system; });
       break;
@@ -150,10 +163,13 @@ result<void> endpoint_set::evolve(schema::state& state, const schema::event& eve
     case eps::Event::NodeReported:
       store_node_report(state, *event.AsNodeReported()->report);
       break;
+    case eps::Event::Abandoned:
+      state.abandoned.push_back(event.AsAbandoned()->system);
+      break;
     case eps::Event::NONE:
       return error{"kind.fault", "an event without a type"};
   }
-  drop_replaced_bindings(state);
+  derive_bindings(state);
   return {};
 }
 

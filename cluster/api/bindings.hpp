@@ -35,6 +35,18 @@ inline constexpr const char* upgrade_advice =
   return found == node.entries.end() ? nullptr : &*found;
 }
 
+/// The entries of a node's whole file that apply to one plant. A named plant overrides "*".
+[[nodiscard]] inline endpoint_set::NodeReportT for_plant(const endpoint_set::NodeReportT& file,
+                                                         std::string_view name) {
+  endpoint_set::NodeReportT out;
+  out.node = file.node;
+  for (const auto scope : {name, std::string_view("*")})
+    for (const auto& one : file.entries)
+      if (one.plant == scope && file_entry(out, one.system) == nullptr)
+        out.entries.emplace_back(one).plant.clear();
+  return out;
+}
+
 [[nodiscard]] inline bool bound_by_file(const endpoint_set::StateT& set, System system) {
   return std::ranges::count(set.file_systems, system) > 0;
 }

@@ -42,6 +42,8 @@ std::string routed_engine::waits_for() const {
   }
   if (waits.empty() && !local_.has_plant(system_plant) && leader(system_plant).node == 0)
     waits = "the node hears no leader of the system group";
+  if (waits.empty() && keeper_->programs().level == 0)
+    waits = "the new cluster has no feature level yet";
   return waits.empty() || excluded.why.empty() ? waits : waits + ": " + excluded.why;
 }
 

@@ -129,9 +129,10 @@ endpoints::service_options endpoint_options(const node_config& c) {
   return o;
 }
 
-endpoints::local_node local_node_of(node_engine& local) {
+endpoints::local_node local_node_of(node_engine& local, bool clustered) {
   endpoints::local_node out;
   out.number = local.self();
+  out.clustered = clustered;
   out.plants = [&local] {
     auto all = local.plant_names();
     std::erase(all, system_plant);
@@ -274,7 +275,7 @@ result<void> start_engine(const node_config& c, parts& p) {
   p.staged->attach(*p.engine);
   if (c.cluster.given) p.routed = std::make_unique<routed_engine>(*p.engine, cluster_settings(c));
   p.routed_now = p.routed.get();
-  p.endpoint_runtime->start(p.api(), local_node_of(*p.engine));
+  p.endpoint_runtime->start(p.api(), local_node_of(*p.engine, c.cluster.given));
   return {};
 }
 
@@ -395,8 +396,9 @@ int run(const flags& f) {
   joining::peers_on_disk peers(*c);
   const int received = wait_for_signal([&] {
     p.gate->tick();
-    if (!told && p.api().ready()) spdlog::info("ready");
-    told = told || p.api().ready();
+    const bool ready = p.api().ready() && p.endpoint_runtime->ready();
+    if (!told && ready) spdlog::info("ready");
+    told = told || ready;
     if (c->cluster.joined && told) peers.tick(others_of(*p.routed));
     return p.engine->levels().refused().empty();
   });

@@ -1,6 +1,7 @@
 // Commands over HTTP, one by one: from their owner, or from who it is delegated to.
 #include "nodes/common/utf8.hpp"
 #include "nodes/gateway/command_parts.hpp"
+#include "nodes/gateway/endpoints/endpoint_routes.hpp"
 #include "schemas/platform/plant_generated.h"
 
 namespace millrace::gateway {
@@ -11,14 +12,11 @@ bool prefers(const http::request& r, std::string_view what) {
 }
 
 /// A key in quotes is a structured-field string (RFC 8941) and equals the bare key.
-std::string unquoted_key(std::string_view key) {
-  if (key.size() < 2 || key.front() != '"' || key.back() != '"') return std::string(key);
-  std::string out;
-  for (std::size_t i = 1; i + 1 < key.size(); ++i) {
-    if (key[i] == '\\' && i + 2 < key.size()) ++i;
-    out += key[i];
-  }
-  return out;
+/// Escapes stay, so that the leader can find a key that release 0.1 stored with its quotes.
+/// During an upgrade the quotes stay too, because the leader may still run that release.
+std::string_view unquoted_key(const core& g, std::string_view key) {
+  const bool quoted = key.size() > 2 && key.front() == '"' && key.back() == '"';
+  return quoted && connectors_in_force(g) ? key.substr(1, key.size() - 2) : key;
 }
 
 std::string etag_of(std::uint32_t generation, std::uint64_t sequence) {
@@ -91,7 +89,7 @@ bool may_send(core& g, const call_ptr& c, const address& to, const table_model& 
 bool apply_headers(core& g, const call_ptr& c, request& r) {
   const auto& in = c->request();
   if (in.has("Idempotency-Key")) {
-    r.key = unquoted_key(in.get("Idempotency-Key"));
+    r.key = unquoted_key(g, in.get("Idempotency-Key"));
     if (r.key.empty()) return c->fail({"request.malformed", "the idempotency key is empty"}), false;
     if (const auto sound = check_key(r.key); !sound) return c->fail(sound.error()), false;
   }
@@ -146,11 +144,16 @@ void carry_out(core& g, const call_ptr& c, const address& to, const table_model&
   r.to = to;
   r.command = command.member;
   r.body = std::move(*body);
-  if (to.kind != "plant" || g.engine.has_plant(to.plant)) return send_request(g, c, std::move(r));
+  if (to.kind != "plant" || (command.wire_name != "commission" && g.engine.has_plant(to.plant)))
+    return send_request(g, c, std::move(r));
   auto held = std::make_shared<request>(std::move(r));
-  auto then = on_thread_of<void>(c, [&g, c, held](auto made) {
-    made ? send_request(g, c, std::move(*held)) : c->fail(made.error());
-  });
+  const auto proceed = [&g, c, held](result<void> made) {
+    if (!made) return c->fail(made.error());
+    copy_file_bindings(g, c, held->to.plant,
+                       [&g, c, held] { send_request(g, c, std::move(*held)); });
+  };
+  if (g.engine.has_plant(to.plant)) return proceed({});
+  auto then = on_thread_of<void>(c, proceed);
   if (g.cluster == nullptr) return g.engine.create_plant(to.plant, std::move(then));
   g.cluster->create_plant_in(to.plant, region_in(command, held->body), std::move(then));
 }

@@ -146,7 +146,7 @@ bool gateway::route_public(const call_ptr& c) {
   if (s[0] == "healthz" || s[0] == "readyz") {
     c->route = route::platform;
     if (!method_is(c, "GET")) return true;
-    const bool ready = core_.engine.ready() && !stopping_.load();
+    const bool ready = core_.engine.ready() && !stopping_.load() && file_bindings_reported(core_);
     if (s[0] == "healthz" || ready)
       c->json(200, R"({"status":"ok"})");
     else

@@ -8,6 +8,7 @@ import unittest
 from millrace_cluster import PROGRAM, ROOT, Cluster, Stub, eventually, run
 
 BASE = "/v1/plants/hamburg/endpoints"
+ONE = {"quantity": "1", "unit": "EA"}
 PREVIOUS = pathlib.Path(PROGRAM).with_name("millrace_previous")
 
 
@@ -68,6 +69,12 @@ class OneNode(unittest.TestCase):
         self.assertEqual(process.returncode, 0, process.stdout + process.stderr)
         return process.stdout
 
+    def assert_no_secret_is_stored(self, cluster, directory):
+        cluster.live.stop()
+        for path in directory.rglob("*"):
+            if path.is_file() and path.parent.name != "secrets":
+                self.assertFalse(b"hunter-" in path.read_bytes(), path)
+
     def test_changes_apply_to_the_next_delivery_and_are_kept(self):
         with Cluster() as cluster, Stub(booking) as old, Stub(booking) as new:
             prepare(cluster)
@@ -89,7 +96,8 @@ class OneNode(unittest.TestCase):
             history = json.loads(self.succeeds(endpoint(cluster, "show", "sap", "--history", "-o", "json")))["items"]
             self.assertEqual([(v["version"], v["changed_by"], v["reason"]) for v in history],
                              [(1, "dev-ops", "go-live"), (2, "dev-ops", "moved")])
-            self.assertIn("platform.endpoint.removed.v1", json.dumps(cluster.get("/v1/audit?plant=hamburg&actor=endpoint_set/all")))
+            self.assertIn("platform.endpoint.removed.v1",
+                          json.dumps(cluster.get("/v1/audit?plant=hamburg&actor=endpoint_set/all")))
 
     def test_bad_definitions_change_nothing(self):
         with Cluster() as cluster, Stub() as erp:
@@ -101,7 +109,8 @@ class OneNode(unittest.TestCase):
                 self.assertEqual((got.status, got.json["errors"][0]["pointer"]), (422, f"/{field}"))
             for name, value in [("ulr", "x"), ("batch", 0), ("batch", [1, 2]), ("token", "../identity"), ("mapping", "{"),
                                 ("url", erp.url.replace("//", "//ann:pw@"))]:
-                self.assertEqual(cluster.request("POST", BASE, good | {"settings": {"url": erp.url, name: value}}).status, 422, name)
+                self.assertEqual(cluster.request("POST", BASE, good | {"settings": {"url": erp.url, name: value}}).status, 422,
+                                 name)
             self.assertEqual(cluster.request("POST", BASE, good, "erp").status, 403)
             self.assertEqual(cluster.request("POST", BASE, good, headers={"Content-Encoding": "gzip"}).status, 415)
             self.assertEqual(cluster.request("DELETE", BASE + "/sap").json["code"], "endpoint.unknown")
@@ -131,12 +140,9 @@ class OneNode(unittest.TestCase):
             eventually("the hold is enforced", lambda: enforced(cluster, "H-1"))
             doctor_says(cluster, "all is well")
             self.assertNotIn("hunter-", refused.stderr + doctor.stdout + endpoint(cluster, "show", "sap").stdout)
-            cluster.live.stop()
-            for path in cluster.directory.rglob("*"):
-                if path.is_file() and path.name != "erp-token":
-                    self.assertFalse(b"hunter-" in path.read_bytes(), path)
+            self.assert_no_secret_is_stored(cluster, cluster.directory)
 
-    def test_a_file_binding_lasts_until_it_is_removed(self):
+    def test_deleting_the_last_file_entry_unbinds_the_system(self):
         with Stub(booking) as erp, tempfile.NamedTemporaryFile("w") as token:
             print("from-file", file=token, flush=True)
             entry = file_entry(erp.url) + f'token_file = "{token.name}"\ntimeout_ms = 60000\n'
@@ -152,24 +158,83 @@ class OneNode(unittest.TestCase):
                 node.stop()
                 node.config.write_text(node.config.read_text().replace(entry, ""))
                 cluster.start()
-                place_hold(cluster, "H-2")
-                eventually("the delivery is queued", lambda: cluster.get(BASE + "/config-erp")["output"]["waiting"])
-                doctor_says(cluster, "millrace endpoint remove config-erp --plant hamburg")
-                self.succeeds(endpoint(cluster, "remove", "config-erp"))
-                enforce(cluster, "H-3")
-                self.assertFalse(enforced(cluster, "H-2"))
-                doctor_says(cluster, "wait for erp, which has no endpoint")
+                enforce(cluster, "H-2")
+                self.assertIsNone(cluster.get(BASE + "/config-erp"))
+                self.assertEqual(holds_at(erp), ["H-1"])
+                doctor_says(cluster, "all is well")
+
+    def test_deliveries_of_a_removed_endpoint_can_be_abandoned(self):
+        with Cluster() as cluster, Stub(lambda _: (503, {})) as erp:
+            def abandon():
+                return cluster.command("ops", "hamburg", "endpoint-sets/all/abandon", {"system": "erp", "reason": "retired"})
+
+            def dead_letters():
+                return cluster.get("/v1/deadletters?plant=hamburg")["items"]
+
+            prepare(cluster)
+            self.succeeds(add(cluster, "sap", erp.url))
+            place_hold(cluster, "H-1")
+            place_hold(cluster, "H-2")
+            eventually("both are queued", lambda: cluster.get(BASE + "/sap")["output"]["waiting"] == 2)
+            self.assertEqual(abandon().json["code"], "endpoint_set.still_bound")
+            self.succeeds(endpoint(cluster, "remove", "sap"))
+            doctor_says(cluster, "POST /v1/plants/hamburg/endpoint-sets/all/abandon")
+            self.assertEqual(abandon().status, 200)
+            eventually("both are dead letters", lambda: len(dead_letters()) == 2)
+            letters = {letter["body"]["hold"]: "/v1/deadletters/" + letter["id"] for letter in dead_letters()}
+            self.assertEqual(cluster.request("POST", letters["H-1"] + "/discard", {}).status, 200)
+            self.assertFalse(enforced(cluster, "H-1") or enforced(cluster, "H-2"))
+            erp.respond = booking
+            self.succeeds(add(cluster, "sap", erp.url))
+            self.assertFalse(cluster.state("hamburg", "endpoint-sets/all").get("abandoned"))
+            self.assertEqual(cluster.request("POST", letters["H-2"] + "/retry", {}).status, 200)
+            eventually("H-2 is enforced", lambda: enforced(cluster, "H-2"))
+
+    def test_credentials_in_headers_and_urls_are_never_stored(self):
+        def echo(request):
+            return 422, {"error": f"{request.headers['x-api-key']} may not use {request.path}"}
+
+        with Cluster() as cluster, Stub(echo) as erp:
+            def add_with(**settings):
+                return cluster.request("POST", BASE, {"name": "sap", "system": "erp", "connector": "rest", "settings": settings})
+
+            prepare(cluster)
+            for name, value in [("headers", "Authorization: Bearer hunter-1"),
+                                ("headers", ["Accept: */*", "X-API-Key: hunter-1"]),
+                                ("url", erp.url + "/?sap-client=100&sap-password=hunter-1"), ("check_path", "/?token=hunter-1"),
+                                ("url", erp.url.replace("//", "//hunter-1@")),
+                                ("proxy", erp.url.replace("http://", "a:hunter-1@"))]:
+                got = add_with(**{"url": erp.url, name: value})
+                self.assertEqual((got.status, got.json["errors"][0]["pointer"]), (422, f"/settings/{name}"))
+            write_secret(cluster.live, "X-Api-Key: hunter-2")
+            (cluster.live.data / "secrets/erp-url").write_text(erp.url + "/hunter-0123456789")
+            self.assertEqual(add_with(secret_url="erp-url", secret_headers="erp-token", headers="sap-client: 100").status, 200)
+            place_hold(cluster, "H-1")
+            doctor_says(cluster, "dead letters need attention: 1")
+            self.assertIn("[secret] may not use /[secret]", json.dumps(cluster.get("/v1/deadletters?plant=hamburg")))
+            self.assert_no_secret_is_stored(cluster, cluster.live.data)
 
     def test_a_quoted_idempotency_key_equals_the_bare_key(self):
         with Cluster() as cluster:
             prepare(cluster)
             for key in ("k", '"k"'):
-                got = cluster.request("POST", "/v1/plants/hamburg/batches/B/receive", {"material": "M", "quantity": "1", "unit": "EA"},
+                got = cluster.request("POST", "/v1/plants/hamburg/batches/B/receive",
+                                      {"material": "M", "quantity": "1", "unit": "EA"},
                                       "erp", {"Idempotency-Key": key})
             self.assertEqual(got.headers.get("idempotent-replayed"), "true")
 
+    def test_a_key_that_was_stored_with_its_quotes_replays(self):
+        with Cluster() as cluster:
+            prepare(cluster)
+            for key in ('"k"', r'"DOMAIN\\k"'):
+                for sent in (f'"{key}"', key):  # the first stores what release 0.1 stored for the second
+                    got = cluster.request("POST", "/v1/plants/hamburg/batches/B/receive", ONE | {"material": "M"},
+                                          "erp", {"Idempotency-Key": sent})
+                self.assertEqual(got.headers.get("idempotent-replayed"), "true", key)
+
     def test_the_reference_page_is_current(self):
-        self.assertEqual((ROOT / "docs/reference/connectors.md").read_text(), self.succeeds(run("connector", "list", "-o", "markdown")),
+        self.assertEqual((ROOT / "docs/reference/connectors.md").read_text(),
+                         self.succeeds(run("connector", "list", "-o", "markdown")),
                          "run: millrace connector list -o markdown > docs/reference/connectors.md")
         self.assertIn("token (secret name)", self.succeeds(run("connector", "describe", "rest")))
         self.assertEqual(run("connector", "describe", "fax").returncode, 2)
@@ -186,6 +251,57 @@ class OneNode(unittest.TestCase):
 
 
 class ThreeNodes(unittest.TestCase):
+    def test_a_new_plant_is_bound_by_the_file_of_a_node_that_is_down(self):
+        cluster = Cluster(nodes=3)
+        first = cluster.nodes[0]
+        with Stub(booking) as erp:
+            first.config.write_text(first.config.read_text() + file_entry(erp.url).replace("*", "hamburg"))
+            with cluster:
+                first.kill()
+                prepare(cluster)
+                self.assertEqual(cluster.state("hamburg", "endpoint-sets/all")["file_systems"], ["erp"])
+                cluster.commission("bremen")
+                self.assertEqual(cluster.state("bremen", "endpoint-sets/all"), {})
+                eventually("the node counts as down", lambda: cluster.request("DELETE", BASE + "/config-erp").status == 200)
+                enforce(cluster, "H-1")
+
+    def test_releases_confirmations_and_movements_wait_for_the_system(self):
+        cluster = Cluster(nodes=3)
+        first = cluster.nodes[0]
+
+        def outcomes():
+            confirmation = cluster.get("/v1/plants/hamburg/orders/O/confirmations")["items"][0]["row"]
+            return (cluster.state("hamburg", "holds/H-0")["status"] == "released",
+                    confirmation.get("erp", {}).get("status") == "posted")
+
+        with Stub(booking) as erp:
+            first.config.write_text(first.config.read_text() + file_entry(erp.url))
+            with cluster:
+                prepare(cluster)
+                self.assertEqual(add(cluster, "sap", erp.url).returncode, 0)
+                enforce(cluster, "H-0")
+                cluster.must("erp", "hamburg", "batches/B/receive", ONE | {"material": "M"})
+                cluster.must("erp", "hamburg", "materials/P/define",
+                             {"revision": "A", "base_unit": "EA", "routing": [{"operation": "0010", "work_center": "W"}]})
+                cluster.must("erp", "hamburg", "orders/O/create", ONE | {"material": "P", "revision": "A"})
+                cluster.must("erp", "hamburg", "orders/O/request-release")
+                eventually("the order is released", lambda: cluster.state("hamburg", "orders/O")["life"] == "released")
+                eventually("the queue is empty", lambda: cluster.get(BASE + "/sap")["output"]["waiting"] == 0)
+                self.assertEqual(endpoint(cluster, "remove", "sap").returncode, 0)
+                first.kill()
+                erp.requests.clear()
+                cluster.must("qms", "hamburg", "batches/H-0/release-hold", {"hold": "H-0", "reason": "retested"})
+                cluster.must("mes", "hamburg", "orders/O/confirm-operation",
+                             {"confirmation": "C", "operation": "0010", "yield": "1"})
+                cluster.must("wms", "hamburg", "batches/B/post-movement", ONE | {"posting": "S", "movement": "551"})
+                eventually("all are queued", lambda: cluster.get(BASE + "/config-erp").get("output", {}).get("waiting", 0) >= 3)
+                self.assertEqual((outcomes(), erp.requests), ((False, False), []))
+                self.assertEqual(add(cluster, "sap", erp.url).returncode, 0)
+                eventually("the queue is empty", lambda: cluster.get(BASE + "/sap")["output"]["waiting"] == 0)
+                self.assertCountEqual([r.json["type"] for r in erp.requests],
+                                      ["quality.hold.lift.v1", "production.confirmation.post.v1", "inventory.batch.movement.v1"])
+                eventually("the outcomes follow", lambda: all(outcomes()))
+
     def test_a_leader_without_the_file_entry_queues_the_delivery(self):
         cluster = Cluster(nodes=3)
         first, second, third = cluster.nodes

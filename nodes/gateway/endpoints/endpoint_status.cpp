@@ -82,7 +82,9 @@ class plant_endpoints {
           !bindings::is_bound(set_, queue.system))
         problems.push(site_.plant + ": " + std::to_string(queue.waiting) + " deliveries wait for " +
                       EnumNameSystem(queue.system) +
-                      ", which has no endpoint. Add one with `millrace endpoint add`");
+                      ", which has no endpoint. Add one with `millrace endpoint add`, or give them "
+                      "up with POST /v1/plants/" +
+                      site_.plant + "/endpoint-sets/all/abandon");
   }
 
  private:

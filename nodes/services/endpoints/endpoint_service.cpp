@@ -39,6 +39,7 @@ void endpoint_service::stop() {
   engine_.stop();
   reporter_.stop();
   supervisor_.join();
+  for (auto& entry : pollers_) entry.second->task().request_stop();
   pollers_.clear();
   for (auto& running : jobs_) running.clear();
 }

@@ -34,6 +34,8 @@ class endpoint_service {
   [[nodiscard]] input_environment& inputs() { return inputs_; }
   /// Whether the cluster's feature level includes replicated endpoints.
   [[nodiscard]] bool enabled() const { return node_.enabled(); }
+  /// False at start-up until the plants know the entries in this node's file.
+  [[nodiscard]] bool ready() const { return reporter_.ready(); }
   /// Looks for changed endpoints now instead of at the next interval.
   void refresh() { supervisor_.wake(); }
   /// Runs `job` on a thread of its own. Errors: plant.overloaded, node.not_ready.

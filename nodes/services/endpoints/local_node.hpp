@@ -21,6 +21,7 @@ struct local_node {
   std::function<bool()> enabled;
   /// `node_engine::endpoints_in_memory`.
   std::function<result<std::shared_ptr<const endpoint_set::StateT>>(std::string_view plant)> set_of;
+  bool clustered = false;
 };
 
 }  // namespace millrace::endpoints

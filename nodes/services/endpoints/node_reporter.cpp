@@ -4,6 +4,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include "cluster/api/placement.hpp"
 #include "schemas/json.hpp"
 #include "schemas/platform/endpoint_set_kind.hpp"
 #include "schemas/time_zone.hpp"
@@ -13,12 +14,15 @@ namespace {
 
 constexpr std::chrono::milliseconds new_plant_interval{50};
 constexpr std::chrono::milliseconds sweep_interval{3'000};
+constexpr std::chrono::milliseconds first_report_interval{5};
+constexpr std::chrono::milliseconds first_report_wait_max{5'000};
 
 }  // namespace
 
 void node_reporter::start(engine_api& api, const local_node& node) {
   engine_.attach(api);
-  task_.start([this, &node] { return step(node); });
+  ready_ = node.clustered && entries_.empty();
+  task_.start([this, &node, &api] { return step(node, !ready_ && api.ready()); });
 }
 
 void node_reporter::stop() {
@@ -26,12 +30,34 @@ void node_reporter::stop() {
   task_.join();
 }
 
-std::chrono::milliseconds node_reporter::step(const local_node& node) {
-  if (!node.enabled()) return new_plant_interval;
-  for (const auto& name : node.plants())
-    if (!reported_.contains(name) && is_commissioned(name) && report(name, node.number))
+std::chrono::milliseconds node_reporter::step(const local_node& node, bool engine_ready) {
+  const bool complete = !node.enabled() || report_to_new_plants(node);
+  const auto now = std::chrono::steady_clock::now();
+  if (engine_ready) {
+    if (!ready_deadline_) ready_deadline_ = now + first_report_wait_max;
+    ready_ = complete || now > *ready_deadline_;
+  }
+  if (!ready_) return first_report_interval;
+  if (node.enabled() && now >= next_sweep_) sweep(node);
+  return new_plant_interval;
+}
+
+bool node_reporter::report_to_new_plants(const local_node& node) {
+  auto names = node.plants();
+  if (node.clustered && !entries_.empty()) names.emplace_back(system_plant);
+  bool complete = true;
+  for (const auto& name : names) {
+    if (reported_.contains(name) || (name != system_plant && !is_commissioned(name))) continue;
+    if (report(name, node.number))
       reported_.insert(name);
-  if (std::chrono::steady_clock::now() < next_sweep_) return new_plant_interval;
+    else
+      complete = false;
+  }
+  return complete;
+}
+
+void node_reporter::sweep(const local_node& node) {
+  if (node.clustered) report(std::string(system_plant), node.number);
   const auto all =
       engine_.call<std::vector<plant_status>>([](engine_api& api, auto cb) { api.plants(cb); });
   if (all)
@@ -41,7 +67,6 @@ std::chrono::milliseconds node_reporter::step(const local_node& node) {
       if (!is_new && one.leader != 0 && report(one.plant, node.number)) reported_.insert(one.plant);
     }
   next_sweep_ = std::chrono::steady_clock::now() + sweep_interval;
-  return new_plant_interval;
 }
 
 /// Also warns once about a stored time zone that this node does not know.
@@ -59,14 +84,15 @@ bool node_reporter::is_commissioned(const std::string& plant) {
 
 endpoint_set::NodeReportT node_reporter::report_for(const std::string& plant,
                                                     const endpoint_set::StateT& set) const {
-  endpoint_set::NodeReportT out;
-  for (const auto& scope : {plant, std::string("*")})
-    for (const auto& one : entries_) {
-      if (one.plant != scope || bindings::file_entry(out, one.system) != nullptr) continue;
-      auto& entry = out.entries.emplace_back();
-      entry.system = one.system;
-      entry.fingerprint = one.fingerprint;
-    }
+  endpoint_set::NodeReportT file;
+  for (const auto& one : entries_) {
+    auto& entry = file.entries.emplace_back();
+    entry.system = one.system;
+    entry.fingerprint = one.fingerprint;
+    entry.plant = one.plant;
+  }
+  if (plant == system_plant) return file;
+  auto out = bindings::for_plant(file, plant);
   std::set<std::string> missing;
   for (const auto& one : set.endpoints)
     for (auto& name : factory_.missing_secrets(*one.definition)) missing.insert(std::move(name));

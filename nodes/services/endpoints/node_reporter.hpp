@@ -25,9 +25,14 @@ class node_reporter {
   void start(engine_api& api, const local_node& node);
   void wake() { task_.wake(); }
   void stop();
+  /// The first reports are committed, or their plants did not respond in time.
+  [[nodiscard]] bool ready() const { return ready_; }
 
  private:
-  std::chrono::milliseconds step(const local_node& node);
+  std::chrono::milliseconds step(const local_node& node, bool engine_ready);
+  /// False if a report failed.
+  bool report_to_new_plants(const local_node& node);
+  void sweep(const local_node& node);
   [[nodiscard]] endpoint_set::NodeReportT report_for(const std::string& plant,
                                                      const endpoint_set::StateT& set) const;
   /// True once the plant has this node's current report.
@@ -41,6 +46,8 @@ class node_reporter {
   std::set<std::string> swept_;
   std::set<std::string> zone_checked_;
   std::chrono::steady_clock::time_point next_sweep_;
+  std::optional<std::chrono::steady_clock::time_point> ready_deadline_;
+  std::atomic<bool> ready_{false};
   repeating_task task_;
 };
 

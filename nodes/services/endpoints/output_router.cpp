@@ -36,8 +36,22 @@ result<output_router::output_ptr> output_router::route(std::string_view plant,
              open_output{*wanted, std::move(*resolved), std::move(*opened)});
 }
 
+bool output_router::is_abandoned(const attempt& a) const {
+  const auto* here = node_.load();
+  if (here == nullptr) return false;
+  const auto set = here->set_of(a.plant);
+  return set && *set && std::ranges::count((*set)->abandoned, a.system) > 0;
+}
+
 void output_router::attempt_delivery(attempt a, std::function<void(attempt_result)> cb) {
   const auto through = route(a.plant, a.system);
+  if (!through && is_abandoned(a)) {
+    attempt_result given_up;
+    given_up.what = attempt_result::verdict::dead;
+    given_up.detail = "endpoint.unknown: an operator abandoned the deliveries to this system";
+    given_up.unknown = a.may_repeat;
+    return cb(std::move(given_up));
+  }
   if (!through) {
     attempt_result queued;
     queued.detail = through.error().code + ": " + describe_error(through.error());

@@ -38,6 +38,7 @@ class output_router final : public connectors::output {
   using output_ptr = std::shared_ptr<open_output>;
   /// Null selects the node's file.
   [[nodiscard]] result<output_ptr> route(std::string_view plant, System system) const;
+  [[nodiscard]] bool is_abandoned(const attempt& a) const;
   [[nodiscard]] bool is_outdated(const open_output& one) const;
 
   const endpoint_factory& factory_;
