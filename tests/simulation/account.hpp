@@ -99,6 +99,8 @@ class account {
     return whole_[actor];
   }
   [[nodiscard]] std::uint64_t deliveries() const { return deliveries_; }
+  /// Deliveries that a decision withdrew or corrected: they may never have had their effect.
+  [[nodiscard]] std::size_t replaced() const { return replaced_; }
   [[nodiscard]] const std::map<std::string, std::unique_ptr<cell>>& cells() const { return cells_; }
   /// All rows of an actor, and its index values against none: a cell tells them once.
   std::shared_ptr<const actor_image> image(const std::string& actor) {
@@ -115,8 +117,12 @@ class account {
 
   void count_deliveries(const engine::Record& record) {
     if (record.effects() == nullptr) return;
-    for (const auto* box : *record.effects())
-      if (box->effect_type() == engine::Effect::Delivery) ++deliveries_;
+    for (const auto* box : *record.effects()) {
+      const auto* d = box->effect_as_Delivery();
+      if (d == nullptr) continue;
+      if (d->type() != 0) ++deliveries_;
+      if (d->replaces()) ++replaced_;
+    }
   }
 
   void evolve(const std::string& actor, const engine::Record& record, journal_index index,
@@ -330,6 +336,7 @@ class account {
   std::map<std::string, decimal> balances_;
   std::map<std::pair<std::string, std::uint64_t>, std::vector<const observation*>> seen_;
   std::uint64_t deliveries_ = 0;
+  std::size_t replaced_ = 0;
 };
 
 }  // namespace millrace::simulation

@@ -171,7 +171,7 @@ bool same(const log_entry& a, const log_entry& b) {
 void check_everything(fleet& all, const clients& told, const outer_systems& outside,
                       const kind_registry& kinds, findings& found) {
   all_books books;
-  std::uint64_t deliveries = 0;
+  std::uint64_t deliveries = 0, replaced = 0;
   const auto nodes = all.nodes();
   const auto& faults = all.faults();
   for (const auto& plant : nodes.front()->plant_names()) {
@@ -179,6 +179,7 @@ void check_everything(fleet& all, const clients& told, const outer_systems& outs
     const auto journal = journal_of(*nodes.front(), plant, found);
     for (const auto& e : journal) book->take(e);
     deliveries += book->deliveries();
+    replaced += book->replaced();
     for (auto* n : nodes) {
       if (n != nodes.front() && !std::ranges::equal(journal, journal_of(*n, plant, found), same))
         found.add("I5: " + plant + ": node " + std::to_string(n->number()) +
@@ -195,7 +196,7 @@ void check_everything(fleet& all, const clients& told, const outer_systems& outs
   check_operations(books, told, found);
   check_violations(books, told, found);
   check_agreement(*nodes.front(), books, found);
-  if (outside.effects() != deliveries)
+  if (outside.effects() > deliveries || outside.effects() + replaced < deliveries)
     found.add("I6: " + std::to_string(deliveries) + " deliveries filed, " +
               std::to_string(outside.effects()) + " had their effect");
   for (auto* n : nodes)
