@@ -79,7 +79,8 @@ std::optional<std::vector<lot::StockLineT>> take(const lot::StateT& state, lot::
 }
 
 void watch_expiry(step& s) {
-  if (!s.next.expires.given() || s.next.expired) return;
+  if (!s.next.expires.given()) return;
+  if (s.next.expired) return watch_fresher(s);
   if (s.next.expires > s.ctx.now()) {
     s.d.timer("expiry", s.next.expires);
     return;
@@ -87,6 +88,7 @@ void watch_expiry(step& s) {
   lot::ExpiredT event;
   event.expires = s.next.expires;
   s.emit(std::move(event));
+  watch_fresher(s);
 }
 
 void watch_concession(step& s) {
@@ -232,6 +234,7 @@ made finished(step& s, const lot::StateT& before, made out) {
   if (!out.events.empty()) {
     s.d = std::move(out);
     advance_expiry(s);
+    hold_added_stock(s);
     out = s.done();
   }
   if (auto no = too_many_locations(s)) return std::move(*no);
@@ -259,6 +262,11 @@ decision<batch::schema> batch::decide(const schema::state& state, const schema::
 decision<batch::schema> batch::on_answer(const schema::state& state, const answer& a,
                                          context& ctx) {
   batches::step s(ctx, state);
+  if (a.tag.starts_with(batches::awaited_early_use)) {
+    // Queues behind the order's links, which travel in this lane.
+    s.d.continue_with(batches::task::links_arrived, a.tag, Lane::hold);
+    return s.done();
+  }
   auto out = batches::sending_answered(s, a);
   return batches::finished(s, state, std::move(out));
 }
@@ -275,6 +283,7 @@ decision<batch::schema> batch::on_timer(const schema::state& state, std::string_
                                         context& ctx) {
   batches::step s(ctx, state);
   if (name == "expiry") batches::watch_expiry(s);
+  if (name == batches::task::early_uses) batches::check_early_uses(s);
   if (name == "concession") batches::watch_concession(s);
   return s.done();
 }
@@ -287,6 +296,10 @@ decision<batch::schema> batch::on_continue(const schema::state& state, const con
   const auto [position, order, report, reason] = batches::parts_of(c.cursor);
   const auto number = batches::number_in(position);
   if (c.task == task::revoke) batches::revoke_grants(s, std::string(c.cursor));
+  if (c.task == task::early_uses) batches::check_early_uses(s);
+  if (c.task == task::ask_links) batches::ask_early_links(s, position, order, report);
+  if (c.task == task::links_arrived) batches::end_early_use(s, position);
+  if (c.task == task::resend_holds) batches::resend_holds(s, c.cursor);
   if (c.task == task::link) batches::continue_link(s, c.cursor);
   if (c.task == task::end_waiting) batches::end_waiting(s, c.cursor);
   if (c.task == task::future_holds) batches::reach_operation(s, std::string(c.cursor));

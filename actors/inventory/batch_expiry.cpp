@@ -62,6 +62,17 @@ void change_expiry(step& s, timestamp expires, dated_stock fresher, std::string 
   watch_expiry(s);
 }
 
+/// Dates are not kept by location, so all expired stock may be at this one.
+decimal fresh_at(const lot::StateT& state, const std::string& location, timestamp at) {
+  auto fresh = fresh_unrestricted(state, at);
+  if (location.empty()) return fresh;
+  for (const auto& line : state.stock)
+    if (line.type == lot::StockType::unrestricted && !line.location.empty() &&
+        line.location != location)
+      fresh -= line.quantity;
+  return fresh;
+}
+
 }  // namespace
 
 void date_arrival(step& s, const millrace::material::StateT& material, decimal quantity,
@@ -76,6 +87,35 @@ void date_arrival(step& s, const millrace::material::StateT& material, decimal q
   if (all.size() > expiry_dates_max) join_closest(all);
   if (all.size() == 1 && all.front().expires == s.next.expires) return watch_expiry(s);
   change_expiry(s, all.front().expires, {all.begin() + 1, all.end()}, "stock arrived");
+}
+
+decimal fresh_unrestricted(const lot::StateT& state, timestamp at) {
+  if (state.serial_managed) return {};  // a named unit may be an expired one
+  auto fresh = stock_of(state, lot::StockType::unrestricted) - stock_owned(state);
+  for (const auto& one : state.fresher)
+    if (date_rank(one) > at.micros()) fresh += one.quantity;
+  return std::max(decimal(), fresh);
+}
+
+void watch_fresher(step& s) {
+  const auto& fresher = s.next.fresher;
+  const auto in_date = std::ranges::upper_bound(fresher, s.ctx.now().micros(), {}, date_rank);
+  if (in_date != fresher.begin())
+    change_expiry(s, s.next.expires, {in_date, fresher.end()}, "more stock expired");
+  else if (in_date != fresher.end() && in_date->expires.given())
+    s.d.timer("expiry", in_date->expires);
+}
+
+void issue_fresher(step& s, decimal quantity, timestamp at) {
+  if (s.next.fresher.empty() || at < s.next.expires || fresh_unrestricted(s.before, at) < quantity)
+    return;
+  dated_stock left;
+  for (const auto& one : s.next.fresher) {
+    const auto taken = date_rank(one) > at.micros() ? std::min(quantity, one.quantity) : decimal();
+    quantity -= taken;
+    add_dated(left, one.quantity - taken, one.expires);
+  }
+  change_expiry(s, s.next.expires, std::move(left), "stock in date was issued");
 }
 
 void advance_expiry(step& s) {
@@ -108,6 +148,8 @@ std::optional<obstacle> check_expiry(step& s, const lot::ConsumeT& c, decimal qu
   s.used_in_date = !s.next.expires.given() || used_at < s.next.expires;
   if (!s.any_size || s.used_in_date) return std::nullopt;
   if (!used_expired(s, c.order, c.report)) {
+    if (quantity.is_positive() && fresh_at(s.next, c.location, used_at) >= quantity)
+      return std::nullopt;
     // An undated report was judged when it first reached the lot.
     if (!c.occurred_at.given() && s.ctx.reposting() && s.ctx.parked_as() != "batch.unknown")
       return std::nullopt;

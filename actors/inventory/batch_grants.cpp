@@ -53,11 +53,11 @@ std::optional<obstacle> obstacle_of(const lot::StateT& state) {
       state.quality != lot::Quality::conditionally_released)
     return obstacle{lot::Refusal::not_released,
                     std::string("The quality is ") + EnumNameQuality(state.quality) + '.'};
-  if (state.expired)
+  if (state.expired && fresh_unrestricted(state).is_zero())
     return obstacle{lot::Refusal::expired, "It expired at " + state.expires.to_string() + '.'};
-  if (!state.awaiting.empty())
+  if (const auto* input = blocking_wait(state))
     return obstacle{lot::Refusal::genealogy_pending,
-                    "The holds of " + state.awaiting.front() + " are not known here yet."};
+                    "The holds of " + *input + " are not known here yet."};
   return std::nullopt;
 }
 
@@ -89,6 +89,9 @@ static obstacle shortage(const lot::StateT& state, decimal wanted) {
                              allocated_total(state);
   if (!any_hold(state))
     if (auto why = why_not_recognised(state, without_holds, wanted)) return *std::move(why);
+  if (without_holds >= wanted && state.expired)
+    return {lot::Refusal::expired,
+            "Only " + text_of(state.allocatable, state) + " are free and in date."};
   if (without_holds >= wanted)
     return {lot::Refusal::held,
             "Only " + text_of(state.allocatable, state) + " are free of holds."};
@@ -237,6 +240,12 @@ made ship(step& s, const lot::ShipT& c) {
     return made::refuse(lot::Refusal::not_picked, "Nothing has been picked.");
   if (const auto why = outside_concession(s, {{}, c.customer, found->quantity}))
     return made::refuse(why->why, why->detail);
+  // Stock that was allocated before the expiry may be the expired stock.
+  if (s.next.expired &&
+      (found->at < s.next.expires || fresh_unrestricted(s.next) < found->quantity))
+    return made::refuse(lot::Refusal::expired, "Stock of the lot expired at " +
+                                                   s.next.expires.to_string() +
+                                                   ". Scrap it, or allocate again.");
   if (free_unrestricted(s.next) < found->quantity)
     return made::refuse(lot::Refusal::short_stock, "The stock is no longer there.");
   auto taken = take(s.next, lot::StockType::unrestricted, {}, found->quantity);
@@ -246,7 +255,9 @@ made ship(step& s, const lot::ShipT& c) {
   event.erp_id = s.next.erp_id;
   event.serials = found->serials;
   event.taken = std::move(*taken);
+  const auto quantity = event.quantity;
   s.emit(std::move(event));
+  issue_fresher(s, quantity, s.ctx.now());
   return s.done();
 }
 

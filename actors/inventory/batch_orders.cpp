@@ -134,7 +134,10 @@ made consume(step& s, const lot::ConsumeT& c) {
   reach_operation(s, c.operation);
   const auto wrong_material = !c.material.empty() && c.material != s.next.material;
   const auto expired = wrong_material ? std::nullopt : check_expiry(s, c, *quantity);
-  if (!wrong_material) link_outputs(s, c, *quantity);
+  if (!wrong_material) {
+    note_early_use(s, c);
+    link_outputs(s, c, *quantity);
+  }
   auto why = why_not_consume(s, c, *quantity);
   if (expired && !(why && why->why == lot::Refusal::held)) why = expired;
   if (why) {
@@ -156,6 +159,7 @@ made consume(step& s, const lot::ConsumeT& c) {
   event.posting_date = c.posting_date;
   event.reposted = s.ctx.reposting();
   s.emit(std::move(event));
+  issue_fresher(s, *quantity, c.occurred_at.given() ? c.occurred_at : s.ctx.now());
   return s.done();
 }
 
@@ -318,6 +322,7 @@ made produce(step& s, const lot::ProduceT& c) {
   event.indexed = s.any_size;
   const auto expires = event.expires;
   emit_with_inputs(s, std::move(event), c);
+  expect_early_uses(s);
   note_serials(s, c.serials);
   reach_operation(s, c.operation);
   date_arrival(s, *known, *quantity, expires, false);

@@ -70,9 +70,9 @@ std::optional<made> refusal_of(step& s, const sending& c, decimal quantity) {
     return made::refuse(lot::Refusal::concession,
                         "Concession " + s.next.concession->concession +
                             " counts a quantity: it cannot be counted in two lots.");
-  if (!s.next.awaiting.empty())
+  if (const auto* input = blocking_wait(s.next))
     return made::refuse(lot::Refusal::genealogy_pending,
-                        "The holds of " + s.next.awaiting.front() + " are not known here yet.");
+                        "The holds of " + *input + " are not known here yet.");
   if (s.next.transits.size() >= transits_max)
     return made::refuse(lot::Refusal::too_many,
                         "The lot has 1,000 transfers in transit, which is the limit. Retry when "

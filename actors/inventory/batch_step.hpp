@@ -14,6 +14,7 @@
 #include "actors/common/by_whom.hpp"
 #include "actors/common/row_keys.hpp"
 #include "actors/inventory/batch.hpp"
+#include "actors/inventory/batch_limits.hpp"
 #include "actors/inventory/batch_overflow.hpp"
 #include "actors/inventory/stock.hpp"
 #include "actors/masterdata/material.hpp"
@@ -76,7 +77,9 @@ struct step {
 namespace task {
 inline constexpr std::string_view revoke = "revoke", link = "link", end_waiting = "end_waiting",
                                   future_holds = "future_holds", unlink_outputs = "unlink_outputs",
-                                  unlink_inputs = "unlink_inputs", relink_inputs = "relink_inputs";
+                                  unlink_inputs = "unlink_inputs", relink_inputs = "relink_inputs",
+                                  early_uses = "early_uses", ask_links = "ask_links",
+                                  links_arrived = "links_arrived", resend_holds = "resend_holds";
 }  // namespace task
 /// The reverse of key_of and of number_key, for cursors.
 [[nodiscard]] std::array<std::string, 4> parts_of(std::string_view key);
@@ -135,7 +138,25 @@ struct obstacle {
 [[nodiscard]] std::vector<std::string> holds_naming(step& s, const std::vector<std::string>& units);
 [[nodiscard]] std::optional<obstacle> held_unit(step& s, const std::vector<std::string>& units);
 [[nodiscard]] decimal reserved_for(step& s, std::string_view order);
+// ---- batch_early_uses ----
+/// A new lot waits until its parked consumptions have been retried.
+void expect_early_uses(step& s);
+void check_early_uses(step& s);
+/// Waits for the links of a consumption that is retried for the first time.
+void note_early_use(step& s, const lot::ConsumeT& c);
+/// The order responds when it has sent all links of the report.
+void ask_early_links(step& s, const std::string& name, const std::string& order,
+                     const std::string& report);
+void end_early_use(step& s, const std::string& name);
+// ---- batch_added_stock ----
+/// Resends the holds on the lot and on its locations if this decision added stock under one.
+void hold_added_stock(step& s);
+void resend_holds(step& s, std::string_view cursor);
 // ---- batch_expiry ----
+/// In an expired lot, adds later receipts to the expired stock as their dates pass.
+void watch_fresher(step& s);
+/// Stock that was issued at `at`, past an expired remainder, comes out of the later receipts.
+void issue_fresher(step& s, decimal quantity, timestamp at);
 [[nodiscard]] made set_expiry(step& s, const lot::SetExpiryT& c);
 /// Updates the expiry date after stock has arrived. `stated`: a receipt gave the date.
 void date_arrival(step& s, const millrace::material::StateT& material, decimal quantity,

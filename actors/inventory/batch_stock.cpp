@@ -163,6 +163,7 @@ made receive(step& s, const lot::ReceiveT& sent) {
   const auto stock = event.stock;
   const auto expires = event.expires;
   s.emit(std::move(event));
+  expect_early_uses(s);
   receipt_in_erp(s, c, stock, *quantity);
   note_serials(s, c.serials, true);
   date_arrival(s, *known, *quantity, expires, c.expires.given());

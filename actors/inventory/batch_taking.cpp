@@ -117,6 +117,7 @@ made take_in(step& s, const lot::TakeInT& c) {
   arrived.type = c.stock;
   arrived.quantity = *quantity;
   s.emit(std::move(event));
+  expect_early_uses(s);
   note_serials(s, c.serials);
   date_arrival(s, *known, *quantity, c.expires, false);
   watch_concession(s);

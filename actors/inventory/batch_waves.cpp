@@ -202,7 +202,9 @@ static bool may_follow(const lot::HoldEntryT& entry, const lot::TransitT& transi
 }
 
 bool has_more_to_follow(const step& s, const lot::HoldEntryT& entry) {
-  const auto is_linking = [](const auto& name) { return name.starts_with(awaited_posting); };
+  const auto is_linking = [](const auto& name) {
+    return name.starts_with(awaited_posting) || name.starts_with(awaited_early_use);
+  };
   if (goes_downstream(entry) && std::ranges::any_of(s.next.awaiting, is_linking)) return true;
   return in_force(s.ctx, feature::holds_in_transit) &&
          std::ranges::any_of(s.next.transits,

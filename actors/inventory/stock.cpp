@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "actors/inventory/batch_limits.hpp"
+
 namespace millrace::actors {
 
 namespace {
@@ -115,9 +117,11 @@ decimal free_unrestricted(const lot::StateT& state) {
 }
 
 decimal allocatable_of(const lot::StateT& state) {
-  if (state.expired || !released(state) || !state.awaiting.empty()) return zero;
+  if (!released(state) || batches::blocking_wait(state)) return zero;
   const auto granted = reserved_total(state) + allocated_total(state);
   auto free = free_unrestricted(state) - granted;
+  if (state.expired)
+    free -= stock_of(state, lot::StockType::unrestricted) - batches::fresh_unrestricted(state);
   if (state.quality == lot::Quality::conditionally_released && state.concession &&
       state.concession->quantity)
     free = std::min(free, *state.concession->quantity - state.conceded - granted);
@@ -139,10 +143,11 @@ availability availability_of(const lot::StateT& state) {
     out.blockers.push_back({"batch.not_released", stock_blocker_by(state), {}, "qms"});
   if (state.expired) out.blockers.push_back({"batch.expired", "expiry", state.expires, "qms"});
   for (const auto& input : state.awaiting)
-    out.blockers.push_back({"batch.genealogy_pending",
-                            input.starts_with("order/") ? input : "batch/" + input,
-                            {},
-                            "mes"});
+    if (!input.starts_with(batches::awaited_early_use))
+      out.blockers.push_back({"batch.genealogy_pending",
+                              input.starts_with("order/") ? input : "batch/" + input,
+                              {},
+                              "mes"});
   for (const auto& one : state.unrecognised) {
     const bool by_erp = one.until == lot::Recognition::goods_receipt;
     out.blockers.push_back(

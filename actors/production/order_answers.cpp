@@ -269,6 +269,12 @@ made on_movement_answer(const po::StateT& state, po::ReportKind kind, std::strin
 
 made mark_parked(const po::StateT& state, const po::MarkParkedT& c, context& ctx) {
   const auto m = movement_of(ctx, po::ReportKind::consumption, c.report);
+  if (m && c.code.empty()) {  // the lot asks for a response once all links have been sent
+    made d;
+    d.continue_with("link_confirm/" + c.report, std::to_string(m->known), Lane::confirmation)
+        .wait();
+    return d;
+  }
   if (!m || m->status != po::MovementStatus::parked || m->linked) return {};
   po::MovementParkedT event;
   event.code = c.code;

@@ -74,6 +74,21 @@ std::vector<lot::InputT> inputs_for_lot(const std::vector<po::InputLotT>& inputs
   return out;
 }
 
+/// Sends a consumption's links, of which the lot ignores repeats, and then responds to the lot.
+made confirm_links(const po::StateT& state, const po::MovementT& m, std::uint32_t after,
+                   const continuation& c, context& ctx) {
+  made d;
+  const auto input = input_of(m, m.quantity, m.unit);
+  const auto page = outputs_from(state, ctx, input, after);
+  if (m.status < po::MovementStatus::refused)
+    for (const auto& output : page.entries) link(d, input, output, ctx);
+  if (page.more)
+    d.continue_with(c.task, std::to_string(page.end), Lane::confirmation);
+  else
+    d.settle(c.origin);
+  return d;
+}
+
 }  // namespace
 
 std::string parked_input_key(const std::string& report_id, const std::string& lot_id) {
@@ -140,6 +155,7 @@ made continue_links(const po::StateT& state, std::string_view task, std::string_
   const auto m = movement_of(
       ctx, of_output ? po::ReportKind::production : po::ReportKind::consumption, subject);
   if (!m) return made::fault("links of report " + std::string(subject) + ", which is not known");
+  if (task == "link_confirm") return confirm_links(state, *m, after, c, ctx);
   bool more = false;
   if (of_output) {
     if (!is_output(state, ctx, m->batch)) after = input_count(state);  // reversed meanwhile

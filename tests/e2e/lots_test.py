@@ -127,6 +127,43 @@ class Lots(unittest.TestCase):
             self.scrap(quantity)
             self.assertEqual(self.state()["expires"][:10], day(days)[:10])
 
+    def test_an_expired_remainder_leaves_fresh_receipts_usable(self):
+        for quantity, days in ((3, -3), (2, -2), (10, 10), (20, 20)):
+            self.receive(quantity, "BULK", expires=day(days))
+        self.assertEqual(self.state()["allocatable"], "30")
+        self.order("O")
+        self.consume("O", material="BULK", quantity="12")
+        self.produce("O", "F")
+        self.assertEqual((self.state()["allocatable"], self.state("batches/F")["allocatable"]), ("18", "1"))
+        self.consume("O", material="BULK", quantity="19", code="batch.expired")
+        self.expect("batches/F", "allocatable", "0")
+        self.scrap(5)
+        self.assertEqual((self.state()["allocatable"], self.state()["expires"][:10]), ("18", day(20)[:10]))
+
+    def test_fresh_stock_elsewhere_does_not_cover_an_expired_use(self):
+        self.receive(5, "BULK", expires=day(-3), location="A")
+        self.receive(50, "BULK", expires=day(9), location="B")
+        self.order("O")
+        self.consume("O", material="BULK", location="B")
+        self.consume("O", material="BULK", location="A", code="batch.expired")
+
+    def test_a_hold_covers_uses_from_before_the_receipt(self):
+        self.order("FIRST")
+        self.consume("FIRST", material="BULK", code="batch.unknown")  # never fits the lot
+        for _ in range(150):
+            self.consume("FIRST", code="batch.unknown")
+        self.order("O")
+        self.consume("O", code="batch.unknown")
+        for n in range(9):
+            self.produce("O", f"F{n}")
+        self.receive(10)
+        self.send("qms", "batches/L/place-hold", hold="H", reason="wet")
+        self.expect("holds/H", "status", "enforced")
+        hold = self.state("holds/H")
+        self.assertEqual(hold["lots"], 10)
+        self.assertLessEqual(max(one["at"] for one in hold["closure"]), hold["enforced_at"])
+        self.assertEqual(self.state()["awaiting"], [])
+
     def test_receipts_keep_their_source_and_content(self):
         self.receive(1, receipt="1", supplier="S1", supplier_lot=" A\u00a0")
         self.receive(1, receipt="2", supplier="S2", supplier_lot="B")

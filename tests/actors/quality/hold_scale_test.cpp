@@ -738,3 +738,63 @@ BOOST_AUTO_TEST_CASE(deliveries_name_the_erps_lot_number_movement_type_and_date)
   BOOST_CHECK_EQUAL(lift.erp_batch + ' ' + lift.location + ' ' + lift.unit, "A 01 EA");
   BOOST_CHECK_EQUAL(lift.stock.at(0).quantity.to_string(), "8");
 }
+
+BOOST_AUTO_TEST_CASE(a_hold_waits_for_uses_that_were_reported_before_the_receipt) {
+  for (unsigned seed = 0; seed < 24; ++seed) {
+    two_plants f;
+    f.rules = {{"work.page_size", "2"}};
+    f.post("materials/P/define", System::erp,
+           R"({"revision":"A","base_unit":"EA","routing":[{"operation":"10","work_center":"W"}]})");
+    f.post("orders/O/create", System::erp, R"({"material":"P","quantity":"9","unit":"EA"})");
+    f.post("orders/O/request-release", System::erp, "{}");
+    const auto used =
+        f.post("orders/O/report-consumption", System::mes,
+               R"({"report":"R","material":"M","batch":"A","quantity":"5","unit":"EA"})");
+    BOOST_REQUIRE_EQUAL(used.code, "batch.unknown");
+    const std::vector<std::string> outputs{"F1", "F2", "F3", "F4", "F5"};
+    for (const auto& id : outputs)
+      f.post("orders/O/report-production", System::mes,
+             R"({"quantity":"1","unit":"EA","report":")" + id + R"(","batch":")" + id + "\"}");
+    f.any_order(seed);
+    bool placed = false;
+    f.seen_step = [&](const std::string&, const std::string&, const decided&) {
+      if (!std::exchange(placed, true)) f.place({"hamburg", "A"}, "H");
+      if (in_force(f.process("hamburg", "H").status))
+        for (const auto& id : outputs) BOOST_REQUIRE(actors::held_whole(f.lot({"hamburg", id})));
+    };
+    f.receive({"hamburg", "A"}, seed % 2 == 0 ? "100" : "1");  // the report posts, or is short
+    BOOST_CHECK(f.process("hamburg", "H").status == Status::enforced);
+    BOOST_CHECK(f.lot({"hamburg", "A"}).awaiting.empty());
+  }
+}
+
+BOOST_AUTO_TEST_CASE(stock_that_is_added_to_a_held_lot_is_blocked_in_the_erp) {
+  two_plants f;
+  f.rules = {{"work.page_size", "2"}};
+  f.bound = 1u << static_cast<unsigned>(System::erp);
+  const std::vector<lot_at> lots{{"hamburg", "A"}, {"hamburg", "B"}, {"kyoto", "C"}};
+  const auto holds = {"H1", "H2", "H3"};
+  for (const auto& one : lots) f.receive(one);
+  f.link(lots[0], lots[1]);
+  f.link(lots[1], lots[2]);
+  for (const auto* id : holds) f.place(lots[0], id);
+  f.run();
+  f.deliver_all();
+  for (const auto& one : lots) {
+    f.receive(one, "7");
+    BOOST_REQUIRE_EQUAL(f.outbox.size(), 3u);
+    const auto place = unpack_table<millrace::hold::PlaceT>(f.outbox[0].body);
+    BOOST_CHECK_EQUAL(place.batch + place.stock.at(0).quantity.to_string(), one.id + "107");
+    BOOST_CHECK(f.process("hamburg", "H3").status == Status::contained);
+    f.deliver_all();
+    BOOST_CHECK(f.process("hamburg", "H3").status == Status::enforced);
+  }
+  for (const auto* id : holds) f.release(lots[0], id);
+  f.deliver_all();
+  BOOST_CHECK(f.process("hamburg", "H3").status == Status::released);
+  f.place(lots[2], "PART", R"(,"quantity":"8","unit":"EA")");
+  f.run();
+  f.deliver_all();
+  f.receive(lots[2]);
+  BOOST_CHECK(f.outbox.empty());
+}

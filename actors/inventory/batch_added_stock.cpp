@@ -1,0 +1,71 @@
+// Stock that is added under an open hold. An external system blocks only the stock that it has when
+// the hold arrives, so the hold process is asked to send the hold again.
+#include <set>
+
+#include "actors/inventory/batch_waves.hpp"
+
+namespace millrace::actors::batches {
+
+namespace {
+
+decimal stock_at_held_places(const lot::StateT& holds, const lot::StateT& stock) {
+  decimal sum;
+  for (const auto& line : stock.stock)
+    if (held_at(holds, line.location)) sum += line.quantity;
+  return sum;
+}
+
+template <class Report>
+Report stock_report(const step& s, const lot::HoldEntryT& entry) {
+  Report out;
+  out.batch = s.ctx.id();
+  out.type = entry.type;
+  out.reason = entry.reason;
+  out.material = s.next.material;
+  out.unit = s.next.unit;
+  out.stock = s.next.stock;
+  out.erp_id = s.next.erp_id;
+  out.more = has_more_to_follow(s, entry);
+  return out;
+}
+
+void resend_hold(step& s, const lot::HoldEntryT& entry) {
+  if (entry.status == lot::HoldStatus::future || entry.quantity || !entry.serials.empty()) return;
+  std::set<std::string> homes;
+  for (std::size_t i = 0; i < entry.origins.size(); ++i) homes.insert(source_of(entry, i).plant);
+  bool asked = false;
+  for (const auto& home : homes) {
+    if (home.empty() && comes_from(entry, s.ctx.id(), {})) {
+      auto start = stock_report<process::StartT>(s, entry);
+      start.location = entry.location;
+      s.d.tell<process::schema>(entry.hold, start, Lane::hold);
+    } else {
+      auto reached = stock_report<process::ReachedT>(s, entry);
+      reached.home = home;
+      reached.again = asked;
+      s.d.tell<process::schema>(entry.hold, reached, Lane::hold);
+    }
+    asked = true;
+  }
+}
+
+}  // namespace
+
+void hold_added_stock(step& s) {
+  if (s.any_size && any_hold(s.before) &&
+      stock_at_held_places(s.before, s.next) > stock_at_held_places(s.before, s.before))
+    resend_holds(s, {});
+}
+
+void resend_holds(step& s, std::string_view cursor) {
+  const auto ids = s.ctx.scan_rows("holds", {}, cursor, s.page());
+  for (std::size_t n = 0; n < ids.size(); ++n) {
+    if (const auto* open = find_hold(s, ids[n].first)) resend_hold(s, *open);
+    if (s.full() || n + 1 == s.page()) {
+      s.d.continue_with(task::resend_holds, ids[n].first, Lane::hold);
+      return;
+    }
+  }
+}
+
+}  // namespace millrace::actors::batches
