@@ -140,6 +140,16 @@ class Lots(unittest.TestCase):
         self.scrap(5)
         self.assertEqual((self.state()["allocatable"], self.state()["expires"][:10]), ("18", day(20)[:10]))
 
+    def test_only_stock_in_date_ships(self):
+        self.receive(5, "BULK", expires=day(-3))
+        self.receive(10, "BULK", expires=day(9))
+        for name, quantity, code in (("MORE", 11, "batch.expired"), ("S", 10, None)):
+            self.send("wms", f"shipments/{name}/plan", customer="C", items=[{"item": "1", "material": "BULK", **each(quantity)}])
+            self.send("wms", f"shipments/{name}/allocate", code, item="1", batch="L", **each(quantity))
+        self.send("wms", "shipments/S/pick")
+        self.send("wms", "shipments/S/ship")
+        self.assertEqual((self.stock(), self.state()["allocatable"]), ({"unrestricted": 5}, "0"))
+
     def test_fresh_stock_elsewhere_does_not_cover_an_expired_use(self):
         self.receive(5, "BULK", expires=day(-3), location="A")
         self.receive(50, "BULK", expires=day(9), location="B")

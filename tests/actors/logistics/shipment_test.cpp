@@ -340,3 +340,16 @@ BOOST_AUTO_TEST_CASE(a_partial_grant_in_the_lots_unit_counts_in_the_items_unit) 
         BOOST_CHECK(s.items[0].allocations.at(0).quantity == ea(2));
       });
 }
+
+BOOST_AUTO_TEST_CASE(a_shipment_takes_ten_thousand_allocations) {
+  auto g = planned();
+  goods::AllocationRequestedT earlier;
+  earlier.item = "10";
+  earlier.quantity = decimal::from_micros(1);
+  for (int n = 1; n < 10'000; ++n) {
+    earlier.batch = std::to_string(n);
+    g.and_event(earlier);
+  }
+  g.when(allocate(1), System::wms).then_pending();
+  g.when(allocate(1, "B-2"), System::wms).then_refused("shipment.too_many");
+}

@@ -743,6 +743,7 @@ BOOST_AUTO_TEST_CASE(a_hold_waits_for_uses_that_were_reported_before_the_receipt
   for (unsigned seed = 0; seed < 24; ++seed) {
     two_plants f;
     f.rules = {{"work.page_size", "2"}};
+    f.post("hamburg/commission", System::ops, R"({"region":"eu","time_zone":"Europe/Berlin"})");
     f.post("materials/P/define", System::erp,
            R"({"revision":"A","base_unit":"EA","routing":[{"operation":"10","work_center":"W"}]})");
     f.post("orders/O/create", System::erp, R"({"material":"P","quantity":"9","unit":"EA"})");
