@@ -103,7 +103,8 @@ made reserve(step& s, const lot::ReserveT& c) {
   if (!c.material.empty() && c.material != s.next.material)
     return made::refuse(lot::Refusal::material_mismatch,
                         "The lot is of material " + s.next.material + ".");
-  const auto quantity = in_lot_unit(s, c.quantity, c.unit);
+  const auto claimed = s.next.consumed + (stock_total(s.next) - s.next.allocatable);
+  const auto quantity = issue_in_lot_unit(s, claimed, c.quantity, c.unit);
   if (!quantity)
     return made::refuse(lot::Refusal::unit_mismatch,
                         "Unit " + c.unit + " has no conversion to " + s.next.unit + ".");

@@ -153,7 +153,9 @@ made consume(step& s, const lot::ConsumeT& c) {
   event.quantity = *quantity;
   event.unit = s.next.unit;
   event.taken = std::move(*taken);
-  event.from_reservation = std::min(reserved_for(s, c.order), *quantity);
+  const auto reserved = reserved_for(s, c.order);
+  event.from_reservation =
+      same_quantity(s, reserved, *quantity, c.unit) ? reserved : std::min(reserved, *quantity);
   event.serials = c.serials;
   event.occurred_at = c.occurred_at;
   event.posting_date = c.posting_date;

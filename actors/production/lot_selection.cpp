@@ -3,6 +3,7 @@
 #include "actors/production/lot_selection.hpp"
 
 #include <algorithm>
+#include <cstdlib>
 #include <tuple>
 
 #include "actors/policy/rules.hpp"
@@ -43,6 +44,23 @@ std::vector<lot_offer> ranked_offers(context& ctx, const std::vector<std::string
   return out;
 }
 
+/// `stock` in `unit`, such that its lot can issue it: 0.333333 dozen are 4 pieces, not 3.999996.
+static decimal stock_in_unit(const millrace::material::StateT& item, decimal stock,
+                             std::string_view stock_unit, std::string_view unit) {
+  const auto nearest = convert(item, stock, stock_unit, unit).value_or(decimal());
+  const auto excess = [&](decimal quantity) {
+    return (convert(item, quantity, unit, stock_unit).value_or(decimal()) - stock).micros();
+  };
+  const auto whole = decimal::from_units(1).micros();
+  for (auto step = whole; step > 1; step /= 10) {
+    const auto rounded =
+        decimal::scaled(decimal::scaled(nearest, 1, step).value_or(nearest), step, 1);
+    // Stock is the difference of two rounded totals, so it can be off by a millionth.
+    if (rounded && std::abs(excess(*rounded)) <= (step == whole ? 1 : 0)) return *rounded;
+  }
+  return excess(nearest) > 0 ? nearest - decimal::from_micros(1) : nearest;
+}
+
 decimal covered_by(const millrace::material::StateT* item, decimal stock,
                    std::string_view stock_unit, decimal wanted, std::string_view unit) {
   if (stock_unit.empty() || stock_unit == unit) return std::min(stock, wanted);
@@ -51,7 +69,7 @@ decimal covered_by(const millrace::material::StateT* item, decimal stock,
   // Each earlier reservation of the lot may have been rounded up by half a millionth.
   const auto rounding = std::clamp<std::int64_t>(needed->micros() / 10'000, 1, 10);
   if (*needed - stock <= decimal::from_micros(rounding)) return wanted;
-  return std::min(wanted, convert(*item, stock, stock_unit, unit).value_or(decimal()));
+  return std::min(wanted, stock_in_unit(*item, stock, stock_unit, unit));
 }
 
 decimal granted_by(const answer& a, const millrace::material::StateT* item, decimal wanted,

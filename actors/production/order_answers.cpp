@@ -56,6 +56,8 @@ millrace::production_confirmation::PostingT posting_of(po::ReportKind kind, cons
   if (in_force(ctx, feature::plant_data)) {
     const auto* source = ctx.look_up_state<lot::schema>(m.batch);
     posting.movement->batch_erp_id = source && !source->erp_id.empty() ? source->erp_id : m.batch;
+    if (source && !source->material.empty())
+      posting.movement->material = source->material;  // an exception may have been corrected
   }
   return posting;
 }

@@ -40,7 +40,7 @@ bool is_backflushed(const po::ComponentT& component) {
 
 /// The difference of two rounded totals, so that the parts add up to the planned quantity.
 decimal quantity_used(const po::StateT& state, const po::ComponentT& component,
-                      const po::BackflushT& job) {
+                      const po::BackflushT& job, bool last_report) {
   const auto at = std::ranges::find(job.processed, component.operation, &po::ProcessedT::operation);
   if (!is_backflushed(component) || at == job.processed.end() || !state.quantity.is_positive())
     return {};
@@ -49,7 +49,8 @@ decimal quantity_used(const po::StateT& state, const po::ComponentT& component,
   };
   const auto after = total(at->before + at->quantity);
   if (!component.fixed) return after - total(at->before);
-  return std::min(after, component.planned) - std::max(component.backflushed, component.consumed);
+  const bool whole = after > component.planned || (last_report && after.is_positive());
+  return (whole ? component.planned : after) - std::max(component.backflushed, component.consumed);
 }
 
 /// The consumptions that one decision posts for a confirmation.
@@ -67,7 +68,7 @@ class backflush_page {
   /// Starts at component `first`, of which `left` is still to post (zero: all of it).
   void post(const po::BackflushT& job, std::uint32_t first, decimal left) {
     for (auto i = first; i < state_.components.size(); ++i, left = {}) {
-      if (!left.is_positive()) left = quantity_used(state_, state_.components[i], job);
+      if (!left.is_positive()) left = quantity_used(state_, state_.components[i], job, row_.final);
       if (!left.is_positive()) continue;
       const bool full = parts_ >= parts_max_;
       left = full ? decimal() : post_line(i + 1, left);
@@ -141,11 +142,13 @@ class backflush_page {
       left -= part;
       if (left <= decimal::from_micros(1)) return {};  // rounding of partial releases
     }
-    if (last != nullptr && in_lot(*last, left, true) == left) {
+    if (last != nullptr && (!paged_ || lot_of(*last) == nullptr)) {
       take(line, *last, left);
     } else if (paged_) {
       auto m = movement(line, left);
       m.known = static_cast<std::uint32_t>(state_.set_aside.size());  // until it has a lot
+      if (last != nullptr && in_lot(*last, left, true) == left)
+        m.batch = last->batch;  // asked first
       search_lot(d_, state_, std::move(m), ctx_);
       ++steps_;
     } else {
@@ -254,7 +257,7 @@ void reserve_again(made& d, const po::StateT& state, const po::MovementT& m, con
   again.unit = m.unit;
   for (const auto& entry : state.set_aside)
     if (is_set_aside_for(entry, m)) again.quantity += entry.quantity;
-  again.quantity = std::min(again.quantity, m.quantity);
+  again.quantity = std::min({again.quantity, m.quantity, component_for(state, m)->planned});
   if (again.quantity.is_positive()) d.tell<lot::schema>(m.batch, again, Lane::confirmation);
 }
 

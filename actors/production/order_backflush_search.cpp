@@ -3,6 +3,7 @@
 //
 // The search keeps its position in its tag: "lots/<choice>/<fallback>\x1f<best>\x1f<report>".
 #include <algorithm>
+#include <utility>
 
 #include "actors/inventory/stock.hpp"
 #include "actors/production/lot_selection.hpp"
@@ -42,6 +43,23 @@ void next_lots(made& d, const po::ComponentT& component, const lot_search& s,
 
 void start_search(made& d, const po::StateT& state, const po::MovementT& m, context& ctx) {
   next_lots(d, *component_for(state, m), {0, {}, {}, m.report}, {}, ctx);
+}
+
+void reserve_for(made& d, const po::MovementT& m, const std::string& lot_id, const context& ctx) {
+  lot::ReserveT reserve;
+  reserve.order = ctx.id();
+  reserve.quantity = m.quantity;
+  reserve.unit = m.unit;
+  d.ask<lot::schema>(lot_id, reserve, "reserve/" + m.report, Lane::confirmation);
+}
+
+/// Whether the lot offers only a rounding remainder, or stock that does not convert to m's unit.
+bool offers_nothing(const lot_offer& offer, const po::MovementT& m, context& ctx) {
+  const auto* source = ctx.look_up_state<lot::schema>(offer.batch);
+  if (source == nullptr || offer.unit == m.unit) return false;
+  const auto stock = offer.usable.is_positive() ? offer.usable : stock_total(*source);
+  return covered_by(ctx.look_up<material>(source->material), stock, offer.unit, m.quantity, m.unit)
+      .is_zero();
 }
 
 /// Whether the lot has more than this order has reserved and shipments are promised.
@@ -112,7 +130,10 @@ bool awaits_lot(const po::MovementT& m) {
 }
 
 void search_lot(made& d, const po::StateT& state, po::MovementT m, context& ctx) {
-  start_search(d, state, m, ctx);
+  if (const auto preferred = std::exchange(m.batch, {}); preferred.empty())
+    start_search(d, state, m, ctx);
+  else
+    reserve_for(d, m, preferred, ctx);
   po::ConsumptionReportedT event;
   event.movement = std::make_unique<po::MovementT>(std::move(m));
   d.emit(std::move(event));
@@ -139,18 +160,15 @@ made on_lots_found(const po::StateT& state, std::string_view subject, const answ
       return post_from(state, *m, entry.batch, std::min(entry.quantity, m->quantity), ctx);
   auto ids = a.found;
   if (!s.best.empty()) ids.emplace_back(s.best);
-  const auto offers = ranked_offers(ctx, ids);
+  auto offers = ranked_offers(ctx, ids);
+  std::erase_if(offers, [&](const auto& offer) { return offers_nothing(offer, *m, ctx); });
   s.best = offers.empty() ? std::string() : offers.front().batch;
   if (a.truncated && !a.found.empty()) {
     next_lots(d, component, s, a.found.back(), ctx);
     return d;
   }
   if (!offers.empty() && offers.front().usable.is_positive()) {
-    lot::ReserveT reserve;
-    reserve.order = ctx.id();
-    reserve.quantity = m->quantity;
-    reserve.unit = m->unit;
-    d.ask<lot::schema>(s.best, reserve, "reserve/" + s.report, Lane::confirmation);
+    reserve_for(d, *m, s.best, ctx);
     return d;
   }
   // Without free stock, the floor used stock that is reserved for others, held or in inspection.
@@ -179,6 +197,7 @@ made on_lot_reserved(const po::StateT& state, std::string_view report_id, const 
   const auto* item = ctx.look_up<material>(source ? source->material : m->material);
   if (const auto granted = granted_by(a, item, m->quantity, m->unit); granted.is_positive())
     return post_from(state, *m, lot_id, granted, ctx);
+  return_grant(d, a, ctx);
   if (source != nullptr && offer_of(lot_id, *source, ctx.id()).usable.is_positive())
     return wait_for_stock(*m, ctx);  // another search now would choose the same lot
   start_search(d, state, *m, ctx);

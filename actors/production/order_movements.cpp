@@ -326,6 +326,23 @@ void watch_late_lots(made& d, std::int64_t delay_ms, const context& ctx) {
   d.timer("late_lots/" + std::to_string(delay_ms), ctx.now().plus_ms(delay_ms));
 }
 
+/// A lot of an alternative that is reported under the planned material posts under its own.
+void name_alternative(const po::StateT& state, po::MovementT& m, context& ctx) {
+  const auto has_choice = [&](const po::ComponentT& one) {
+    return !one.alternatives.empty() && one.material == m.material;
+  };
+  if (m.batch.empty() || std::ranges::none_of(state.components, has_choice)) return;
+  const auto* source = ctx.look_up_state<lot::schema>(m.batch);
+  if (source == nullptr || source->material == m.material) return;
+  if (const auto before = movement_of(ctx, m.kind, m.report);
+      before && before->material == m.material)
+    return;  // repeats a report that came before the lot
+  if (std::ranges::any_of(state.components, [&](const auto& one) {
+        return has_choice(one) && stands_for(one, source->material);
+      }))
+    m.material = source->material;
+}
+
 /// Parks a report for a backflushed line, unless it replaces a backflush that was withdrawn.
 std::optional<made> check_backflushed(const po::StateT& state, po::MovementT& m, context& ctx) {
   const auto line = line_for(state, m);
@@ -390,6 +407,7 @@ made report_consumption(const po::StateT& state, const po::ReportConsumptionT& c
   const bool unbounded = in_force(ctx, feature::plant_data);
   if (unbounded && c.report.find('~') != std::string::npos)
     if (auto answered = name_backflush_lot(state, c, ctx)) return std::move(*answered);
+  if (unbounded) name_alternative(state, movement, ctx);
   const auto lots = unbounded || tells_at_once(state, movement) ? 0 : room_taken(state);
   auto answered = not_yet(state, movement, lots, ctx);
   if (!answered) answered = check_backflushed(state, movement, ctx);
@@ -419,6 +437,7 @@ made link_late_lots(const po::StateT& state, std::int64_t waited_ms, context& ct
         ctx.has_row("parked_inputs", parked_input_key(m.report, m.batch)))
       continue;
     if (ctx.look_up_state<lot::schema>(m.batch) == nullptr) absent.insert(m.batch);
+    name_alternative(state, m, ctx);
     link_parked(d, state, m, ctx);
     if (!d.events.empty()) break;  // the change has all other parked reports tried again
   }

@@ -34,7 +34,7 @@ void return_excess(draft& work, const po::SnapshotT& plan, const positions_by_li
   event.reservations = work.state.reservations;
   po::MarkReleasedT tell;
   tell.adjusts = true;
-  bool reduced = false;
+  bool changed = false;
   for (std::uint32_t i = 0; i < lines.size(); ++i) {
     auto keep = std::max(wanted[i], plan.components[i].consumed);
     for (const auto position : lines[i]) {
@@ -45,7 +45,7 @@ void return_excess(draft& work, const po::SnapshotT& plan, const positions_by_li
       keep -= one.quantity;
       step.quantity = one.quantity - step.quantity;
       if (step.quantity.is_zero()) continue;
-      reduced = true;
+      changed = true;
       millrace::batch::UnreserveT back;
       back.order = work.ctx.id();
       back.quantity = std::make_unique<decimal>(-step.quantity);
@@ -53,8 +53,13 @@ void return_excess(draft& work, const po::SnapshotT& plan, const positions_by_li
       work.d.tell<millrace::batch::schema>(one.batch, back, Lane::release);
       if (adjusting) add_set_aside(tell.set_aside, plan.components[i], step);
     }
+    // Consumption beyond the reservations counts as reserved, so that it is not needed again.
+    const auto beyond = keep - std::max(wanted[i] - plan.components[i].consumed, decimal());
+    if (!adjusting || lines[i].empty() || !beyond.is_positive()) continue;
+    event.reservations[lines[i].back()].quantity += beyond;
+    changed = true;
   }
-  if (!reduced) return;
+  if (!changed) return;
   if (!tell.set_aside.empty()) work.d.tell<po::schema>(work.ctx.id(), tell, Lane::release);
   std::erase_if(event.reservations, [](const auto& one) { return one.quantity.is_zero(); });
   work.emit(std::move(event));
@@ -108,6 +113,7 @@ std::vector<pr::NeedT> match_reservations(draft& work, const po::SnapshotT& plan
     need.line = by_line ? one.line : 0;
     for (const auto position : lines[one.line - 1])
       need.reserved += state.reservations[position].quantity;
+    if (adjusting) need.reserved = std::max(need.reserved, plan.components[one.line - 1].consumed);
     need.reserved = std::min(need.reserved, need.quantity);
   }
   if (by_line) return_excess(work, plan, lines, wanted, adjusting);

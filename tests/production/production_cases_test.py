@@ -16,7 +16,8 @@ def setUpModule():
     global cluster, systems
     systems = unittest.enterModuleContext(Stub())
     endpoints = "".join(
-        f'[[endpoints]]\nplant = "{plant}"\nsystem = "{system}"\nadapter = "rest"\nurl = "{systems.url}"\nallowed = ["127.0.0.1/32"]\n'
+        f'[[endpoints]]\nplant = "{plant}"\nsystem = "{system}"\nadapter = "rest"\n'
+        f'url = "{systems.url}"\nallowed = ["127.0.0.1/32"]\n'
         for plant, system in [("with-erp", "erp"), ("with-mes", "mes")]
     )
     cluster = unittest.enterModuleContext(Cluster(settings=f'[rules]\n"work.page_size" = 2\n{endpoints}'))
@@ -103,6 +104,98 @@ class Backflush(unittest.TestCase):
         s.confirm("K", 10)
         s.settles()
         self.assertEqual(s.consumed("L1", "L2"), ["10", "4"])
+
+    def test_two_lines_do_not_count_the_same_free_stock(self):
+        s = new_shop()
+        s.receive("L1", 22)
+        s.receive("L2", 50)
+        s.release(10, flushed("C"), flushed("C"))
+        s.confirm("K", 12)
+        becomes(lambda: (s.consumed("L1", "L2"), s.codes()), (["22", "2"], []))
+
+    def test_a_confirmation_beyond_the_plan_is_cancelled_and_repeated(self):
+        s = new_shop()
+        s.receive("L1", 10)
+        s.receive("L2", 2)
+        s.release(10, flushed("C"))
+        s.confirm("K1", 12)
+        s.settles()
+        s.send("mes", "orders/O/cancel-confirmation", {"confirmation": "K1"})
+        s.confirm("K2", 12)
+        s.settles()
+        self.assertEqual(s.consumed("L1", "L2"), ["10", "2"])
+
+    def test_pieces_stay_whole_across_lots_kept_in_dozens(self):
+        s = new_shop()
+        s.define("Z", **DOZEN)
+        for lot, pieces in [("L1", 5), ("L2", 4), ("L3", 3)]:
+            s.receive(lot, pieces, "Z")
+        s.release(12, flushed("Z"))
+        for n in range(12):
+            s.confirm(f"K{n}", 1)
+        s.settles()
+        self.assertEqual([row["movement"]["quantity"] for row in s.rows("orders/O/consumptions")], ["1"] * 12)
+
+    def test_rounding_leaves_nothing_reserved(self):
+        s = new_shop()
+        s.define("Z", base_unit="BX", conversions=[{"unit": "EA", "numerator": 1, "denominator": 144}])
+        s.receive("L", 1, "Z", "BX")
+        s.release(1, flushed("Z", 8))
+        for n in range(18):
+            s.confirm(f"K{n}", 1)
+            s.settles()
+        self.assertEqual((s.consumed("L"), s.lines("consumed")), (["1"], ["144"]))
+
+    def test_every_piece_of_a_box_can_be_reserved(self):
+        s = new_shop()
+        s.define("Z", base_unit="BX", conversions=[{"unit": "EA", "numerator": 1, "denominator": 24}])
+        s.receive("L", 1, "Z", "BX")
+        for n in range(25):
+            s.release(1, flushed("Z"), order=f"O{n}", passes=n < 24)
+        for n in reversed(range(24)):
+            s.confirm("K", 1, order=f"O{n}")
+        becomes(lambda: (s.consumed("L"), s.codes()), (["1"], []))
+
+    def test_cancelling_does_not_reserve_a_removed_component(self):
+        s = new_shop()
+        s.receive("LC", 50)
+        s.receive("LD", 50, "D")
+        s.release(10, flushed("C"))
+        s.confirm("K1", 4)
+        s.settles()
+        s.send("erp", "orders/O/change", {"components": [flushed("D")]})
+        s.send("mes", "orders/O/cancel-confirmation", {"confirmation": "K1"})
+        s.confirm("K2", 10)
+        s.settles()
+        becomes(lambda: (s.consumed("LC", "LD"), s.reserved("LC")), (["0", "10"], [0]))
+
+    def test_pounds_are_taken_across_lots_kept_in_grams(self):
+        s = new_shop()
+        s.define("G", base_unit="GRM", conversions=[{"unit": "LBR", "numerator": 45359237, "denominator": 100000}])
+        for n in range(4):
+            s.receive(f"L{n}", 1000, "G", "GRM")
+        s.release(3, flushed("G", 1, "LBR"))
+        s.confirm("K", 8)
+        becomes(lambda: (s.lines("consumed"), s.codes()), (["8"], []))
+
+    def test_a_final_confirmation_consumes_all_of_a_fixed_component(self):
+        s = new_shop()
+        s.receive("L", 50)
+        s.release(10, flushed("C", 5, fixed=True))
+        s.confirm("K1", 4)
+        s.confirm("K2", 4, final=True)
+        s.settles()
+        self.assertEqual(s.consumed("L"), ["5"])
+
+    def test_a_change_does_not_reserve_what_was_consumed_beyond_the_plan(self):
+        s = new_shop()
+        s.receive("L", 50)
+        s.release(10, flushed("C"))
+        s.confirm("K", 12)
+        s.settles()
+        for quantity in (15, 20, 13):
+            s.send("erp", "orders/O/change", amount(quantity))
+            becomes(lambda: s.reserved("L"), [quantity - 12])
 
     def test_held_stock_is_linked_when_there_is_no_other(self):
         s = new_shop()
@@ -270,6 +363,16 @@ class Genealogy(unittest.TestCase):
         s.receive("LATE", 5)
         s.hold("LATE")
         becomes(lambda: (s.inputs("F"), s.holds("F")), (["LATE", "LATE"], ["H"]))
+
+    def test_an_alternative_reported_as_the_component_is_linked(self):
+        s = new_shop()
+        s.receive("LD", 10, "D")
+        s.release(10, line("C", alternatives=["D"]))
+        for _ in range(2):
+            s.consume("R", "LD", 5)
+        s.produce("F")
+        s.hold("LD")
+        becomes(lambda: (s.consumed("LD"), s.lines("consumed"), s.holds("F")), (["5"], ["5"], ["H"]))
 
     def test_expiry_is_judged_at_the_time_of_use(self):
         s = new_shop()
@@ -450,6 +553,10 @@ class Postings(unittest.TestCase):
         self.assertEqual(delivered("confirmation")[0]["confirmation"]["posting_date"], "2026-12-01")
         movement = delivered("movement")[0]["movement"]
         self.assertEqual([movement[name] for name in ("posting_date", "batch_erp_id", "quantity")], ["2026-12-01", "L1", "5"])
+        s.receive("LD", 1, "D")
+        s.consume("WRONG", "LD", status=202)
+        s.resolve("batch.material_mismatch", "correct", material="D")
+        becomes(lambda: delivered("movement")[-1]["movement"]["material"], "D")
 
 
 if __name__ == "__main__":
