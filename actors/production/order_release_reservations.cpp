@@ -65,6 +65,19 @@ void return_excess(draft& work, const po::SnapshotT& plan, const positions_by_li
   work.emit(std::move(event));
 }
 
+/// What earlier partial releases have left to reserve of each line.
+std::vector<decimal> left_to_release(const pr::StateT& state, const po::SnapshotT& plan) {
+  std::vector<decimal> out;
+  for (const auto& positions : reservations_by_line(state, plan, true)) {
+    auto left = plan.components[out.size()].planned;
+    for (const auto position : positions)
+      if (const auto& one = state.reservations[position]; one.run != state.runs)
+        left -= std::min(left, one.quantity);
+    out.push_back(left);
+  }
+  return out;
+}
+
 }  // namespace
 
 pr::ReservationT reservation_of(const pr::NeedT& need, const pr::StockAnsweredT& e,
@@ -99,11 +112,17 @@ std::vector<pr::NeedT> match_reservations(draft& work, const po::SnapshotT& plan
   const auto& state = work.state;
   const bool by_line = in_force(work.ctx, feature::plant_data);
   const auto lines = reservations_by_line(state, plan, adjusting);
+  const auto is_released = [](const auto& one) {
+    return one.status != po::OperationStatus::waiting;
+  };
+  const bool continues = by_line && !adjusting && std::ranges::any_of(plan.operations, is_released);
+  const auto left = continues ? left_to_release(state, plan) : std::vector<decimal>();
   std::vector<decimal> wanted(lines.size());
   std::vector<pr::NeedT> out;
   for (auto& one :
        release_needs(plan, nullptr, adjusting ? state.adjust_operations : state.operations,
                      adjusting ? state.adjust_quantity : state.quantity)) {
+    if (continues) one.quantity = std::min(one.quantity, left[one.line - 1]);
     auto& need = out.emplace_back();
     need.material = std::move(one.material);
     need.operation = std::move(one.operation);

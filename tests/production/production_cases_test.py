@@ -409,6 +409,17 @@ class Release(unittest.TestCase):
             s.release(5, line("C"))
             self.assertEqual(s.reserved(first), [5], rule)
 
+    def test_the_rest_of_a_partial_release_reserves_only_the_rest(self):
+        for first in ({"quantity": "4"}, {"operations": ["10"]}):
+            s = new_shop()
+            s.receive("L", 20)
+            s.create(10, flushed("C"), line("C", operation="20"), operations=[{"operation": "10"}, {"operation": "20"}])
+            s.send("erp", "orders/O/request-release", first)
+            becomes(lambda: s.state("orders/O")["release_waits"], False)
+            self.assertTrue(s.send("erp", "orders/O/check-release")["passes"])
+            s.send("erp", "orders/O/request-release")
+            self.assertEqual((s.state("orders/O")["life"], s.reserved("L")), ("released", [20]))
+
     def test_conversions_do_not_create_shortages(self):
         s = new_shop()
         s.define("K", **POUND)
