@@ -38,9 +38,9 @@ struct feature_note {
 
 /// In order of their levels. `millrace version --levels` shows it.
 inline constexpr std::array features{
-    feature_note{feature::levels, "what there was when levels began"},
+    feature_note{feature::levels, "the initial feature set"},
     feature_note{feature::starts_on_record,
-                 "every start of a node is an event of the system group, with its program"},
+                 "every start of a node is an event of the system group, with its version"},
     feature_note{feature::invitations, "a new node joins by a token"},
     feature_note{feature::late_lots,
                  "a lot that comes after its consumption is linked to what was made meanwhile"},

@@ -70,7 +70,7 @@ class adapted_kind final : public kind {
     } catch (const std::exception& e) {
       return fault(e.what());
     } catch (...) {
-      return fault("the kind threw what is no exception");
+      return fault("the kind threw a non-standard exception");
     }
   }
 
@@ -88,7 +88,7 @@ class adapted_kind final : public kind {
     } catch (const std::exception& e) {
       return error{"kind.fault", e.what()};
     } catch (...) {
-      return error{"kind.fault", "the kind threw what is no exception"};
+      return error{"kind.fault", "the kind threw a non-standard exception"};
     }
   }
 
@@ -173,7 +173,7 @@ class adapted_kind final : public kind {
     } catch (const std::exception& e) {
       return std::string("evolve: ") + e.what();
     } catch (...) {
-      return "evolve: the kind threw what is no exception";
+      return "evolve: the kind threw a non-standard exception";
     }
   }
 

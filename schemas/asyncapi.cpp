@@ -20,13 +20,13 @@ constexpr std::array platform_events{
     std::pair{"platform.exception.posted.v1", "A parked fact was posted"},
     std::pair{"platform.exception.corrected.v1", "A parked fact was corrected and posted"},
     std::pair{"platform.exception.discarded.v1", "A parked fact was given up"},
-    std::pair{"platform.delivery.acknowledged.v1", "An outer system took a delivery"},
+    std::pair{"platform.delivery.acknowledged.v1", "An external system acknowledged a delivery"},
     std::pair{"platform.delivery.dead.v1", "A delivery was given up"},
     std::pair{"platform.delivery.retried.v1", "A dead letter is delivered again"},
     std::pair{"platform.delivery.discarded.v1", "A dead letter was discarded"},
     std::pair{"platform.delivery.edited.v1", "A dead letter was edited"},
-    std::pair{"platform.endpoint.paused.v1", "An outer system's endpoint rests for a while"},
-    std::pair{"platform.endpoint.resumed.v1", "The endpoint goes on before its time"}};
+    std::pair{"platform.endpoint.paused.v1", "An endpoint was paused"},
+    std::pair{"platform.endpoint.resumed.v1", "An endpoint was resumed early"}};
 
 class document {
  public:
@@ -42,7 +42,7 @@ class document {
                   "The event feed: text/event-stream, resumed with Last-Event-ID",
                   &kind_model::events, true);
     write_channel("deliveries", "{endpoint}",
-                  "What the outbox sends to an outer system, in its mapping's form",
+                  "Messages sent to an external system, in the form that its mapping gives",
                   &kind_model::deliveries, false);
     out_.close('}').key("operations").open('{');
     write_operation("readEvents", "events", "Events as they are committed, in order per plant");

@@ -87,7 +87,7 @@ std::optional<made> plan_moves(step& s, const lot::LotT& inspected, const lot::D
       *quantity -= outside;
     if (!move(pool, *quantity, usable_type(s.next, part.stock), event.moves))
       return made::refuse(lot::Refusal::quantities_mismatch,
-                          "The quantities exceed what is to be decided.");
+                          "The quantities exceed the stock under inspection.");
   }
   const auto usual =
       c.decision == lot::Decision::reject ? lot::StockType::blocked : lot::StockType::unrestricted;

@@ -85,7 +85,7 @@ std::optional<made> forbidden(const lot::StateT& state, const lot::PostMovementT
                              "A return to the vendor names the document of the receipt.");
   if (!c.hold.empty() && !rule.disposes)
     return made::refuse_with("request.invalid",
-                             "Movement " + c.movement + " is no disposition of a hold.");
+                             "Movement " + c.movement + " is not a disposition of a hold.");
   if ((rule.to == quality_inspection || (!rule.from && c.stock == quality_inspection)) &&
       inspected(state))
     return made::refuse(lot::Refusal::inspection_stock,
@@ -279,7 +279,7 @@ made reverse_movement(step& s, const lot::ReverseMovementT& c) {
     lot::StateT without = s.next;
     if (!add(without, row->put, -1) ||
         std::ranges::any_of(row->put, [&](const auto& l) { return held_at(s.next, l.location); }))
-      return made::refuse(lot::Refusal::short_stock, "It is no longer where the posting put it.");
+      return made::refuse(lot::Refusal::short_stock, "The stock has moved since that posting.");
     event.taken = row->put;
   }
   const auto* rule = find_rule(row->movement);

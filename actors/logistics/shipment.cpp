@@ -204,7 +204,7 @@ made ship(step& s, const goods::ShipT& c) {
 made cancel(step& s, const goods::CancelT& c) {
   if (auto no = ended(s.next)) return std::move(*no);
   if (any_at(s.next, AllocationStatus::shipped))
-    return made::refuse(Refusal::shipped, "A part of it has left.");
+    return made::refuse(Refusal::shipped, "Part of the shipment has already left.");
   if (s.next.operation) return made::refuse(Refusal::busy, "An operation waits for its batches.");
   for (const auto& item : s.next.items)
     for (const auto& part : item.allocations)
@@ -253,8 +253,7 @@ made revoke(step& s, const goods::RevokeAllocationT& c) {
   // Whoever waits for this allocation has the answer now; the batch's own
   // answer finds nothing more to do.
   if (found->status == AllocationStatus::requested)
-    s.d.settle_refused(found->command, "batch.held",
-                       "Hold " + c.hold + " took the allocation away.");
+    s.d.settle_refused(found->command, "batch.held", "Hold " + c.hold + " revoked the allocation.");
   if (found->status == AllocationStatus::returning) s.d.settle(found->command);
   const bool in_operation = s.next.operation && found->status == s.next.operation->what;
   if (in_operation) {
@@ -262,7 +261,7 @@ made revoke(step& s, const goods::RevokeAllocationT& c) {
     refused.item = c.item;
     refused.batch = c.batch;
     refused.code = "batch.held";
-    refused.detail = "Hold " + c.hold + " took the allocation away.";
+    refused.detail = "Hold " + c.hold + " revoked the allocation.";
     s.emit(std::move(refused));
   }
   goods::AllocationRevokedT event;

@@ -36,7 +36,8 @@ made report(const StateT& state, const ReportT& c, context& ctx) {
 
 made resolve(const ResolveT& c, context& ctx) {
   if (c.resolution == Resolution::open)
-    return made::refuse(Refusal::resolution_invalid, "A conflict ends resent or discarded.");
+    return made::refuse(Refusal::resolution_invalid,
+                        "Resolve a conflict by resending or discarding it.");
   const auto row = ctx.row<ConflictRowT>(conflicts, c.place);
   if (!row) return made::refuse(Refusal::unknown_conflict, "There is no conflict " + c.place + '.');
   made d;

@@ -228,7 +228,7 @@ made retire_interface(step& s, const em::RetireInterfaceT& c) {
                         "The catalogue has no interface " + c.interface + '.');
   if (known->retired_on.given()) return s.done();
   if (known->replaced_by.empty())
-    return made::refuse(Refusal::interface_in_use, "Nothing is said to replace it.");
+    return made::refuse(Refusal::interface_in_use, "Name the interface that replaces it.");
   const std::int64_t quiet_days = terms_of(s).quiet_days;
   if (known->last_use.given() && known->last_use.plus_ms(quiet_days * day_ms) > s.ctx.now())
     return made::refuse(Refusal::interface_in_use, "It was used at " + known->last_use.to_string() +

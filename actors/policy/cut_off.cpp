@@ -26,8 +26,8 @@ decided refuse_alone(const alone_command& rule) {
   decided out;
   out.outcome = engine::Outcome::refused;
   out.code = "plant.cut_off";
-  out.detail = "The plant is cut off from the world, and may not " + std::string(rule.command) +
-               " by itself: rule " + std::string(rule.rule.name) + '.';
+  out.detail = "The plant is partitioned from the cluster, and may not " +
+               std::string(rule.command) + " by itself: rule " + std::string(rule.rule.name) + '.';
   return out;
 }
 

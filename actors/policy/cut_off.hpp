@@ -26,8 +26,7 @@ struct alone_command {
 [[nodiscard]] bool frees(bytes_view set_restriction);
 
 [[nodiscard]] constexpr rule_entry alone_rule(std::string_view name, std::string_view fallback) {
-  return {name, rule_type::choice, fallback,
-          "what a plant that is cut off from the world may do by itself",
+  return {name, rule_type::choice, fallback, "whether a partitioned plant may do this on its own",
           "allowed|provisional|forbidden"};
 }
 

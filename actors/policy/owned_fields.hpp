@@ -17,10 +17,9 @@ struct owned_field {
 
 [[nodiscard]] constexpr owned_field field_of(std::string_view rule, std::string_view choices) {
   constexpr std::string_view prefix = "owner.";
-  return {
-      rule.substr(prefix.size()),
-      {rule, rule_type::choice, "shared",
-       "the system that alone writes that field; shared: whoever may send the command", choices}};
+  return {rule.substr(prefix.size()),
+          {rule, rule_type::choice, "shared",
+           "the only system that may write this field; shared: any owner of the command", choices}};
 }
 
 inline constexpr std::string_view definers = "shared|erp|plm";

@@ -49,10 +49,10 @@ std::string wrong_field(const std::string& name, System owner) {
 std::string wrong(const own::DelegateT& c, timestamp from, timestamp now) {
   if (c.command.empty() == c.field.empty()) return "Name either a command or a field.";
   if (c.owner == System::none || c.to == System::none || c.owner == c.to)
-    return "Two systems are needed: the owner, and who it is delegated to.";
-  if (c.owner == System::ops) return "What belongs to platform operations stays with them.";
+    return "Name two different systems: the owner and the delegate.";
+  if (c.owner == System::ops) return "Commands of platform operations cannot be delegated.";
   if (!c.until.given() || c.until <= from || c.until <= now)
-    return "It has to end, after it has begun and not before now.";
+    return "The delegation needs an end that is after its start and in the future.";
   return c.field.empty() ? wrong_command(c.command, c.owner) : wrong_field(c.field, c.owner);
 }
 

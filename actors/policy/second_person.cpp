@@ -66,7 +66,7 @@ class guarded_kind final : public kind {
     decided out;
     out.outcome = engine::Outcome::parked;
     out.code = approval_needed;
-    out.detail = std::string(asked->command) + " waits for a second person: rule " +
+    out.detail = std::string(asked->command) + " needs four-eyes approval: rule " +
                  std::string(asked->rule.name);
     return out;
   }

@@ -159,7 +159,7 @@ made change(const po::StateT& state, const po::ChangeT& c, context& ctx) {
   if (state.life > po::Life::released) return wrong_life(state, "changed");
   if (state.change_command.given() || state.cancel_command.given())
     return made::refuse(po::Refusal::answer_pending,
-                        "The MES has not answered the last question yet.");
+                        "The MES has not responded to the previous request yet. Retry later.");
   auto wanted = snapshot_of(state);
   if (c.due.given()) wanted.due = c.due;
   if (c.start.given()) wanted.start = c.start;
@@ -229,10 +229,11 @@ made cancel(const po::StateT& state, const po::CancelT& c, context& ctx) {
   if (state.life > po::Life::released) return wrong_life(state, "cancelled");
   if (state.change_command.given() || state.cancel_command.given())
     return made::refuse(po::Refusal::answer_pending,
-                        "The MES has not answered the last question yet.");
+                        "The MES has not responded to the previous request yet. Retry later.");
   if (has_reports(state))
-    return made::refuse(po::Refusal::has_reports,
-                        "Reverse what is confirmed and posted first, or complete technically.");
+    return made::refuse(
+        po::Refusal::has_reports,
+        "Reverse the confirmations and postings first, or complete the order technically.");
   const bool ask = with_mes(state) && ctx.bound(System::mes);
   if (ask) {
     tell_release_cancelled(d, ctx, c.reason, true);
@@ -273,7 +274,7 @@ made complete_technically(const po::StateT& state, const po::CompleteTechnically
     return wrong_life(state, "technically completed");
   if (state.change_command.given() || state.cancel_command.given())
     return made::refuse(po::Refusal::answer_pending,
-                        "The MES has not answered the last question yet.");
+                        "The MES has not responded to the previous request yet. Retry later.");
   made d;
   po::TechnicallyCompletedT event;
   event.reason = c.reason;

@@ -318,7 +318,7 @@ made correct(const pc::StateT& state, const pc::CorrectT& c, context& ctx) {
   if (t->outcome_unknown) return refuse_unresolved();
   if (t->status != PostingStatus::refused && t->status != PostingStatus::partly_posted)
     return made::refuse(pc::Refusal::not_refused,
-                        "Only what the ERP did not post in full is corrected.");
+                        "Only a posting that the ERP did not book in full can be corrected.");
   auto row = ctx.row<pc::TransactionT>(table, std::to_string(t->number));
   if (!row || !row->posting) return made::fault("a transaction without its row");
   made d;
@@ -362,7 +362,7 @@ made cancel(const pc::StateT& state, const pc::CancelT& c, context& ctx) {
   if (t->outcome_unknown) return refuse_unresolved();
   if (t->status != PostingStatus::refused && t->status != PostingStatus::partly_posted)
     return made::refuse(pc::Refusal::not_refused,
-                        "Only what the ERP did not post in full is given up.");
+                        "Only a posting that the ERP did not book in full can be discarded.");
   made d;
   end(d, *t, PostingStatus::cancelled, t->document, c.reason, ctx);
   withdraw(d, t->number, ctx);

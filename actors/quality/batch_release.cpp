@@ -71,7 +71,7 @@ made sign(const rel::StateT& state, const rel::SignT& c, context& ctx) {
                             rel::EnumNameDecision(state.decision->decision) + '.');
   if (!same_grounds(*state.decision, verdicts_now(state, ctx)))
     return made::refuse(rel::Refusal::evidence_changed,
-                        "What the decision rests on has changed: recheck, then sign.");
+                        "The evidence has changed: recheck, then sign.");
   draft work(state, ctx);
   rel::SignedT event;
   event.number = state.decision->number;

@@ -110,8 +110,9 @@ made contain(step& s, const nc::ContainT& c) {
 
 made begin_review(step& s, const nc::BeginReviewT& c) {
   if (s.next.status == nc::Status::open)
-    return made::refuse(nc::Refusal::not_contained,
-                        "It is not contained yet: lots are not held, or nobody said how.");
+    return made::refuse(
+        nc::Refusal::not_contained,
+        "It is not contained yet: its lots are not held, or no containment is recorded.");
   if (auto no = unless(s, {nc::Status::contained})) return std::move(*no);
   nc::ReviewBegunT event;
   event.reviewer = who_of(s.ctx, c.reviewer);

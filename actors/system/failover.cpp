@@ -26,10 +26,9 @@ made declare(const StateT& state, const DeclareT& c, const context& ctx) {
   // Who took it over leads it alone, which takes no lease. The others come back with a generation
   // of their own.
   if (state.generation != 0 && c.generation == state.generation + 1 && c.site_stopped.empty())
-    return made::refuse(Refusal::site_not_stopped,
-                        known +
-                            ", alone and without a lease: say who has seen to it that this "
-                            "node is stopped, and stays so.");
+    return made::refuse(
+        Refusal::site_not_stopped,
+        known + ", alone and without a lease: stop that node and state who did (--site-stopped).");
   made d;
   if (same && c.site_stopped == state.site_stopped) return d;
   DeclaredT event;

@@ -59,8 +59,8 @@ made invite(const StateT& state, const InviteT& c, const context& ctx) {
     return made::refuse(Refusal::not_system, "Nodes join the system group.");
   if (!in_force(ctx, feature::invitations))
     return made::refuse(Refusal::upgrade_under_way,
-                        "Not all nodes know of tokens: end the upgrade first (`millrace cluster "
-                        "upgrade`).");
+                        "Not all nodes support invitations: finish the upgrade first (`millrace "
+                        "cluster upgrade`).");
   if (number_of(ctx) == 0)
     return made::refuse(Refusal::number_differs, "A node's number is 1 to 65535.");
   const bool lapsed = state.life == Life::invited && state.expires <= ctx.now();

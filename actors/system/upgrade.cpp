@@ -51,7 +51,7 @@ made report(const StateT& state, const ReportT& c, const context& ctx) {
     return made::refuse(Refusal::too_new, describe(c.version, c.node) + ", which begins at level " +
                                               std::to_string(c.lowest) + "; the cluster is at " +
                                               std::to_string(level) +
-                                              ": upgrade to a program between them first.");
+                                              ": upgrade to an intermediate version first.");
   made d;
   const auto* known = program_of(state, c.node);
   if (begins == 0 && known != nullptr && known->start == c.start) return d;

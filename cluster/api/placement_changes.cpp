@@ -49,14 +49,15 @@ result<wanted_members> without_node(const std::vector<placed_node>& nodes,
                                     node_number leaves) {
   const auto found = plants.find(plant);
   if (found == plants.end() || !carries(found->second, leaves))
-    return error{"plant.unknown", "The node does not carry that plant"};
+    return error{"plant.unknown", "The node hosts no replica of that plant"};
   const auto& p = found->second;
   const std::string named = "Plant " + std::string(plant) + " ";
   const std::string node = "node " + std::to_string(leaves);
   auto out = p.members();
   if (p.voters.size() == 1 && p.voters.front() == leaves)
     return error{"node.needed",
-                 named + "has " + node + " as its only voter: give it others beside it first"};
+                 named + "has " + node +
+                     " as its only voter: add other voters first with `millrace plant move`"};
   const auto next = heir(nodes, p, loads_of(plants));
   if (std::erase(out.standbys, leaves) > 0) {
     if (next) out.standbys.push_back(*next);

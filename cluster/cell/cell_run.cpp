@@ -268,7 +268,7 @@ bool cell::run::goes_behind(const stimulus& s, proposal& to) const {
                          -1,
                          c_.sequence_,
                          std::string(unseen),
-                         "What came before it could not be decided",
+                         "An earlier input of this actor could not be processed. Retry the command",
                          {},
                          {}});
   return true;
@@ -865,14 +865,14 @@ bool cell::run::approved(stimulus& s, asked& a) {
   if (s.op == request::exception_op::correct)
     return no(approval_needed, "It is approved or rejected as it was asked for");
   if (command == nullptr || (!command->any_owner && (command->owners & s.systems) == 0))
-    return no("command.not_owner", "Who approves must have the right to send it");
+    return no("command.not_owner", "The approver must be allowed to send the command");
   const requester approver{s.principal, s.on_behalf_of};
   const auto named = person_named_in(*command, kept.body);
   if (may_be_same(asker, approver) ||
       (!named.empty() && may_be_same({asker.client, named}, approver)))
     return no("approval.same_person", kept.principal + " has asked for it");
   if (command->is_signed && (s.signature_meaning.empty() || s.signature_reason.empty()))
-    return no("signature.missing", command->wire_name + " needs the second person's signature");
+    return no("signature.missing", command->wire_name + " needs the approver's signature");
   a.from = {s.principal, s.systems, false, {}, {}, s.on_behalf_of};
   if (auto d = decide_on_copy(a, true); d.outcome == engine::Outcome::refused) {
     if (context_.blind.empty()) return no(d.code, std::move(d.detail));
@@ -966,7 +966,7 @@ bool cell::run::retry(engine::ParkedT kept) {
     park(a, d);
     tries_ = 0;  // commit the reason before another failure takes the batch back
   } else if (known && at_ < known->again) {
-    await_sight(a, *known, "What it looks at cannot be read now");
+    await_sight(a, *known, "An actor that this command refers to cannot be read now. Retry later");
   } else if (allowed(a)) {  // else it stays: an operator corrects or discards it
     finish(a, decide(a));
   }

@@ -86,8 +86,8 @@ void branch_teller::answered(const sealed_branches::entry& of, std::size_t sent,
   auto& t = told_[name_of(of)];
   t.busy = false;
   if (answer.code != std::exchange(t.refused, answer.code) && !answer.code.empty())
-    spdlog::warn("plant={}: its sealed branch cannot be told yet: {} {}", of.plant, answer.code,
-                 answer.detail);
+    spdlog::warn("plant={}: its divergent log entries cannot be reported yet: {} {}", of.plant,
+                 answer.code, answer.detail);
   if (!answer.code.empty()) return;
   t.waiting.erase(t.waiting.begin(), t.waiting.begin() + static_cast<std::ptrdiff_t>(sent));
   t.done = t.read && t.waiting.empty();

@@ -67,7 +67,9 @@ bool placement_keeper::may_found() {
         case founding_step::enter:
           return true;
         case founding_step::stay_out:
-          spdlog::info("the cluster has its system group, without this node: it founds none");
+          spdlog::info(
+              "the cluster already has a system group without this node, so this node does not "
+              "bootstrap one");
           return false;
         case founding_step::wait:
           break;
@@ -75,8 +77,8 @@ bool placement_keeper::may_found() {
     }
     if (std::chrono::steady_clock::now() >= tell_at) {
       spdlog::warn(
-          "too few of the nodes that found this cluster are heard. Start them; a node that comes "
-          "later joins by a token (`millrace cluster invite`)");
+          "too few of the cluster's founders are reachable. Start them; add later nodes with "
+          "`millrace cluster invite`");
       tell_at += mind_every;
     }
     std::unique_lock lock(mutex_);
@@ -119,16 +121,15 @@ placement_keeper::exclusion placement_keeper::find_exclusion(bool silent, bool r
                 "`millrace cluster invite` and an empty data directory"};
   if (silent && reached)
     return {exclusion::kind::unheard,
-            "the other nodes are there and say nothing to this one: another process runs as node " +
-                number + ", from a copy of this directory. Stop one of the two"};
+            "the other nodes are up but ignore this one: another process runs as node " + number +
+                ", from a copy of this directory. Stop one of the two"};
   if (silent)
-    return {
-        exclusion::kind::unheard,
-        "this node (" + number +
-            ") reaches none of the others: they are down or cut off, or they refuse its key "
-            "because it was removed while it was down. Then `millrace cluster status` at another "
-            "node does not list it: stop it; it comes back with `millrace cluster invite` and an "
-            "empty data directory"};
+    return {exclusion::kind::unheard,
+            "this node (" + number +
+                ") reaches none of the others: they are down or partitioned, or they refuse its "
+                "key because it was removed while it was down. If `millrace cluster status` at "
+                "another node does not list it, stop it and rejoin with `millrace cluster invite` "
+                "and an empty data directory"};
   if (refused_.empty()) return {};
   if (refused_ == role_doubled)  // the others go on with the one that they heard first: this one
     return {exclusion::kind::unheard,
@@ -138,7 +139,7 @@ placement_keeper::exclusion placement_keeper::find_exclusion(bool silent, bool r
           "the other nodes take nothing of this one (" + number + "): its data directory is " +
               (refused_ == role_rolled_back ? "an older copy"
                                             : "not the one that they know under its number") +
-              ". `millrace cluster doctor` says how to go on"};
+              ". Run `millrace cluster doctor` for the remedy"};
 }
 
 /// The others refuse a directory that is not the one they know, and a node that was removed; who is

@@ -43,8 +43,8 @@ void placement_keeper::leave() {
     if (part || p.moving || p.settled.index == 0 || !local_.has_plant(plant)) continue;
     const auto ended = local_.leave_plant(plant, p.settled, p.voters.front());
     if (!ended)
-      spdlog::warn("plant={} does not end here yet: {} {}", plant, ended.error().code,
-                   ended.error().detail);
+      spdlog::warn("plant={}: the local replica cannot be removed yet: {} {}", plant,
+                   ended.error().code, ended.error().detail);
   }
 }
 
@@ -135,7 +135,7 @@ void placement_keeper::see_off(const std::vector<placed_node>& nodes, placed_pla
     }
     if (left > 0) free_since_.erase(n.node);
     if (left > 0 || now - free_since_.emplace(n.node, now).first->second < farewell) continue;
-    spdlog::info("node {} carries nothing any more: it is struck off", n.node);
+    spdlog::info("node {} hosts no more replicas and is removed", n.node);
     send({std::string(system_plant), "node", std::to_string(n.node)},
          static_cast<std::uint8_t>(node::schema::command_member<node::StrikeOffT>()),
          node::StrikeOffT(),

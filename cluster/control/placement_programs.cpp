@@ -48,7 +48,7 @@ void placement_keeper::tell_program() {
          if (r.code == "upgrade.too_old" || r.code == "upgrade.too_new")
            local_.levels().refuse(r.detail);
          else if (!r.code.empty())
-           spdlog::warn("reporting this program: {} {}", r.code, r.detail);
+           spdlog::warn("reporting this node's version: {} {}", r.code, r.detail);
          const std::scoped_lock lock(mutex_);
          reporting_ = false;
          reported_ = r.code.empty();
@@ -64,7 +64,7 @@ void placement_keeper::finish_upgrade() {
       if (!removed_.contains(node) && p.highest <= programs_.level) return;
   }
   upgrade::CompleteT complete;
-  complete.reason = "all nodes have the new program";
+  complete.reason = "all nodes run the new version";
   send(upgrade_actor(),
        static_cast<std::uint8_t>(upgrade::schema::command_member<upgrade::CompleteT>()), complete,
        [](const reply& r) {

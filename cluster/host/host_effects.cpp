@@ -83,7 +83,7 @@ void plant_host::dispatch_message(std::string_view source_plant, std::uint32_t g
     engine::RecordT r = message_record(source_plant, generation, lane, m);
     r.outcome = engine::Outcome::refused;
     r.code = "actor.unknown";
-    r.detail = m.message->to + " is no actor";
+    r.detail = m.message->to + " is not an actor";
     host_record(std::move(r));
     return;
   }

@@ -187,7 +187,8 @@ bool plant_host::answer_from_window(const request& r, hash128 id, std::uint64_t 
                                     const std::shared_ptr<reply_sink>& sink, timestamp now) {
   if (const auto* other = in_flight_ids_.find(id)) {
     if (*other == fingerprint)
-      refuse_request(r, sink, "request.in_flight", "the first request has no answer yet");
+      refuse_request(r, sink, "request.in_flight",
+                     "The first request with this idempotency key is still running. Retry later.");
     else
       refuse_request(r, sink, "request.key_reused",
                      "the key came before with another command or body: a new one needs a new key");
@@ -201,7 +202,10 @@ bool plant_host::answer_from_window(const request& r, hash128 id, std::uint64_t 
   }
   if (!known) {
     if (!window_.expired(r.key, now)) return false;
-    refuse_request(r, sink, "command.expired", "the key was made before what the plant remembers");
+    refuse_request(
+        r, sink, "command.expired",
+        "The idempotency key is older than the deduplication window, so this request was not "
+        "executed. Check whether the original took effect before using a new key.");
     return true;
   }
   if (hit.fingerprint != fingerprint) {
@@ -212,7 +216,8 @@ bool plant_host::answer_from_window(const request& r, hash128 id, std::uint64_t 
   if (hit.outcome == engine::Outcome::pending) {
     if (const auto it = pending_.find(id);
         it != pending_.end() && it->second.size() >= pending_callers_max) {
-      refuse_request(r, sink, "request.in_flight", "too many callers wait for this answer");
+      refuse_request(r, sink, "request.in_flight",
+                     "Too many callers are waiting for this command. Retry later.");
       return true;
     }
     waiter w;

@@ -78,7 +78,8 @@ void plant_host::step_down(node_number for_leader) {
   leading_ = is_leader_ = false;
   leader_ = for_leader;
   const error nothing = not_leader();
-  const error unknown{"outcome.unknown", "leadership moved; the same key gets the first answer"};
+  const error unknown{"outcome.unknown",
+                      "The leader changed. Repeat the request with the same idempotency key."};
   for (auto& f : std::exchange(flights_, {})) {
     lose_reads(std::move(f.reads), nothing);
     for (auto& p : f.parts) lose_proposed(p, unknown);

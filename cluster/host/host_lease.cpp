@@ -9,7 +9,8 @@ namespace millrace {
 
 error plant_host::no_lease() {
   return {"plant.fenced",
-          "the system group was not heard in time: standbys may have taken the plant over"};
+          "The leader's lease expired because the system group is unreachable. A standby may have "
+          "taken over; retry at another node."};
 }
 
 /// One voter is an edge: it works on alone, and is taken over when somebody says that it is

@@ -20,9 +20,9 @@ void plant_host::on_messages(const message_frame& frame, timestamp now) {
       (heard != heard_of_.end() && frame.generation < heard->second)) {
     if (now.micros() < superseded_said_.micros() + superseded_said_us) return;
     superseded_said_ = now;
-    port_->alarm("stream.superseded", frame.from_plant + " speaks in generation " +
-                                          std::to_string(frame.generation) +
-                                          ", but was founded anew: nothing is taken of it");
+    port_->alarm("stream.superseded",
+                 frame.from_plant + " speaks in generation " + std::to_string(frame.generation) +
+                     ", but was re-created in a new generation: its messages are ignored");
     return;
   }
   if (const auto common = streams_.in_common(key, frame.foundings)) {

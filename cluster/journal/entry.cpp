@@ -87,7 +87,7 @@ result<entry_view> entry_view::verify(bytes_view entry) {
     if (!zero(rest.subspan(length, padded(length) - length))) return damaged("padding");
     flatbuffers::Verifier verifier(rest.data(), length, record_depth_max, record_tables_max);
     if (!verifier.VerifyBuffer<engine::Record>(nullptr))
-      return damaged("record " + std::to_string(i) + " is no valid FlatBuffer");
+      return damaged("record " + std::to_string(i) + " is not a valid FlatBuffer");
     if (!in_range(*flatbuffers::GetRoot<engine::Record>(rest.data())))
       return damaged("record " + std::to_string(i) + " has a value out of range");
     rest = rest.subspan(padded(length));

@@ -93,7 +93,7 @@ result<journal_group> journal::load_group(store_snapshot& snapshot, group_number
     g->head = last->chain;
   }
   if (g->last < g->committed || g->last < g->snapshot.index)
-    return rows::damaged(number, g->last, "the log ends before what was committed");
+    return rows::damaged(number, g->last, "the log ends before the commit index");
   return g;
 }
 

@@ -70,7 +70,7 @@ result<void> group::engine::may_change(const membership& next) const {
   if (configurations.back().index > committed) return not_ready("the last change is under way");
   if (!options.on.safe_changes) return {};
   if (members.voters() == 1 && next.voters() > 1)
-    return invalid("a sole voter's group does not grow: it is founded anew");
+    return invalid("a sole voter's group can grow only in a new generation");
   if (!next.is_voter(options.self)) return invalid("leadership is handed over first");
   if (term_at(committed) != raft_current_term(&r))
     return not_ready("nothing of this term is committed yet");
@@ -134,7 +134,7 @@ result<void> group::promote(node_number node, std::uint64_t now_ms) {
   if (e.members.role_of(node) != member_role::standby)
     return invalid("only a standby becomes a voter");
   if (e.options.on.safe_changes && e.members.voters() == 1)
-    return invalid("a sole voter's group does not grow: it is founded anew");
+    return invalid("a sole voter's group can grow only in a new generation");
   e.promotee = node;
   e.promoted = promotion::running;
   e.round = 1;
@@ -161,7 +161,7 @@ result<void> group::transfer(node_number to, std::uint64_t now_ms) {
       most = match;
     }
   if (to == 0 || to == e.options.self || !e.members.is_voter(to))
-    return invalid("leadership goes to another voter");
+    return invalid("leadership is being transferred");
   raft_event event{};
   event.type = RAFT_TRANSFER;
   event.transfer.server_id = to;
@@ -172,7 +172,7 @@ result<void> group::step_down(std::uint64_t now_ms) {
   engine& e = *engine_;
   e.set_now(now_ms);
   if (!e.leads()) return not_ready("no leader here");
-  if (e.members.sole_voter_is(e.options.self)) return invalid("nobody else could lead");
+  if (e.members.sole_voter_is(e.options.self)) return invalid("no other voter can lead");
   // As if a peer had shown a later term.
   return e.receive(e.options.self, append_entries_result{raft_current_term(&e.r) + 1, 0, 0});
 }

@@ -75,9 +75,10 @@ bool leads_on(const generation_talk::seams& around, node_number from, const hist
     differs = points->u64();
     if (differs == 0 && last != end) return false;  // the log went on meanwhile: asked again
     if (differs != 0 && points->at_end()) {
-      around.superseded(part.plant, {"plant.superseded", "the log here is another one at entry " +
-                                                             std::to_string(differs) +
-                                                             ", and nobody has what was before"});
+      around.superseded(
+          part.plant,
+          {"plant.superseded", "the log here is another one at entry " + std::to_string(differs) +
+                                   ", and no node has the earlier entries"});
       return false;
     }
     if (!points->at_end()) common = g->anchor.index;

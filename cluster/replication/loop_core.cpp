@@ -161,7 +161,8 @@ result<void> loop_core::propose_waiting(std::uint64_t now_ms) {
     if (found == members_.end()) continue;  // left meanwhile
     member& m = *found->second;
     if (m.growing)
-      refuse(m, {&p.payload, 1}, error{"node.not_ready", "the group is being founded anew"});
+      refuse(m, {&p.payload, 1},
+             error{"node.not_ready", "the group is being re-created in a new generation"});
     else if (p.payload->size() > entry_bytes_max)
       refuse(m, {&p.payload, 1}, error{"entry.too_large", "the entry is larger than 1 MB"});
     else if (options_.group.on.term_of_proposal && p.term != 0 && p.term != m.core.status().term)

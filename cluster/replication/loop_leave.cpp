@@ -20,8 +20,8 @@ result<void> loop_core::leave(group_number group, log_position until) {
     // This log may have seen later terms than the one that the founding went on from.
     if (until.term >= known + terms_apart / 2)
       return error{"node.not_ready", "group " + g->name +
-                                         " was founded anew since: what others lack of this log "
-                                         "has to be kept first"};
+                                         " was re-created in a new generation: this log's "
+                                         "divergent entries must be saved first"};
   }
   return put_aside(group, until);
 }

@@ -24,7 +24,7 @@ constexpr std::int64_t strangers_said_us = 60'000'000;
 /// Fail-stop: nothing may be acknowledged after this, and a restart from the disk is the tested
 /// way.
 [[noreturn]] void die(const error& why) {
-  spdlog::critical("replication loop: {}: {}; the process ends", why.code, why.detail);
+  spdlog::critical("replication loop: {}: {}; exiting", why.code, why.detail);
   spdlog::shutdown();
   std::_Exit(replication_loop::exit_code);
 }
@@ -280,16 +280,16 @@ void replication_loop::name_strangers() {
   strangers_said_us_ = now;
   for (const auto node : core_.strangers())
     spdlog::error(
-        "alarm=node.replaced node {} has another data directory than the one known under its "
-        "number: it has no vote, and nothing of it is taken. `millrace cluster doctor` says how to "
-        "go on",
+        "alarm=node.replaced node {} has a different data directory than before, so its votes and "
+        "messages are ignored. Run `millrace cluster doctor` for the remedy",
         node);
   std::set<node_number> older;
   for (const auto& [group, nodes] : core_.forgetful()) older.insert(nodes.begin(), nodes.end());
   for (const auto node : older)
     spdlog::error(
-        "alarm=node.rolled_back node {} has an older copy of its data directory: it lacks what it "
-        "has acknowledged, and nothing of it is taken. `millrace cluster doctor` says how to go on",
+        "alarm=node.rolled_back node {} has an older copy of its data directory and lacks entries "
+        "that it acknowledged, so its messages are ignored. Run `millrace cluster doctor` for the "
+        "remedy",
         node);
 }
 

@@ -329,7 +329,12 @@ std::vector<route_answer> cut_answer(std::uint64_t number, const result<route_co
   if (!content) return {{number, content.error().code, content.error().detail, 0, 1, {}}};
   const auto whole = encode_content(*content);
   if (whole.size() > answer_bytes_max)
-    return {{number, "request.too_large", "the answer is too large for one page", 0, 1, {}}};
+    return {{number,
+             "request.too_large",
+             "the response is too large for one page; use a smaller limit",
+             0,
+             1,
+             {}}};
   std::vector<route_answer> out;
   const auto parts =
       static_cast<std::uint32_t>((whole.size() + answer_part_bytes - 1) / answer_part_bytes);

@@ -38,10 +38,10 @@ std::string routed_engine::waits_for() const {
   for (const auto& plant : local_.plant_names()) {
     if (!waits.empty()) break;
     if (const auto node = leader(plant).node; !local_.leads(plant) && (node == 0 || node == self_))
-      waits = "the node hears no leader of plant " + plant;
+      waits = "this node cannot reach a leader of plant " + plant;
   }
   if (waits.empty() && !local_.has_plant(system_plant) && leader(system_plant).node == 0)
-    waits = "the node hears no leader of the system group";
+    waits = "this node cannot reach a leader of the system group";
   if (waits.empty() && keeper_->programs().level == 0)
     waits = "the new cluster has no feature level yet";
   return waits.empty() || excluded.why.empty() ? waits : waits + ": " + excluded.why;

@@ -35,7 +35,7 @@ void entity::obey(entity_mail& mail, caf::execution_unit* on) {
   } catch (const std::exception& e) {
     owner_->ended(slot_, epoch_, e.what());
   } catch (...) {
-    owner_->ended(slot_, epoch_, "it threw what is no exception");
+    owner_->ended(slot_, epoch_, "it threw a non-standard exception");
   }
   end(caf::exit_reason::unhandled_exception, on);
 }

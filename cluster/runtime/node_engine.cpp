@@ -57,7 +57,7 @@ result<std::unique_ptr<node_engine>> node_engine::start(node_options options,
 result<void> node_engine::open() {
   const auto& who = directory_.identity();
   if (!std::filesystem::exists(directory_.journal() / "data.mdb")) {
-    spdlog::info("founding node={} cluster={} in {}", who.node, who.cluster,
+    spdlog::info("initializing node={} cluster={} in {}", who.node, who.cluster,
                  directory_.path().string());
   }
   marks_ = inflight_marks::open(directory_.path() / "inflight");

@@ -57,7 +57,7 @@ void node_engine::found_anew(std::string plant, founding how, done<std::uint32_t
                cb = std::move(cb)](loop_core& core) {
     const auto seed = core.found_anew(group, how, clock_.now(), now_ms());
     if (!seed) return cb(seed.error());
-    spdlog::info("plant={} was founded anew at {} in generation {}: {}", plant,
+    spdlog::info("plant={} was re-created at {} in generation {}: {}", plant,
                  seed->begins.before.index, seed->generation, how.statement);
     talk_->speak(core, now_ms(), plant);
     cb(seed->generation);

@@ -56,7 +56,7 @@ result<void> node_engine::end_plant(const std::string& plant, node_number leader
   shell->forget(leader, [wiped] { wiped->set_value(); });
   gone.wait();  // before anybody may open the plant here again
   loop_->forget(group);
-  spdlog::info("plant={} is carried by others: it has ended on this node", plant);
+  spdlog::info("plant={} moved to other nodes; the local replica is removed", plant);
   return {};
 }
 

@@ -31,7 +31,7 @@ void cut_through(const ask_leaders& ask, std::vector<std::string> plants,
   ask(cut_round::hold, token,
       [ask, token, plants = std::move(plants), cb](const std::vector<plant_status>& holding) {
         if (const auto plant = missing(plants, holding); !plant.empty())
-          return cb(error{"plant.not_leader", "plant " + plant + " has no leader that answers"});
+          return cb(error{"plant.not_leader", "plant " + plant + " has no reachable leader"});
         ask(cut_round::look, token, [plants, cb](std::vector<plant_status> all) {
           if (const auto plant = missing(plants, all); !plant.empty())
             return cb(error{"plant.not_leader", "the leader of plant " + plant + " has changed"});

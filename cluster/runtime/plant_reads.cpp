@@ -174,7 +174,7 @@ namespace {
 result<void> same_branch(const event_query& q, const generations& all, const std::string& plant) {
   if (q.generation == 0 || q.index == 0 || all.at(q.index) == q.generation) return {};
   const auto& last = all.last();
-  return error{"cursor.superseded", "plant " + plant + " was founded anew in generation " +
+  return error{"cursor.superseded", "plant " + plant + " was re-created in generation " +
                                         std::to_string(last.generation) + ", which begins at " +
                                         std::to_string(last.index) + ": go on from " +
                                         std::to_string(last.generation) + '.' +

@@ -60,7 +60,7 @@ class plant_shell::host_actor final : public caf::event_based_actor {
     // Fail-stop: a plant whose core threw half way must not go on, and nobody else would restart
     // it.
     set_exception_handler([plant = shell_.plant()](std::exception_ptr&) -> caf::error {
-      spdlog::critical("plant={}: the plant's actor threw; the process ends", plant);
+      spdlog::critical("plant={}: the plant's actor threw; exiting", plant);
       spdlog::shutdown();
       std::_Exit(replication_loop::exit_code);
     });
@@ -235,7 +235,9 @@ void plant_shell::submit(std::vector<request> batch, std::shared_ptr<reply_sink>
       replies[i].tag = batch[i].tag;
       replies[i].outcome = engine::Outcome::refused;
       replies[i].code = "node.not_ready";
-      replies[i].detail = "The plant rests after too many failures of its actors";
+      replies[i].detail =
+          "The plant is temporarily rejecting commands after repeated actor failures. Retry after "
+          "the time in Retry-After.";
       replies[i].correlation = std::move(batch[i].correlation);
       replies[i].retry_after_s =
           static_cast<std::uint32_t>((s.resting_until_.micros() - at.micros()) / 1'000'000 + 1);
@@ -292,7 +294,7 @@ bool plant_shell::read_behind() {
   committed_slice next{{}, group(), 0};
   auto read = journal_.read(core_->applied() + 1, behind_to_, slice_bytes);
   if (!read || read->empty()) {
-    spdlog::critical("plant={}: the journal lacks entry {}: {}; the process ends", plant(),
+    spdlog::critical("plant={}: the journal lacks entry {}: {}; exiting", plant(),
                      core_->applied() + 1, read ? "" : read.error().detail);
     spdlog::shutdown();
     std::_Exit(replication_loop::exit_code);

@@ -106,7 +106,7 @@ void plant_shell::go_on(const result<void>& changed, node_number from, snapshot_
                         std::function<void(bool)> done) {
   if (!changed) alarm(changed.error().code, changed.error().detail);
   if (const auto loaded = core_->load(); !loaded) {
-    spdlog::critical("plant={}: its state cannot be loaded: {}; the process ends", plant(),
+    spdlog::critical("plant={}: its state cannot be loaded: {}; exiting", plant(),
                      loaded.error().detail);
     spdlog::shutdown();
     std::_Exit(replication_loop::exit_code);

@@ -198,7 +198,7 @@ void backup_desk::run(std::vector<item> items) {
       for (const auto& i : items) ahead_[i.plant] = i.ahead_to;
       now_.at = phase::made;
     }
-    if (!await_next()) ok = not_ready("nobody asked for it any more");
+    if (!await_next()) ok = not_ready("it was not fetched in time");
   }
   for (auto& i : items) {
     if (!ok) break;

@@ -157,8 +157,9 @@ void snapshot_keeper::installed(const std::string& plant, bool done, std::uint64
   auto& p = *found->second;
   if (p.fetch.now() != snapshot_fetch::phase::installing) return;
   if (done) ++put_in_place_;
-  around_.say(plant, done ? "snapshot.installed" : "snapshot.dropped",
-              done ? "the plant goes on from it" : "the log came here by itself, or it is damaged");
+  around_.say(
+      plant, done ? "snapshot.installed" : "snapshot.dropped",
+      done ? "the plant continues from it" : "the log came here by itself, or it is damaged");
   p.fetch.installed(done, now_us);
   act(p, now_us);
   p.look_us = now_us;
@@ -218,7 +219,7 @@ void snapshot_keeper::take(hosted& p, node_number from, history_frame& frame) {
     if (!end->whole || end->oldest <= p.missing_to) return;  // another one has it, perhaps
     p.missing_to = 0;
     around_.history_ends(p.plant, end->oldest);
-    around_.say(p.plant, "history.ends", "nobody has entries before the ones here");
+    around_.say(p.plant, "history.ends", "no peer has earlier entries");
     return;
   }
   auto& chunk = std::get<history_part>(frame).chunk;

@@ -152,11 +152,11 @@ result<void> check_journal(store& journal_store, const node_identity& found,
     return refused("the identity file is older than the journal, which knows of start " +
                    std::to_string(found.boots) + ": restored from a copy?");
   if (found.boots < identity.bound)
-    return refused("the journal is older than the identity file: it ends with start " +
-                   std::to_string(found.boots) + ", and start " + std::to_string(identity.bound) +
-                   " has written to it since. Restored from a copy? What came after the copy was "
-                   "acknowledged and would be lost: put the newer journal back, or restore into a "
-                   "new directory");
+    return refused(
+        "the journal is older than the identity file: it ends with start " +
+        std::to_string(found.boots) + ", and start " + std::to_string(identity.bound) +
+        " has written to it since. If it was restored from a copy, acknowledged commands would be "
+        "lost: put the newer journal back, or restore into a new directory");
   return {};
 }
 

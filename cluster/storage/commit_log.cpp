@@ -115,11 +115,10 @@ const char* wrong(const bytes& file, std::uint64_t salt, std::size_t place) {
 error refused(const std::string& what) {
   return error{"directory.refused",
                what +
-                   ". It has commits that were acknowledged and are not in data.mdb: put the file "
-                   "back as this node left it. If it is lost, so is what only it had; let "
-                   "the machine come back as a new node, with an empty directory and a token of "
-                   "`millrace cluster invite`, and remove this one (`millrace cluster "
-                   "remove-node`); a node that was alone is restored from its backup"};
+                   ". It holds acknowledged commits that are not in data.mdb: put the file back as "
+                   "this node left it. If it is lost, rejoin as a new node with an empty directory "
+                   "(`millrace cluster invite`) and remove this one (`millrace cluster "
+                   "remove-node`). Restore a single node from its backup"};
 }
 
 error damaged(std::uint64_t number) {

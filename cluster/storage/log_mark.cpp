@@ -35,7 +35,7 @@ result<std::optional<found_row>> find_row(store_snapshot& tree) {
   const bool whole = v.size() == row_bytes || v.size() == first_row_bytes;
   if (whole) std::memcpy(&crc, v.data() + v.size() - 4, 4);
   if (!whole || crc != crc32c(v.first(v.size() - 4)))
-    return error{"journal.damaged", "the row that says what of the log is in the tree"};
+    return error{"journal.damaged", "the write-ahead log's position record"};
   found_row found;
   std::memcpy(&found.mark.salt, v.data(), 8);
   std::memcpy(&found.mark.settled, v.data() + 8, 8);

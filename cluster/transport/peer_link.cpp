@@ -145,7 +145,7 @@ class zmq_link final : public peer_link {
         if (!turn()) break;
       } catch (const zmq::error_t& failure) {
         // A socket that cannot go on takes the link down; the peers see silence, nobody gets in.
-        spdlog::critical("peer link: {}; it ends", failure.what());
+        spdlog::critical("peer link: {}; stopping", failure.what());
         break;
       }
     }
@@ -261,7 +261,7 @@ class zmq_link final : public peer_link {
     }
     for (const auto node : silent) changed(node, false);
     for (const auto node : doubled)
-      spdlog::error("two processes speak as node {}: the one that was heard last is refused", node);
+      spdlog::error("two processes run as node {}: the later one is refused", node);
   }
 
   void take_orders() {

@@ -63,7 +63,7 @@ class checker {
     ++number_;
     if (ended_) return find("stands after the end");
     const auto parsed = json_value::parse(text, line_depth_max);
-    if (!parsed || !parsed->is_object()) return lost("is no JSON object");
+    if (!parsed || !parsed->is_object()) return lost("is not a JSON object");
     if (number_ == 1) return head(*parsed);
     if (const auto* end = parsed->find("end")) return finish(*end);
     entry(*parsed);

@@ -90,7 +90,7 @@ result<json_value> archive_reader::line() {
     text += static_cast<char>(one->front());
   }
   auto parsed = json_value::parse(text);
-  if (!parsed) return damaged("a line is no JSON");
+  if (!parsed) return damaged("a line is not JSON");
   return parsed;
 }
 
@@ -113,7 +113,7 @@ result<std::optional<backup_part>> archive_reader::next() {
 result<bytes> archive_reader::read() {
   if (left_ == 0) {
     if (!sha256_.empty() && to_hex(hash_.end()) != sha256_)
-      return damaged("a plant's file is not what its hash says");
+      return damaged("a plant's file does not match its hash");
     sha256_.clear();
     return bytes();
   }

@@ -110,7 +110,7 @@ result<sealed_writer> sealed_writer::create(const std::string& path,
   sealed_writer out(path, file_ptr(::fdopen(fd, "wb"), &std::fclose));
   std::array<std::uint8_t, salt_bytes> salt{};
   if (RAND_bytes(salt.data(), salt.size()) != 1)
-    return error{"backup.key", "the system gives no random numbers"};
+    return error{"backup.key", "the system's random number generator failed"};
   out.encrypted_ = key.has_value();
   out.key_ = key_of(key.value_or(master_key{}), out.encrypted_, salt);
   const std::uint8_t kind = out.encrypted_ ? 1 : 0;

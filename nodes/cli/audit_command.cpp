@@ -159,7 +159,7 @@ void add_asking(CLI::App& command, const std::shared_ptr<wish>& w) {
 }  // namespace
 
 void add_audit_command(CLI::App& app, int& exit_code) {
-  auto* group = app.add_subcommand("audit", "Who did what, when and why, as a signed file");
+  auto* group = app.add_subcommand("audit", "Export and verify signed audit files");
   group->require_subcommand(1);
 
   auto w = std::make_shared<wish>();
@@ -168,10 +168,11 @@ void add_audit_command(CLI::App& app, int& exit_code) {
   write->add_option("--plant", w->plant, "the plant")->required();
   write->add_option("--from", w->from, "first position or time; absent = the oldest there is");
   write->add_option("--to", w->to, "last position or time; absent = the newest there is");
-  write->add_option("--actor", w->actor, "only what happened to this actor (kind/id)");
-  write->add_option("--principal", w->principal, "only what this client or person did");
+  write->add_option("--actor", w->actor, "only records of this actor (kind/id)");
+  write->add_option("--principal", w->principal, "only records of this client or person");
   write->add_option("--key", w->key, "private Ed25519 key (PEM, mode 600)")->required();
-  write->add_option("file", w->file, "where to; the signature goes to FILE.sig")->required();
+  write->add_option("file", w->file, "output file; the signature is written to FILE.sig")
+      ->required();
   write->callback([w, &exit_code] { exit_code = write_audit(*w); });
 
   auto v = std::make_shared<wish>();

@@ -87,8 +87,8 @@ int check(const options& o, const std::optional<backup::master_key>& key) {
 error nobody(const std::string& data) {
   return {"config.invalid",
           "neither " + data +
-              " nor [cluster] says which node this is: put the joined.json that the node had into "
-              "the directory, alone, or write [cluster] by hand, with the node's old number"};
+              " nor [cluster] identifies this node: put its joined.json into the otherwise empty "
+              "directory, or write [cluster] by hand with its old number"};
 }
 
 int restore(const options& o) {
@@ -97,8 +97,8 @@ int restore(const options& o) {
   if (o.check) return check(o, *key);
   if (o.generation == 0)
     return say({"config.invalid",
-                "--generation is needed: the same number on every node, above all that the cluster "
-                "ever had (--check shows the backup's), also in what was restored before"});
+                "--generation is needed: the same number on every node, above every earlier "
+                "generation, restored ones included (--check shows the backup's)"});
   backup::restore_wish wish;
   wish.file = o.file;
   wish.key = *key;
@@ -160,13 +160,13 @@ void add_backup_commands(CLI::App& cluster, int& exit_code) {
 
   auto r = std::make_shared<options>();
   auto* back = cluster.add_subcommand(
-      "restore", "Make the empty data directory of a node out of a backup, in a new generation");
+      "restore", "Restore a backup into an empty data directory, in a new generation");
   back->add_option("--config", r->config, "the node's configuration");
   back->add_option("--data", r->data, "data directory, else the configuration's");
   back->add_option("--generation", r->generation,
-                   "the same on all nodes, above all that there were");
+                   "the same on all nodes, and above every earlier generation");
   back->add_option("--key", r->key, "the key that it was encrypted with");
-  back->add_flag("--check", r->check, "read all of the backup and say what it holds");
+  back->add_flag("--check", r->check, "verify the whole backup and list its contents");
   back->add_option("file", r->file, "the backup")->required();
   back->callback([r, &exit_code] { exit_code = restore(*r); });
 }

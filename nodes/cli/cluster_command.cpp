@@ -153,8 +153,7 @@ void add_asking(CLI::App& command, const std::shared_ptr<asked_node>& at) {
 }  // namespace
 
 void add_cluster_command(CLI::App& app, int& exit_code) {
-  auto* cluster = app.add_subcommand(
-      "cluster", "Look at a cluster, add, drain and remove nodes, back it up, make keys");
+  auto* cluster = app.add_subcommand("cluster", "Inspect, scale, upgrade and back up a cluster");
   cluster->require_subcommand(1);
   auto file = std::make_shared<std::string>();
   auto* make = cluster->add_subcommand(
@@ -167,13 +166,14 @@ void add_cluster_command(CLI::App& app, int& exit_code) {
   add_asking(*look, at);
   look->add_option("-o", at->output, "table or json")->check(CLI::IsMember({"table", "json"}));
   look->callback([at, &exit_code] { exit_code = status(*at); });
-  auto* well = cluster->add_subcommand("doctor", "What is not well; exit code 1 when something is");
+  auto* well =
+      cluster->add_subcommand("doctor", "Check cluster health; exit with 1 if a problem is found");
   add_asking(*well, at);
   well->callback([at, &exit_code] { exit_code = doctor(*at); });
   for (const char* verb : {"drain", "resume"}) {
     const bool drains = std::string_view(verb) == "drain";
     auto* command = cluster->add_subcommand(
-        verb, drains ? "Move leaders away from a node and place nothing on it"
+        verb, drains ? "Transfer leadership away from a node and place no new plants on it"
                      : "Let a drained node take plants again");
     add_asking(*command, at);
     command->add_option("node", at->node, "number of the node")->required();

@@ -158,12 +158,12 @@ bool find_too_few(const json_value& p, const json_value& cluster, std::vector<st
     out.push_back(name + " has only nodes " + carried_by +
                   ", so that neither may fail: " + more_voters(cluster, p));
   else if (placed.size() > 1)
-    out.push_back(name + " is carried by node " + carried_by +
+    out.push_back(name + " is hosted by node " + carried_by +
                   " alone since the failover: it gets " + nodes_named(joined(placed)) +
                   " back when they are all up; when they are gone for good, " +
                   more_voters(cluster, p));
   else
-    out.push_back(name + " is carried by node " + carried_by +
+    out.push_back(name + " is hosted by node " + carried_by +
                   " alone, and lost with it: " + more_voters(cluster, p));
   return true;
 }
@@ -186,7 +186,7 @@ void find_in_voters(const json_value& p, const json_value& cluster, std::vector<
                   " voters work, it cannot commit before " +
                   (all ? "" : std::to_string(needed) + " of ") + nodes_named(listed(missing)) +
                   (needed == 1 ? " is" : " are") + " back" +
-                  (voters.size() == 1 ? ": nobody else has its log" : ""));
+                  (voters.size() == 1 ? ": no other node has its log" : ""));
     return;
   }
   if (p.text("leader").empty())
@@ -242,8 +242,8 @@ void find_in_node(const json_value& n, const json_value& cluster, std::vector<st
     const auto why = needed(cluster, number);
     out.push_back("node " + number +
                   " is down: start it again (when it does not start, its log says why)" +
-                  (why.empty() ? ", or give it up for good with `millrace cluster remove-node " +
-                                     number + " --reason 'node lost'`"
+                  (why.empty() ? ", or remove it with `millrace cluster remove-node " + number +
+                                     " --reason 'node lost'`"
                                : "; it cannot be given up yet: " + why));
   }
   if (const auto why = n.text("refused"); !why.empty())
@@ -263,11 +263,10 @@ void find_alone(const json_value& cluster, std::vector<std::string>& out) {
   if (asked == nodes.end() || nodes.size() < 2 ||
       std::ranges::any_of(nodes, [](const auto& n) { return truth(n, "up") && !truth(n, "self"); }))
     return;
-  out.push_back(
-      "node " + asked->text("node") +
-      " was asked and hears none of the others: ask one of them too. When they work and do "
-      "not list it, it was removed while it was down: stop it; it comes back with "
-      "`millrace cluster invite` and an empty data directory");
+  out.push_back("node " + asked->text("node") +
+                " was asked and reaches none of the others: ask one of them too. If they work and "
+                "do not list it, it was removed while it was down: stop it and rejoin with "
+                "`millrace cluster invite` and an empty data directory");
 }
 
 /// A region of which no node is left, with the majority of plants that others have copies of.
@@ -317,8 +316,8 @@ void find_in_replicas(const json_value& p, std::vector<std::string>& out) {
                     "run `millrace journal verify --data DIR` there");
     if (truth(r, "silent"))
       out.push_back(name + " is led from node " + r.text("node") +
-                    ", which answers nothing: it does not hear the system group, so that others "
-                    "may have taken the plant over");
+                    ", which rejects all requests: it cannot reach the system group, so a standby "
+                    "may have taken over");
     const auto head = r.text("chain_head");
     if (head.empty()) continue;
     const auto [known, first] = heads.emplace(r.text("applied"), head);

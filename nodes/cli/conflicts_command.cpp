@@ -64,7 +64,7 @@ void add_conflicts_command(CLI::App& plant, int& exit_code) {
   command->add_flag("--all", o->all, "also those that are resolved");
   auto* reason = command->add_option("--reason", o->reason, "why it is sent again or given up");
   auto* again = command->add_option("--resend", o->resend, "id of the command to send again");
-  auto* gone = command->add_option("--discard", o->discard, "id of the command to give up");
+  auto* gone = command->add_option("--discard", o->discard, "id of the command to discard");
   again->needs(reason)->excludes(gone);
   gone->needs(reason);
   command->callback([o, &exit_code] { exit_code = run(*o); });

@@ -14,9 +14,9 @@ void add_demo_command(CLI::App& app, int& exit_code) {
   auto* command = app.add_subcommand(
       "demo", "Play a scenario: nodes and simulated systems as processes, over real HTTP");
   command->add_flag("--once", options->once,
-                    "end after the story; exit 0 only if every expectation held");
+                    "exit after the scenario; 0 only if every check passed");
   command->add_flag("--json", options->json,
-                    "print one line of figures on stdout (the story goes to stderr)");
+                    "print one line of results on stdout (the scenario goes to stderr)");
   command->add_flag("--verbose", options->verbose, "print every step, check and timing");
   command->add_flag("--keep", options->keep,
                     "leave the data and the logs in the temporary directory");
@@ -27,7 +27,7 @@ void add_demo_command(CLI::App& app, int& exit_code) {
       ->capture_default_str();
   command
       ->add_option("--nodes", options->nodes,
-                   "how many nodes; of several, the leader is killed in mid-story")
+                   "number of nodes; in a cluster, the leader is killed during the scenario")
       ->check(CLI::Range(1, 9))
       ->capture_default_str();
   auto list = std::make_shared<bool>(false);

@@ -75,14 +75,14 @@ int catch_up(const options& o) {
 
 void add_fallback_commands(CLI::App& plant, int& exit_code) {
   auto o = std::make_shared<options>();
-  auto* list =
-      add_plant_verb(plant, "fallback-list",
-                     "Print what the floor needs while the platform is away", *o, {"table", "csv"});
+  auto* list = add_plant_verb(plant, "fallback-list",
+                              "Print holds, open orders and usable stock for work during an outage",
+                              *o, {"table", "csv"});
   list->add_option("plant", o->plant)->required();
   list->callback([o, &exit_code] { exit_code = print_list(*o); });
-  auto* catching = add_plant_verb(plant, "catch-up",
-                                  "Take what was written down meanwhile, line by line; repeatable",
-                                  *o, {"table", "json"});
+  auto* catching =
+      add_plant_verb(plant, "catch-up", "Import the records kept during an outage; safe to repeat",
+                     *o, {"table", "json"});
   catching->add_option("plant", o->plant)->required();
   catching->add_option("file", o->file, "CSV file (docs/operations/manual-fallback.md)")
       ->required();
@@ -99,7 +99,7 @@ void add_fallback_commands(CLI::App& plant, int& exit_code) {
       ->check([](const std::string& name) -> std::string {
         return is_time_zone(name) ? "" : "use an IANA name such as Europe/Warsaw";
       });
-  catching->add_flag("--dry-run", o->dry_run, "only say which lines would be rejected here");
+  catching->add_flag("--dry-run", o->dry_run, "only report the lines that would be rejected");
   catching->callback([o, &exit_code] { exit_code = within_memory([&] { return catch_up(*o); }); });
 }
 

@@ -27,7 +27,7 @@ int verify(const std::string& data) {
 }  // namespace
 
 void add_journal_command(CLI::App& app, int& exit_code) {
-  auto* journal = app.add_subcommand("journal", "Look at a node's journal");
+  auto* journal = app.add_subcommand("journal", "Verify a node's journal");
   journal->require_subcommand(1);
   auto data = std::make_shared<std::string>();
   auto* command = journal->add_subcommand("verify", "Check CRCs and the hash chain of every entry");

@@ -60,7 +60,7 @@ int remove_node(const options& o) {
   auto node = node_of(o);
   const auto done = node.must("ops", "POST", "/v1/cluster/nodes/" + number + "/remove", because(o));
   if (!done) return say(done.error());
-  std::fprintf(stderr, "the plants of node %s move to others, then it is struck off: %s\n",
+  std::fprintf(stderr, "the plants of node %s move to others, then it is removed: %s\n",
                number.c_str(), look_on);
   return exit_fine;
 }
@@ -135,21 +135,20 @@ void add_member_commands(CLI::App& cluster, int& exit_code) {
   joins->alias("add-node");
   joins->add_option("--address", o->addresses,
                     "HTTP API as the new node reaches it, else --url; repeatable");
-  joins->add_option("--valid-s", o->valid_s, "how long it is good, in seconds")
-      ->capture_default_str();
+  joins->add_option("--valid-s", o->valid_s, "validity in seconds")->capture_default_str();
   joins->callback([o, &exit_code] { exit_code = invite(*o); });
-  auto* leaves =
-      add(cluster, "remove-node", "Move all plants of a node to others, then strike it off", o);
+  auto* leaves = add(cluster, "remove-node", "Move all plants off a node, then remove it", o);
   leaves->add_option("node", o->node, "number of the node")->required();
   leaves->add_option("--reason", o->reason, "why")->required();
   leaves->callback([o, &exit_code] { exit_code = remove_node(*o); });
-  auto* evens = add(cluster, "rebalance", "Spread the plants over the nodes anew", o);
+  auto* evens = add(cluster, "rebalance", "Rebalance plants across the nodes", o);
   evens->add_option("--reason", o->reason, "why")->required();
   evens->callback([o, &exit_code] { exit_code = rebalance(*o); });
-  auto* upgrades = add(cluster, "upgrade", "How far an upgrade of the nodes' programs is", o);
+  auto* upgrades = add(cluster, "upgrade", "Show the progress of an upgrade, or finish it", o);
   auto finish = std::make_shared<bool>(false);
-  auto* ends = upgrades->add_flag("--finish", *finish,
-                                  "let what came with the new program begin; no way back after it");
+  auto* ends = upgrades->add_flag(
+      "--finish", *finish,
+      "enable the new version's features; nodes cannot be downgraded afterwards");
   auto* why = upgrades->add_option("--reason", o->reason, "why")->needs(ends);
   ends->needs(why);
   upgrades->callback([o, finish, &exit_code] { exit_code = upgrade(*o, *finish); });
@@ -157,7 +156,7 @@ void add_member_commands(CLI::App& cluster, int& exit_code) {
 
 void add_plant_move(CLI::App& plant, int& exit_code) {
   auto o = std::make_shared<options>();
-  auto* moves = add(plant, "move", "Name the nodes that are to carry a plant", o);
+  auto* moves = add(plant, "move", "Set the nodes that host a plant", o);
   moves->add_option("plant", o->plant)->required();
   moves->add_option("--to", o->voters, "one, three or five voters: 1,2,4")
       ->required()

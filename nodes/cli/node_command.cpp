@@ -426,7 +426,7 @@ void add_node_command(CLI::App& app, int& exit_code) {
   command->add_option("--client", f->client, "tcp://HOST:PORT of the ZeroMQ client port");
   command
       ->add_option("--endpoint", f->endpoints,
-                   "SYSTEM=URL or PLANT/SYSTEM=URL of an outer system; repeatable")
+                   "SYSTEM=URL or PLANT/SYSTEM=URL of an external system; repeatable")
       ->take_all();
   command->add_flag("--dev", f->dev, "development: built-in tokens, loopback only");
   command->add_option("--log-level", f->log_level, "trace, debug, info, warn or error")

@@ -197,25 +197,25 @@ CLI::App* add(CLI::App& to, const char* name, const char* text, const std::share
 }  // namespace
 
 void add_plant_command(CLI::App& app, int& exit_code) {
-  auto* plant = app.add_subcommand(
-      "plant", "Bring an acquired plant in, through an outage on paper, or to other nodes");
+  auto* plant =
+      app.add_subcommand("plant", "Onboard or move a plant, or bridge an outage on paper");
   plant->require_subcommand(1);
   add_fallback_commands(*plant, exit_code);
   add_plant_move(*plant, exit_code);
   add_conflicts_command(*plant, exit_code);
   auto o = std::make_shared<options>();
-  auto* bring =
-      add(*plant, "onboard", "Found a plant in shadow and import its data; repeatable", o);
+  auto* bring = add(*plant, "onboard",
+                    "Create a plant in shadow mode and import its data; safe to repeat", o);
   bring->add_option("file", o->file, "TOML file (config/onboarding)")->required();
-  bring->add_flag("--dry-run", o->dry_run, "only say which lines would be rejected here");
+  bring->add_flag("--dry-run", o->dry_run, "only report the lines that would be rejected");
   bring->callback([o, &exit_code] { exit_code = within_memory([&] { return onboard(*o); }); });
   auto* same = add(*plant, "compare", "Compare a newer export of the stock with the plant's", o);
   same->add_option("file", o->file, "TOML file of the onboarding")->required();
   same->callback([o, &exit_code] { exit_code = within_memory([&] { return compare(*o); }); });
-  auto* ready = add(*plant, "readiness", "Look at what is missing until the next stage", o);
+  auto* ready = add(*plant, "readiness", "List the open checks before the next stage", o);
   ready->add_option("plant", o->plant)->required();
   ready->callback([o, &exit_code] { exit_code = readiness(*o); });
-  auto* orders = add(*plant, "orders", "Choose the orders of the pilot, all of them", o);
+  auto* orders = add(*plant, "orders", "Set the complete list of pilot orders", o);
   orders->add_option("plant", o->plant)->required();
   orders->add_option("orders", o->orders)->required();
   orders->callback([o, &exit_code] {
@@ -223,7 +223,7 @@ void add_plant_command(CLI::App& app, int& exit_code) {
     for (const auto& one : o->orders) all.push(one);
     exit_code = command(*o, "choose-orders", json_value::make_object({{"orders", std::move(all)}}));
   });
-  auto* waive = add(*plant, "waive", "Let a check that has failed not count in this stage", o);
+  auto* waive = add(*plant, "waive", "Waive a failed check for this stage", o);
   waive->add_option("plant", o->plant)->required();
   waive->add_option("check", o->check)->required();
   waive->add_option("--reason", o->reason)->required();
@@ -231,7 +231,7 @@ void add_plant_command(CLI::App& app, int& exit_code) {
     exit_code = command(*o, "waive-check",
                         json_value::make_object({{"check", o->check}, {"reason", o->reason}}));
   });
-  auto* stage = add(*plant, "stage", "Enter a stage: the next when nothing is missing, or back", o);
+  auto* stage = add(*plant, "stage", "Move to the next stage once its checks pass, or go back", o);
   stage->add_option("plant", o->plant)->required();
   stage->add_option("stage", o->stage)
       ->required()

@@ -144,8 +144,7 @@ CLI::App* add_plant_verb(CLI::App& to, const char* name, const char* text, plant
   auto* command = to.add_subcommand(name, text);
   command->add_option("--url", o.url, "HTTP API of any node")->capture_default_str();
   add_token_option(*command, o.tokens);
-  command->add_option("-o", o.output, "form of the output")
-      ->check(CLI::IsMember(std::move(outputs)));
+  command->add_option("-o", o.output, "output format")->check(CLI::IsMember(std::move(outputs)));
   return command;
 }
 

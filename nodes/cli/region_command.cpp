@@ -51,8 +51,9 @@ result<std::set<std::uint64_t>> lost_nodes(const wish& w, const json_value& clus
   for (const auto& n : cluster.find("nodes")->items()) {
     if (n.text("region") != w.region) continue;
     if (const auto* up = n.find("up"); up != nullptr && up->truth())
-      return error{"config.invalid", "node " + n.text("node") + " of region " + w.region +
-                                         " is up: stop what is left there, or drain it"};
+      return error{"config.invalid",
+                   "node " + n.text("node") + " of region " + w.region +
+                       " is up: stop the region's remaining nodes, or drain them"};
     out.insert(static_cast<std::uint64_t>(n.find("node")->integer()));
   }
   if (out.empty()) return error{"config.invalid", "there is no node in region " + w.region};
@@ -100,7 +101,7 @@ result<void> take_over(const wish& w, takeover& t, const std::set<std::uint64_t>
     if (tries == tries_max)
       return error{"plant.leased", "plant " + t.by.plant + " may still be led where it was"};
     if (tries == 0)
-      std::printf("%s: waits until the lease of who led it has run out\n", t.by.plant.c_str());
+      std::printf("%s: waiting for the previous leader's lease to expire\n", t.by.plant.c_str());
     std::fflush(stdout);
   }
   for (int tries = 0; tries < tries_max; ++tries, std::this_thread::sleep_for(look_again)) {
@@ -137,11 +138,12 @@ int failover(const wish& w) {
   std::string open;
   for (const auto& plant : without_leases(*plan, *cluster)) open += ' ' + plant;
   if (!open.empty() && w.site_stopped.empty())
-    std::printf("led without leases:%s\n  takes --site-stopped, with who has seen to it\n",
-                open.c_str());
+    std::printf(
+        "led without leases:%s\n  takes --site-stopped, naming the person who stopped the site\n",
+        open.c_str());
   if (w.dry_run) return exit_fine;
   if (!open.empty() && w.site_stopped.empty())
-    return say(exit_failed, "nobody says that the site is stopped");
+    return say(exit_failed, "stop the site first, and confirm that with --site-stopped");
   for (auto& t : *plan)  // the time of all leases runs at once
     if (t.by.plant != system_plant && w.site_stopped.empty())
       if (const auto begun = begin(w, t, *lost); !begun)
@@ -165,11 +167,11 @@ void add_region_command(CLI::App& app, int& exit_code) {
       ->required()
       ->take_all();
   add_token_option(*command, w->tokens);
-  command->add_option("--reason", w->reason, "what happened, for the journals")->required();
+  command->add_option("--reason", w->reason, "the reason, recorded in the journals")->required();
   command->add_option("--site-stopped", w->site_stopped,
-                      "who has seen to it that the region's nodes are stopped and stay so: for "
-                      "plants that are led without leases; goes on record");
-  command->add_flag("--dry-run", w->dry_run, "only say who would take what over");
+                      "the person who made sure that the region's nodes stay stopped; needed for "
+                      "plants without leases, and recorded");
+  command->add_flag("--dry-run", w->dry_run, "only show which node would take over each plant");
   command->callback([w, &exit_code] { exit_code = failover(*w); });
 }
 

@@ -74,7 +74,7 @@ void add_simulator_command(CLI::App& app, int& exit_code) {
   command->add_option("--plant", options->plant, "plant that it speaks for")->capture_default_str();
   command->add_option("--secret", options->secrets,
                       "whsec_... : refuse messages that are not signed by it; repeatable");
-  command->add_flag("--auto", options->automatic, "mes: execute what is dispatched by itself");
+  command->add_flag("--auto", options->automatic, "mes: execute dispatched orders automatically");
   command->add_option("--seed", options->seed, "seed of the fault switch error_rate")
       ->capture_default_str();
   command->callback([options, http, &exit_code] { exit_code = run(*options, *http); });

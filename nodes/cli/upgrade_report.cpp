@@ -36,7 +36,7 @@ std::vector<std::string> upgrade_findings(const json_value& cluster) {
   return {"all nodes run " + newest.version + ", but the cluster still works at feature level " +
           std::to_string(level) + " of " + std::to_string(newest.highest) +
           ": `millrace cluster upgrade --finish --reason ...` ends the upgrade; until then each "
-          "node can go back to the program before"};
+          "node can be downgraded"};
 }
 
 }  // namespace millrace::cli

@@ -16,7 +16,7 @@ void add_version_command(CLI::App& app, int& exit_code) {
   app.set_version_flag("--version", std::string(this_program().version));
   auto levels = std::make_shared<bool>(false);
   auto* command = app.add_subcommand("version", "Show the version");
-  command->add_flag("--levels", *levels, "and the feature levels that it knows");
+  command->add_flag("--levels", *levels, "also list the supported feature levels");
   command->callback([levels, &exit_code] {
     const auto program = this_program();
     std::printf("millrace %s\n", std::string(program.version).c_str());

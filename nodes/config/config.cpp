@@ -373,10 +373,11 @@ result<void> check_config(const node_config& c) {
     if (!local && c.client_secret_key.empty())
       return invalid("off loopback the client port needs CURVE: secret_key_file");
     if (!c.client_secret_key.empty() && c.curve_clients.empty())
-      return invalid("CURVE without clients lets nobody in");
+      return invalid("CURVE needs at least one [[client_port.clients]] entry");
   }
   if (const auto sound = check_cluster(c); !sound) return sound.error();
-  if (!c.dev && c.tokens.empty()) return invalid("nobody may speak: give [[tokens]] or --dev");
+  if (!c.dev && c.tokens.empty())
+    return invalid("no client can authenticate: add [[tokens]] or use --dev");
   return {};
 }
 

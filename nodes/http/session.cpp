@@ -367,7 +367,9 @@ void session::sweep(clock::time_point now) {
       return refuse({"request.timeout", "the body did not arrive in time"});
     case phase::handling: {
       state_.timed_out.fetch_add(1);
-      auto r = problem({"node.not_ready", "no answer in time; the outcome is not known"});
+      auto r = problem({"node.not_ready",
+                        "the request timed out with an unknown outcome; repeat it with the same "
+                        "idempotency key"});
       r.close = true;
       return answer(number_, std::move(r));
     }

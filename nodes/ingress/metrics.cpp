@@ -71,9 +71,10 @@ void add_plants(const std::vector<plant_status>& plants, std::vector<MetricFamil
           return std::count_if(p.members.begin(), p.members.end(),
                                [](const auto& m) { return m.differs != 0; });
         });
-  gauge("millrace_plant_silent", "1 while the leader here has no lease, and answers nothing",
+  gauge("millrace_plant_silent", "1 while the local leader has no lease and rejects requests",
         [](const auto& p) { return p.silent ? 1 : 0; });
-  gauge("millrace_plant_sealed_branches", "Sealed branches of earlier generations here",
+  gauge("millrace_plant_sealed_branches",
+        "Divergent log suffixes of earlier generations kept on this node",
         [](const auto& p) { return p.branches.size(); });
 }
 

@@ -82,7 +82,7 @@ std::string to_text(const join_token& token) {
 }
 
 result<join_token> parse_token(std::string_view text) {
-  if (!text.starts_with(head)) return no_token("it begins otherwise");
+  if (!text.starts_with(head)) return no_token("it has the wrong prefix");
   text.remove_prefix(head.size());
   if (text.size() <= crc_digits + 1 || text[crc_digits] != '-' ||
       checksum(text.substr(crc_digits + 1)) != text.substr(0, crc_digits))

@@ -119,10 +119,9 @@ result<void> join(node_config& c) {
   const auto mine_alone = directory_lock::acquire(c.data, "lock");
   if (!mine_alone) return mine_alone.error();
   if (holds_data(c.data))
-    return refused(
-        c.data +
-        " holds the data of a node: a token makes a new one, in an empty directory. Move "
-        "it away, or start without the token");
+    return refused(c.data +
+                   " holds the data of a node, and joining needs an empty directory. Move it away, "
+                   "or start without the token");
   auto begun = read_joined(c.data);
   if (!begun) return begun.error();
   joined_node n;
@@ -167,7 +166,8 @@ result<std::optional<joined_node>> read_joined(const fs::path& data) {
             {number(p, "node"), {}, p.text("consensus"), p.text("bulk"), {p.text("public_key")}});
   }
   if (!all || n.node == 0 || !is_curve_key(n.secret_key))
-    return refused(file.string() + " is damaged: without it nobody knows which node this is");
+    return refused(file.string() +
+                   " is damaged, so this node's identity is unknown. Restore your copy of it");
   return std::optional(std::move(n));
 }
 

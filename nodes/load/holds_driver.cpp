@@ -101,7 +101,8 @@ class holds_loop {
           heard_us = now;
           take_frame(frame);
         }
-      if (open_ > open_max) return fail("too many commands without an answer");
+      if (open_ > open_max)
+        return fail("too many commands in flight; read replies before sending more");
       if (now > heard_us + idle_us_max) return fail("no answer for 10 s");
     }
   }

@@ -301,8 +301,9 @@ class router_port final : public client_port {
   void take_command(const std::shared_ptr<client>& from, const engine::Command& command,
                     const gateway::identity& who, const foreign_view* foreign = nullptr) {
     if (from->in_flight >= options_.in_flight_max)
-      return refuse(from, command.token_tag(),
-                    {"client.rate_limited", "too many commands without an answer"});
+      return refuse(
+          from, command.token_tag(),
+          {"client.rate_limited", "too many commands in flight; read replies before sending more"});
     auto r = request_of(command, who, engine_, model_, options_.deadline_ms_max, foreign);
     if (!r && foreign == nullptr && r.error().code == "command.not_owner")
       return keep_foreign(from, command, who);

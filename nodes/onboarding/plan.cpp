@@ -121,12 +121,13 @@ void check_values(const plan& p, std::vector<finding>& findings) {
           {"/codes/" + name, "is none of stock_type, hold_type, order_type, order_status, truth"});
   for (const auto& [theirs, ours] : p.units)
     if (!is_unit_code(ours))
-      findings.push_back({"/units/" + theirs, ours + " is no code of UN/ECE Recommendation 20"});
+      findings.push_back({"/units/" + theirs, ours + " is not a UN/ECE Recommendation 20 code"});
   for (const auto& [what, ids] : p.xref) {
     if (what != "material" && what != "batch" && what != "order")
       findings.push_back({"/xref/" + what, "is none of material, batch, order"});
     for (const auto& [theirs, ours] : ids)
-      if (!is_actor_id(ours)) findings.push_back({"/xref/" + what + '/' + theirs, "is no id"});
+      if (!is_actor_id(ours))
+        findings.push_back({"/xref/" + what + '/' + theirs, "is not a valid id"});
   }
 }
 

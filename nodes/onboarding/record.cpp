@@ -74,14 +74,14 @@ result<std::string> translated(const plan& p, tables::decimal_sign sign, const f
       return text;
     case form::id: {
       auto id = id_of(p, f, text);
-      return is_actor_id(id) ? result<std::string>(std::move(id)) : wrong("is no id");
+      return is_actor_id(id) ? result<std::string>(std::move(id)) : wrong("is not a valid id");
     }
     case form::decimal:
     case form::whole: {
       const auto value = tables::read_number(text, sign);
       if (!value) return value.error();
       if (f.what == form::whole && (value->is_negative() || value->micros() % decimal::scale != 0))
-        return wrong("is no whole number");
+        return wrong("is not a whole number");
       return value->to_string();
     }
     case form::unit:

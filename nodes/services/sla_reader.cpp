@@ -243,7 +243,8 @@ void reader::load(const std::string& plant, track& t) const {
   text << in.rdbuf();
   const auto saved = json_value::parse(text.str());
   if (!saved || saved->text("format") != format || !saved->has("measured")) {
-    spdlog::warn("service levels of {}: the saved state cannot be read; measured anew", plant);
+    spdlog::warn("service levels of {}: the saved state cannot be read; measuring from the start",
+                 plant);
     return;
   }
   auto measured = core::load(*saved->find("measured"));

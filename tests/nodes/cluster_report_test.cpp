@@ -85,7 +85,7 @@ BOOST_AUTO_TEST_CASE(findings_say_what_is_not_well) {
       "hamburg: replicas differ at index 9: stop one of them and run `millrace journal verify "
       "--data DIR` on "
       "both",
-      "munich: 0 of 1 voters work, it cannot commit before node 2 is back: nobody else has its "
+      "munich: 0 of 1 voters work, it cannot commit before node 2 is back: no other node has its "
       "log"};
   BOOST_TEST(cli::cluster_findings(ill) == expected, boost::test_tools::per_element());
 }
@@ -111,7 +111,7 @@ BOOST_AUTO_TEST_CASE(a_plant_on_one_of_three_nodes_is_named_with_the_move_that_m
   const auto alone = with("", R"("voters":[4])");
   BOOST_REQUIRE(alone.size() == 1u);
   BOOST_TEST(alone[0] ==
-             "hamburg is carried by node 4 alone, and lost with it: `millrace plant move hamburg "
+             "hamburg is hosted by node 4 alone, and lost with it: `millrace plant move hamburg "
              "--to 1,2,4 --reason 'more nodes'` gives it three voters");
   BOOST_TEST(with("", R"("voters":[1,2,4])").empty());
   // A move keeps the standbys, and a voter that is drained for a while.
@@ -133,8 +133,8 @@ BOOST_AUTO_TEST_CASE(who_has_the_log_of_a_plant_that_moves_is_named) {
             "move":{"next":"waits for a leader"}}]})"));
   BOOST_REQUIRE(findings.size() == 2u);
   BOOST_TEST(findings[1] ==
-             "hamburg: 0 of 1 voters work, it cannot commit before node 4 is back: nobody else has "
-             "its log");
+             "hamburg: 0 of 1 voters work, it cannot commit before node 4 is back: no other node "
+             "has its log");
 }
 
 BOOST_AUTO_TEST_CASE(a_lost_region_is_named_with_its_failover_and_then_who_carries_on) {
@@ -156,11 +156,10 @@ BOOST_AUTO_TEST_CASE(a_lost_region_is_named_with_its_failover_and_then_who_carri
   const auto after = with(R"("leader":5,"carried_by":[5],)");
   BOOST_TEST(after.front().find("region") == std::string::npos, after.front());
   BOOST_TEST(after.back() ==
-             "hamburg is carried by node 5 alone since the failover: it gets nodes 1,2,3 back when "
+             "hamburg is hosted by node 5 alone since the failover: it gets nodes 1,2,3 back when "
              "they are all up; when they are gone for good, `millrace plant move hamburg --to 5 "
-             "--standby 4 --reason 'a copy'` "
-             "gives it a copy; it gets three voters once three nodes take plants: start, resume or "
-             "add one");
+             "--standby 4 --reason 'a copy'` gives it a copy; it gets three voters once three "
+             "nodes take plants: start, resume or add one");
 }
 
 BOOST_AUTO_TEST_CASE(a_node_that_hears_nobody_may_be_the_one_that_was_removed) {

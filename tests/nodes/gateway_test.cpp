@@ -1016,7 +1016,7 @@ BOOST_FIXTURE_TEST_CASE(a_command_that_waits_for_a_second_person_is_approved_or_
   x.principal = "ann (dev-qms)";
   engine.exception_list.push_back(x);
   const std::string base = "/v1/exceptions/hamburg~batch~B-1~1";
-  BOOST_TEST(get(base).at("/title") == "A second person must approve of it");
+  BOOST_TEST(get(base).at("/title") == "The command needs four-eyes approval");
   BOOST_TEST(post(base + "/approve", "dev-ops", "{}").code() == "command.not_owner");
   BOOST_TEST(post(base + "/approve", "dev-qms", R"({"why":"x"})").status == 422);
   BOOST_TEST(post(base + "/approve", "dev-qms", R"({"reason":")" + std::string(1001, 'x') + "\"}")

@@ -70,10 +70,8 @@ std::string why_refused(const std::string& role, node_number node) {
   const auto number = std::to_string(node);
   if (role == role_doubled)
     return "Two processes run as node " + number +
-           ", from copies of one data directory; the others listen to the one that they heard "
-           "first. Stop the other one and remove its copy. For a further node type `millrace "
-           "cluster "
-           "invite`.";
+           ", from copies of one data directory; the cluster accepts the first. Stop the other one "
+           "and remove its copy. To add a node, run `millrace cluster invite`.";
   const std::string what =
       role == role_rolled_back
           ? "Its data directory is an older copy, which lacks what the node has acknowledged. Stop "

@@ -204,7 +204,7 @@ void post_conflict(core& g, const call_ptr& c, const std::string& plant, const s
   const error unknown{"branch.unknown_conflict", "there is no conflict " + id};
   if (at == std::string::npos || at + 2 > id.size()) return c->fail(unknown);
   if (verb != "resend" && verb != "discard")
-    return c->fail({"route.unknown", "a conflict ends by resend or discard"});
+    return c->fail({"route.unknown", "resolve a conflict with resend or discard"});
   const auto body = object_in(c);
   if (!body) return;
   const auto reason = body->text("reason");

@@ -65,7 +65,7 @@ void wait_for_leases(const takeover_ptr& t) {
                               std::chrono::duration_cast<std::chrono::microseconds>(now).count());
   if (!t->site_stopped.empty() || left == 0) return found(t);
   const auto seconds = static_cast<std::uint32_t>(left / 1'000'000 + 1);
-  t->c->fail({"plant.leased", "who led plant " + t->plant + " may do so for " +
+  t->c->fail({"plant.leased", "the previous leader of plant " + t->plant + " may do so for " +
                                   std::to_string(seconds) + " s more"},
              {}, seconds);
 }
@@ -107,8 +107,7 @@ bool is_fenced(const log_end& log) {
 error statement_needed(const std::string& plant) {
   return {"failover.site_not_stopped",
           "plant " + plant +
-              " is led without leases: say who has seen to it that its nodes are stopped, and stay "
-              "so"};
+              " is led without leases: stop its nodes and state who did (--site-stopped)"};
 }
 
 void check_members(const takeover_ptr& t, const log_end& log) {
@@ -167,7 +166,7 @@ void take_over(core& g, const call_ptr& c, const failover_source& from) {
   const auto wanted = generation != nullptr ? generation->integer() : 0;
   if (wanted < 2 || wanted > std::numeric_limits<std::uint32_t>::max())
     return c->fail({"request.invalid",
-                    "a plant goes on in a later generation",
+                    "the generation must be higher than the plant's current one",
                     {{"/generation", "2 or more"}}});
   t->how.generation = static_cast<std::uint32_t>(wanted);
   t->how.by = c->who.who.name;
@@ -196,7 +195,7 @@ void serve_failover(core& g, const call_ptr& c, const failover_source& from) {
     }));
   if (c->target.segments[2] == "found" && c->request().method == "POST")
     return take_over(g, c, from);
-  c->fail({"request.method", "logs are read, plants are founded by POST"});
+  c->fail({"request.method", "use GET for logs and POST to re-create a plant"});
 }
 
 }  // namespace millrace::gateway

@@ -83,7 +83,7 @@ void post_invitation(core& g, const call_ptr& c, const std::string& cluster) {
   });
   if (i->token.urls.empty() || i->token.urls.size() > urls_max || !sound)
     return c->fail({"request.invalid",
-                    "a token says where the new node finds this cluster",
+                    "an invitation needs the URLs at which the new node reaches this cluster",
                     {{"/urls", "one to eight http:// or https:// addresses"}}});
   const auto* valid = body->find("valid_s");
   const auto valid_s = valid != nullptr ? valid->integer() : valid_s_default;

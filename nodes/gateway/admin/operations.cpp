@@ -153,7 +153,7 @@ result<void> only_of_the_report(const core& g, const exception_view& x,
   if (m.key == kind)
     return error{"request.invalid",
                  "a correction cannot move the fact to another " + std::string(kind) +
-                     ": discard it and report anew",
+                     ": discard it and report it again",
                  {{'/' + m.key, "is " + std::string(actor)}}};
   const auto has = [](const table_model& t, const std::string& field) {
     return t.object != nullptr && t.object->fields()->LookupByKey(field.c_str()) != nullptr;
@@ -211,7 +211,7 @@ namespace {
 bool take_approval(const call_ptr& c, const exception_view& x, const table_model& command,
                    request& r) {
   if (x.code != approval_needed)
-    return c->fail({"request.invalid", "the exception waits for no second person"}), false;
+    return c->fail({"request.invalid", "the exception is not waiting for approval"}), false;
   const auto body = object_in(c);
   if (!body) return false;
   for (const auto& m : body->members())
@@ -249,9 +249,8 @@ bool take_reason(const call_ptr& c, request& r) {
                       {{'/' + m.key, "not expected"}}}),
              false;
   if (r.reason.empty())
-    return c->fail({"request.invalid",
-                    "say why it is given up: {reason}",
-                    {{"/reason", "is required"}}}),
+    return c->fail(
+               {"request.invalid", "a reason is required: {reason}", {{"/reason", "is required"}}}),
            false;
   return true;
 }
@@ -270,8 +269,8 @@ void post_exception(core& g, const call_ptr& c, const std::string& id, const std
   const auto op = op_of(verb);
   if (op == request::exception_op::none)
     return c->fail({"route.unknown",
-                    "an exception can be corrected, retried or discarded, a command that waits for "
-                    "a second person approved or rejected"});
+                    "use correct, retry or discard for an exception, and approve or reject for a "
+                    "command that needs approval"});
   find_exception(g, c, id, [&g, c, op, approve = verb == "approve"](const exception_view& x) {
     const auto [kind_name, actor] = split_local(x.actor);
     const auto* kind = g.model.kind(kind_name);
