@@ -46,6 +46,10 @@ find_path(RAFT_INCLUDE raft.h REQUIRED)
 add_library(millrace_options INTERFACE)
 target_compile_options(millrace_options INTERFACE -Wall -Wextra -Wpedantic $<$<CXX_COMPILER_ID:GNU>:-Wshadow> -Werror)
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+  if(CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
+    # CI uses GCC 12. A warning that only a later version gives must not stop a user's build.
+    target_compile_options(millrace_options INTERFACE -Wno-error)
+  endif()
   # Fewer garbage collections inside the compiler.
   add_compile_options(--param=ggc-min-heapsize=1048576)
   # False positives: GCC 14 on a look-up in the compiled schema, GCC 12 on a comparison of vectors.

@@ -174,13 +174,13 @@ result<std::vector<hop>> plant_host::transaction(std::string_view correlation) c
     append_hops(*kinds_, entries->front(), correlation, hops);
   }
   if (where->size() >= hops_entries_max && !hops.empty()) {
-    hop cut;
-    cut.at = hops.back().at;
-    cut.index = hops.back().index;
-    cut.what = "truncated";
-    cut.detail = "The transaction is too long to list. Page through /v1/events?correlation=";
-    cut.detail += correlation;
-    hops.push_back(std::move(cut));
+    hop last;
+    last.at = hops.back().at;
+    last.index = hops.back().index;
+    last.what = "truncated";
+    last.detail = "The transaction is too long to list. Page through /v1/events?correlation=";
+    last.detail += correlation;
+    hops.push_back(std::move(last));
   }
   return hops;
 }
