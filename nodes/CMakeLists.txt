@@ -38,7 +38,7 @@ if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/cli/main.cpp")
                  $<TARGET_OBJECTS:millrace_actors_hot> $<TARGET_OBJECTS:millrace_nodes_hot> $<TARGET_OBJECTS:millrace_main>)
   target_link_libraries(millrace PRIVATE millrace_nodes)
   # A request is allocated on one thread and freed on another, where glibc's caches do not help: jemalloc is a fifth
-  # faster under load and gives memory back (bench/README.md). Sanitizers and debuggers keep the allocator they know.
+  # faster under load and gives memory back. Sanitizers and debuggers keep the allocator they know.
   find_library(JEMALLOC_LIBRARY jemalloc)
   if(JEMALLOC_LIBRARY AND CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo")
     target_link_libraries(millrace PRIVATE "${JEMALLOC_LIBRARY}")

@@ -691,7 +691,7 @@ class plant_host {
   std::vector<std::pair<std::string, stimulus>>
       held_;  // "kind/id", lost input: tried again at held_until_
   timestamp held_until_, blocked_until_, swept_at_, resent_at_, proposed_stamp_;
-  std::map<std::uint64_t, done<void>> discards_;         // operators who wait for a discard
+  std::map<std::uint64_t, done<void>> discards_;         // operators awaiting a discard or retry
   std::map<stream_table::out_key, std::uint64_t> acks_;  // watermarks of other plants, proposed
   std::set<stream_table::in_key> watermarks_due_;
   std::map<std::string, std::uint32_t, std::less<>> heard_of_;  // latest generations of others

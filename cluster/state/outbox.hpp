@@ -100,9 +100,10 @@ class outbox {
   /// `index`: the record's entry.
   bool end(std::uint64_t number, engine::DeliveryEnd how, std::string_view document,
            std::string_view detail, const bytes* edited, timestamp at, journal_index index = 0);
-  /// Applies Delivery.replaces to the first delivery of `f.key`, if that has `f.tag`. Member 0
-  /// removes it. Otherwise a dead letter takes the new body and keeps its place and reference; one
-  /// that an operator has retried meanwhile stays as it is. False when `f` still has to be filed.
+  /// Applies Delivery.replaces to the delivery of `f.key` that has `f.tag`. Member 0 removes it,
+  /// wherever it is queued. Otherwise a dead letter takes the new body and keeps its place and
+  /// reference; one that an operator has retried meanwhile stays as it is. False when `f` still has
+  /// to be filed.
   [[nodiscard]] bool replace(const filing& f, const fetch& load);
 
   // ---- the leader's ----

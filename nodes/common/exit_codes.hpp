@@ -1,4 +1,4 @@
-// Exit codes of the millrace program, the same for every subcommand; documented in nodes/README.md.
+// Exit codes of the millrace program, the same for every subcommand; see docs/reference/cli.md.
 #pragma once
 
 namespace millrace::cli {
