@@ -11,7 +11,6 @@ import contextlib
 import http.client
 import itertools
 import threading
-import time
 import urllib.parse
 
 from millrace_cluster import PATIENCE_S, Cluster, Stub, eventually, run
@@ -80,7 +79,6 @@ class Contract:
 
 class OutputContract(Contract):
     proxy = None  # a FaultProxy in front of a system that speaks HTTP
-    slow_s = 6  # longer than the endpoint's timeout, if that is to be exceeded
 
     def bookings(self, name):
         """How often the external system has booked the delivery for `name`."""
@@ -139,10 +137,20 @@ class OutputContract(Contract):
     def test_gateway_error_after_booking(self):
         self.deliver_through(lambda forward: forward() and (504, "Gateway Timeout"))
 
+    def update(self, **settings):
+        got = self.cluster.request("PATCH", f"/v1/plants/{self.plant}/endpoints/{self.endpoint}", {"settings": settings})
+        self.assertEqual(got.status, 200, got)
+
     def test_slow_system(self):
+        """The response is withheld until the attempt has timed out. Only then does the timeout become generous again."""
+        if self.proxy:
+            self.update(timeout_ms="5000")
+        failures = self.outbox().get("failures", 0)
+
         def slowly(forward):
             response = forward()
-            time.sleep(self.slow_s)
+            eventually("the attempt times out", lambda: self.outbox().get("failures", 0) > failures)
+            self.update(timeout_ms="60000")
             return response
 
         self.deliver_through(slowly)

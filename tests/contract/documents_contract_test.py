@@ -88,14 +88,13 @@ class B2mmlFolders(OutputContract, FolderInput, unittest.TestCase):
 class B2mmlHttp(OutputContract, unittest.TestCase):
     """B2MML has no lookup of a message. The receiver ignores a message that it has seen, so repeats must be identical."""
 
-    slow_s = 3
 
     @classmethod
     def connect(cls):
         cls.mes = cls.enterClassContext(Stub(lambda request: (200, confirm(request.body.decode()) if request.body else "")))
         cls.proxy = cls.enterClassContext(FaultProxy(cls.mes.url))
         cls.cluster.must("erp", cls.plant, "materials/M/define", MATERIAL)
-        cls.add_endpoint("b2mml", url=cls.proxy.url, timeout_ms="2000")
+        cls.add_endpoint("b2mml", url=cls.proxy.url)
 
     def bookings(self, name):
         return len({request.body for request in self.mes.requests if f"<ID>{name}</ID>".encode() in request.body})

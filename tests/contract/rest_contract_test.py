@@ -24,10 +24,6 @@ class Rest(OutputContract, InputContract, unittest.TestCase):
     def version(self, name):
         return int(self.cluster.state(self.plant, f"orders/{name}").get("quantity", 0))
 
-    def update(self, **settings):
-        got = self.cluster.request("PATCH", f"/v1/plants/{self.plant}/endpoints/{self.endpoint}", {"settings": settings})
-        self.assertEqual(got.status, 200, got)
-
     def test_slow_system(self):
         """Only this test has a short timeout. The response is withheld until a lookup has found the booking."""
         self.update(timeout_ms="1000", settle_ms="30000")

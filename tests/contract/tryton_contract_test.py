@@ -42,7 +42,7 @@ class Tryton(OutputContract, InputContract, unittest.TestCase):
         cls.erp = Company(server)
         cls.proxy = cls.enterClassContext(ReplayingProxy(server.url))
         cls.add_endpoint("tryton", url=cls.proxy.url, database=DATABASE, username="millrace", password="tryton",
-                         timeout_ms="5000", poll_interval_ms="1000", overlap_s="15")
+                         timeout_ms="60000", poll_interval_ms="1000", overlap_s="15")
 
     def prepare(self, name):
         lot = self.erp.clerk.create("stock.lot", number=name, product=self.erp.products["PUMP"]["product"])
