@@ -99,6 +99,11 @@ made release(const lots::StateT& state, const lots::ReleaseT& c, context& ctx) {
   return d;
 }
 
+bool frees_stock(lot::Decision usage, const std::vector<lot::QuantityT>& quantities) {
+  return usage == lot::Decision::accept || usage == lot::Decision::conditional ||
+         std::ranges::count(quantities, lot::StockType::unrestricted, &lot::QuantityT::stock) != 0;
+}
+
 bool was_released(const std::string& batch_id, const std::string& hold, context& ctx) {
   const auto* known = ctx.look_up<batch>(batch_id);
   return known && std::ranges::count(known->holds, hold, &lot::HoldEntryT::hold) == 0 &&
@@ -106,18 +111,20 @@ bool was_released(const std::string& batch_id, const std::string& hold, context&
 }
 
 /// A hold as soon as a result fails, where the rule wants it; the usage
-/// decision then finds it in place. A failure that an acceptance did not see always holds.
+/// decision then finds it in place. A failure that a release did not see always holds.
 void hold_on_failure(made& d, const lots::StateT& state, const lots::ResultT& r, context& ctx) {
   if (r.verdict != Verdict::fail) return;
   const auto rule = rule_of(ctx, "inspection.hold_on_failed_result");
   const bool required = std::ranges::any_of(state.characteristics, [&](const auto& one) {
     return one.name == r.characteristic && !one.optional;
   });
-  const bool unseen = state.decision == lot::Decision::accept;
+  const bool unseen = frees_stock(state.decision, state.quantities);
   if (!unseen && rule != "yes" && (rule != "required" || !required)) return;
   lot::PlaceHoldT hold;
   hold.hold = ctx.id();
-  if (unseen && was_released(state.batch, hold.hold, ctx))  // a lot takes a hold id only once
+  // A lot takes a hold id only once, and any decision but `accept` may have used this one.
+  if (unseen &&
+      (state.decision != lot::Decision::accept || was_released(state.batch, hold.hold, ctx)))
     hold.hold = "late~" + to_hex(ctx.command_id());
   hold.type = lot::HoldType::quality;
   hold.reason = "result of " + r.characteristic + " failed";
@@ -192,7 +199,7 @@ made record_result(const lots::StateT& state, const lots::RecordResultT& c, cont
     return made::refuse(Refusal::value_missing, "A result is a value, a text or a verdict.");
   if (const auto why = not_testing(state)) {
     auto d = made::park(why->first, why->second);
-    if (state.decision == lot::Decision::accept && ctx.parked_as() != d.code)
+    if (frees_stock(state.decision, state.quantities) && ctx.parked_as() != d.code)
       hold_on_failure(d, state, *result, ctx);
     return d;
   }
@@ -222,11 +229,8 @@ made decide_usage(const lots::StateT& state, const lots::DecideUsageT& c, contex
   if (const auto why = not_testing(state)) return made::refuse(why->first, why->second);
   if (c.decision == lot::Decision::undecided)
     return made::refuse_with("request.invalid", "A decision is accept, reject or conditional.");
-  const bool frees =
-      c.decision != lot::Decision::reject ||
-      std::ranges::count(c.quantities, lot::StockType::unrestricted, &lot::QuantityT::stock) != 0;
   if (const auto waiting = ctx.parked<lots::schema, lots::RecordResultT>(1);
-      frees && !waiting.empty())
+      frees_stock(c.decision, c.quantities) && !waiting.empty())
     return made::refuse(Refusal::results_parked,
                         "Reported results are parked: " +
                             std::to_string(ctx.parked_count<lots::schema, lots::RecordResultT>()) +

@@ -42,6 +42,10 @@ class Input(DocumentCase):
         self.wait_for("orders/4711", delivered="0", scrap="0")
         self.wait_for("batches/STEEL-1", consumed="0")
 
+    def test_a_second_quantity_is_not_dropped(self):
+        twice = re.sub("<Quantity>.*</Quantity>", r"\g<0>\g<0>", performance())
+        self.assertIn("several quantities", self.send(twice, "rejected")["reason"])
+
     def test_equal_weighings_without_ids_both_count(self):
         self.stock_the_plant()
         self.send(document("order.idoc.xml"))
@@ -58,6 +62,13 @@ class Input(DocumentCase):
         self.send(document("master-data.idoc.xml"), *["committed"] * 3)
         self.wait_for("batches/STEEL-1", consumed="12.5")
         self.wait_for("orders/4711", delivered="9", confirmation="final")
+
+    def test_a_sublot_alone_does_not_open_a_lot(self):
+        self.stock_the_plant()
+        drum = ("<b:ID>STEEL-1</b:ID>", "<b:ID>DRUM-1</b:ID><b:MaterialLotID>NEW</b:MaterialLotID>")
+        self.send(lot("Blocked", 9, ("b:MaterialLot>", "b:MaterialSubLot>"), drum), "waiting")
+        self.send(lot("", 10, ("STEEL-1", "NEW"), ("100.5", "201")))
+        self.wait_for("batches/NEW", arrived="201", allocatable="0")
 
     def test_lot_status(self):
         self.stock_the_plant()
@@ -77,6 +88,11 @@ class Input(DocumentCase):
             self.send(f"<MaterialLot><ID>STEEL-1</ID><Status>{status}</Status></MaterialLot>")
             self.expect("batches/STEEL-1", allocatable=free)
 
+    def test_an_unreadable_quantity_does_not_prevent_a_hold(self):
+        self.stock_the_plant()
+        self.assertIn("not compared", self.send(lot("Blocked", 10, (">KG<", ">Drum<")))["reason"])
+        self.expect("batches/STEEL-1", allocatable="0")
+
     def test_an_mes_can_hold_but_neither_release_nor_plan(self):
         self.stock_the_plant()
         self.add_endpoint("mes", "b2mml")
@@ -93,6 +109,14 @@ class Input(DocumentCase):
         self.send(lot("", 7, ("ExpiryDate</b:ID>", f"thickness</b:ID>{result}")))
         self.assertEqual(columns(self.state("inspections/STEEL-1-T-1")["results"], "value", "verdict"), [("2.75", "fail"), ("2.1", "pass")])
         self.expect("inspections/STEEL-1-T-1", verdict="fail")
+
+    def test_a_failure_within_the_limits_holds_the_lot(self):
+        self.stock_the_plant()
+        self.must("qms", "materials/STEEL/set-inspection-plan", PLAN)
+        self.must("qms", "inspections/I/create", {"batch": "STEEL-1"})
+        failed = ("</TestableObjectID>", "</TestableObjectID><EvaluatedCriterionResult>Fail</EvaluatedCriterionResult>")
+        self.send(document("test-result-v0701.xml", failed, ("2.75", "2.4")))
+        self.assertEqual(columns(self.state("batches/STEEL-1")["holds"], "reason"), [("Test T-1 failed.",)])
 
     def test_a_failure_without_an_inspection_holds_the_lot(self):
         self.stock_the_plant()

@@ -55,6 +55,13 @@ class Folders(DocumentCase):
         self.arrives("archive/B.csv")
         self.assertEqual([file.name for file in self.inbox.glob("?.csv*")], ["A.csv"])
 
+    def test_recovery_removes_the_marker_of_a_claimed_file(self):
+        drop(self.folder(f"in/.processing/{self.plant}.erp"), "1-A.csv", f"{HEADER}A;M;1;")
+        (self.folder("in") / "A.csv.done").touch()
+        self.watch("file", ready="marker")
+        self.arrives("archive/A.csv")
+        self.assertFalse((self.inbox / "A.csv.done").exists())
+
     def test_bad_files_go_to_the_error_folder(self):
         self.watch("idoc", incomplete_ms=50)
         drop(self.inbox, "cut.xml", "<LOIPRO05><IDOC>")

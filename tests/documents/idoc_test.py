@@ -10,6 +10,12 @@ def order(*replacements, number=100):
 
 
 class IDocs(DocumentCase):
+    def test_a_change_without_the_plant_segment_keeps_batch_management(self):
+        self.stock_the_plant()
+        for view, managed in [("", True), ("<E1MARCM><WERKS>1000</WERKS><XCHPF/></E1MARCM>", False)]:
+            self.send(f"<IDOC><E1MARAM><MATNR>STEEL</MATNR><MATKL>RAW</MATKL><XCHPF/>{view}</E1MARAM></IDOC>")
+            self.expect("materials/STEEL", batch_managed=managed)
+
     def test_order_and_master_data(self):
         self.stock_the_plant()
         self.assertIn("CHIPS", self.send(order())["reason"])

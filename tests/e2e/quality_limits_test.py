@@ -73,6 +73,13 @@ class Quality(Plant):
         self.assertEqual((state["verdict"], state["characteristics"][0]["results"], state["more_results"]), ("fail", 1012, 12))
         self.assertEqual(len(self.cluster.get("/v1/plants/hamburg/inspections/MANY/more-results")["items"]), 12)
 
+    def test_a_failure_after_a_conditional_release_holds_the_lot(self):
+        self.inspect("CONDITIONAL")
+        self.assertIsNone(self.decide("CONDITIONAL", "conditional"))
+        self.expect("batches/CONDITIONAL", "allocatable", "100")
+        self.record("CONDITIONAL", measured(-2))
+        self.expect("batches/CONDITIONAL", "allocatable", "0")
+
     def test_a_parked_result_stops_the_usage_decision_and_the_release(self):
         self.inspect("PARKED")
         parked = self.record("PARKED", {"characteristic": "clod", "value": "-2"})

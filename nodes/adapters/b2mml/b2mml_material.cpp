@@ -54,6 +54,9 @@ void collect_stock(element part, std::vector<element>& stock) {
 /// One receipt for the whole lot, so that an interrupted document cannot leave a part of it out.
 void receive_lot(translation& t, element noun, const lot_document& lot,
                  const std::vector<element>& stock, const measure& total) {
+  if (noun.name() == "MaterialSubLot")
+    return t.wait("Lot " + lot.id +
+                  " has not been received. Send a MaterialLot with its total or all its sublots.");
   if (total.value.is_zero())
     return t.wait("Lot " + lot.id + " has not been received, and the message has no quantity.");
   if (lot.material.empty()) return t.reject(noun, "MaterialDefinitionID is missing.");
@@ -87,6 +90,24 @@ void compare_stock(translation& t, const lot_document& lot, const measure& total
                           " for lot " + lot.id + ", which has " + stock.to_string() + ' ' +
                           lot.known.text("unit") + ". Stock changes only by a movement.";
   has_status || t.has_commands() ? t.note(difference) : t.reject(difference);
+}
+
+/// A known lot's quantity is only compared, so an unreadable one must not keep a hold from it.
+void drop_unreadable_stock(translation& t, element noun, const lot_document& lot,
+                           std::vector<element>& stock) {
+  std::vector<element> parts;
+  collect_parts(noun, parts);
+  const auto held = [&](element part) {
+    return status_in(t, part["Status"]) == lot_status::held ||
+           status_in(t, part["Disposition"]) == lot_status::held;
+  };
+  if (std::ranges::none_of(parts, held)) return;
+  auto trial = t;
+  measure total;
+  for (const auto part : stock) add_to(trial, total, quantity_of(trial, part, lot.material), part);
+  if (!trial.stopped()) return;
+  t.note("The quantity cannot be read and was not compared.");
+  stock.clear();
 }
 
 /// A sender's status affects only the hold that this sender placed for this part. A held sublot
@@ -163,6 +184,7 @@ void read_lot(translation& t, element noun) {
 
   std::vector<element> stock;
   collect_stock(noun, stock);
+  if (!lot.known.is_null()) drop_unreadable_stock(t, noun, lot, stock);
   measure total;
   for (const auto part : stock) add_to(t, total, quantity_of(t, part, lot.material), part);
   if (lot.known.is_null()) receive_lot(t, noun, lot, stock, total);

@@ -17,7 +17,6 @@ std::string verdict_in(element field) {
 struct test_findings {
   json_value::array results;  // bodies of `record-result`
   bool failed = false;
-  bool failure_recorded = false;  // one of `results` carries the failure
 };
 
 void read_values(translation& t, const std::vector<element>& values, const json_value& common,
@@ -37,7 +36,7 @@ void read_values(translation& t, const std::vector<element>& values, const json_
     }
     // With the content: another value under a known id must not be dropped as a repeat.
     body.set("result", fingerprint(body.dump() + std::to_string(++position)));
-    if (body.text("verdict") == "fail") found.failed = found.failure_recorded = true;
+    if (body.text("verdict") == "fail") found.failed = true;
     found.results.push_back(std::move(body));
   }
 }
@@ -71,6 +70,22 @@ void read_findings(translation& t, element test, const std::string& prefix, test
       t.reject(child, "a nested result must concern the same TestableObjectID.");
     read_findings(t, child, id, found);
   }
+}
+
+/// Whether the inspection will record a reported failure. Its limits override the sender's verdict.
+bool records_failure(const json_value& inspection, const test_findings& found) {
+  for (const auto& body : found.results)
+    for (const auto& planned : items_of(inspection, "characteristics")) {
+      if (body.text("verdict") != "fail" || planned.text("name") != body.text("characteristic"))
+        continue;
+      if (body.has("value") && body.text("unit") != planned.text("unit")) continue;
+      const auto value = decimal::parse(body.text("value"));
+      const auto lower = decimal::parse(planned.text("lower"));
+      const auto upper = decimal::parse(planned.text("upper"));
+      if (!lower && !upper) return true;
+      if (value && ((lower && *value < *lower) || (upper && *value > *upper))) return true;
+    }
+  return false;
 }
 
 }  // namespace
@@ -113,7 +128,7 @@ void read_test_result(translation& t, element test, std::string lot) {
   // A lot takes each hold id only once, so only a new inspection can lend its own.
   const bool opens = creates && !found.results.empty();
   const auto hold = opens ? id : "TEST-" + fingerprint(t.key() + lot).substr(0, 16);
-  if (found.failed && !(testing && found.failure_recorded))
+  if (found.failed && !(testing && records_failure(inspection, found)))
     t.send(System::qms, "batch", lot, "place-hold",
            json_value::make_object({{"hold", hold},
                                     {"type", "quality"},

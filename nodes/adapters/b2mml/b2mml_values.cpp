@@ -35,6 +35,10 @@ std::string bounded_id(const std::string& id) {
 measure quantity_of(translation& t, element owner, const std::string& material) {
   const auto quantity = owner["Quantity"];
   if (!quantity) t.reject(owner, "Quantity is missing.");
+  for (const auto other : owner.children({"Quantity"}))
+    if (other != quantity && other["Key"].text() == quantity["Key"].text() &&
+        other["UnitOfMeasure"].text() == quantity["UnitOfMeasure"].text())
+      t.reject(other, "several quantities in one unit are ambiguous. Send one line for each.");
   const auto value = quantity.text().empty() ? t.required(quantity, {"QuantityString"}) : quantity;
   measure out{t.number(value), t.unit(quantity["UnitOfMeasure"])};
   if (out.value.is_negative()) t.reject(value, "the quantity must not be negative.");

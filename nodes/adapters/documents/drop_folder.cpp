@@ -112,6 +112,9 @@ void drop_folder_input::load(const path& location) {
   const auto claimed_name = location.filename().string();
   claimed_.push_back({location, claimed_name.substr(claimed_name.find('-') + 1)});
   auto& file = claimed_.back();
+  // A marker that a crash left behind would vouch for the next file of this name.
+  if (std::error_code ignored; !version_of(directory_ / file.name))
+    fs::remove(directory_ / (file.name + ".done"), ignored);
   auto content = read_document_file(location);
   if (!content)
     return file.records.push_back(

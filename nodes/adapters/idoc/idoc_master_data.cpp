@@ -79,10 +79,13 @@ std::string read_material(translation& t, element header) {
     fields.set("shelf_life_days",
                whole_number(t, life) * days_per_period(t, field(header, "IPRKZ")));
   fields.set("conversions", conversions_of(t, header, fields.text("base_unit")));
-  if (field(header, "XCHPF")) fields.set("batch_managed", is_set(header, "XCHPF"));
+  if (is_set(header, "XCHPF")) fields.set("batch_managed", true);
   for (const auto view : header.children({"E1MARCM"})) {
     if (!t.serves(view["WERKS"].text())) continue;
     if (is_set(view, "XCHPF")) fields.set("batch_managed", true);
+    // Either segment can require batches, so only both together turn that off.
+    if (!fields.has("batch_managed") && field(header, "XCHPF") && view["XCHPF"].text() != "/")
+      fields.set("batch_managed", false);
     if (!field(view, "SERNP").text().empty()) fields.set("serial_managed", true);
     if (is_deleted(view))
       t.note("The deletion flag of site " + view["WERKS"].text() + " is ignored.");
