@@ -36,7 +36,7 @@ result<endpoint_set_ptr> plant_world::endpoints() const {
 }
 
 result<endpoint_set_ptr> plant_world::endpoints_in_memory() const {
-  static const auto local = address{{}, bindings::set_kind, bindings::set_id}.local();
+  static const auto local = std::string(bindings::set_kind).append("/").append(bindings::set_id);
   const std::shared_lock lock(mutex_);
   if (const auto found = references_.find(local); found != references_.end() && found->second)
     return endpoint_set_ptr(found->second,
