@@ -246,6 +246,7 @@ std::vector<std::string> with_padded_spellings(context& ctx, std::vector<std::st
 }  // namespace
 
 made contain(step& s, const sp::ContainT& c) {
+  const bool at_master = s.ctx.plant() == enterprise_plant;
   if (const auto* open = find_containment(s.next, c.containment)) {
     if (open->lifting) return s.done();
     sp::FailuresClearedT again;
@@ -260,8 +261,16 @@ made contain(step& s, const sp::ContainT& c) {
     event.containment->reason = c.reason;
     event.containment->severity = c.severity;
     event.containment->placed_by = c.placed_by;
-    event.containment->scanning = true;
+    event.containment->scanning = !at_master;
     s.emit(std::move(event));
+  }
+  if (at_master) {  // the containment has a new id; plants may have registered meanwhile
+    for (const auto& plant : s.next.plants) {
+      process::PlantJoinedT joined;
+      joined.plant = plant;
+      s.d.tell<process::schema>(c.containment, joined, Lane::hold);
+    }
+    return s.done();
   }
   scan(s, c.containment, {}, c.await_receipts);
   ask_systems(s, c.containment);

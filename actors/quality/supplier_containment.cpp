@@ -7,6 +7,7 @@
 #include "actors/common/acted_before.hpp"
 #include "actors/common/draft.hpp"
 #include "actors/policy/rules.hpp"
+#include "cluster/base/sha256.hpp"
 #include "cluster/feature_level.hpp"
 #include "schemas/masterdata/supplier_kind.hpp"
 #include "schemas/quality/hold_kind.hpp"
@@ -221,7 +222,29 @@ void check_plants(step& s) {
     s.d.tell<sp::schema>(s.next.supplier, question, Lane::hold, plant);
 }
 
+/// Another supplier has used this event id. Its containment gets a process and an id of its own,
+/// which replaces the event id at that supplier's master.
+made start_separately(step& s, const pr::StartT& c) {
+  const std::string taken(s.ctx.id());
+  sp::ContainT own;
+  own.containment = taken.substr(0, 48) + '-' + sha256_hex(taken + '/' + c.supplier).substr(0, 8);
+  own.supplier_lots = c.supplier_lots;
+  own.materials = c.materials;
+  own.reason = c.reason;
+  own.severity = c.severity;
+  own.placed_by = c.raised_by;
+  sp::ContainmentEndedT replaced;
+  replaced.containment = taken;
+  s.d.tell<pr::schema>(own.containment, c, Lane::hold);
+  s.d.tell<sp::schema>(c.supplier, own, Lane::hold);
+  s.d.tell<sp::schema>(c.supplier, replaced, Lane::hold);
+  return s.done();
+}
+
 made start(step& s, const pr::StartT& c) {
+  if (!s.next.supplier.empty() && s.next.supplier != c.supplier &&
+      in_force(s.ctx, feature::plant_data))
+    return start_separately(s, c);
   pr::RequestedT event;
   event.supplier = c.supplier;
   event.supplier_lots = c.supplier_lots;

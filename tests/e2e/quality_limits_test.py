@@ -154,7 +154,9 @@ class Replicated(Plant):
         self.cluster.must("sqm", "enterprise", "suppliers/ACME/report-quality-event", {"event": "Q", "reason": "porosity"})
         eventually("it is enforced", lambda: self.cluster.state("enterprise", "supplier-containments/Q").get("status") == "enforced")
         self.assertEqual(self.state("batches/X")["allocatable"], "0")
-        events = json.dumps(self.cluster.get("/v1/events?plant=enterprise&actor=supplier_containment/Q"))
+        path = "/v1/events?plant=enterprise&actor=supplier_containment/Q"
+        eventually("the event is listed", lambda: "supplier_containment.enforced" in json.dumps(self.cluster.get(path)))
+        events = json.dumps(self.cluster.get(path))
         self.assertIn("plant_checked", events)
         self.assertEqual(events.count("supplier_containment.enforced"), 1)
 
@@ -168,6 +170,26 @@ class Replicated(Plant):
         self.expect("inspections/I", "more_results", 100)
         self.assertEqual(self.cluster.get("/v1/exceptions?plant=hamburg")["items"], [])
         self.assertEqual(len(self.state("inspections/BIG")["characteristics"]), 2000)
+
+
+class Suppliers(Plant):
+    def test_two_suppliers_with_one_event_id_are_contained_separately(self):
+        def master(actor):
+            return self.cluster.state("enterprise", actor)
+
+        def containments(supplier):
+            return [one["containment"] for one in master(f"suppliers/{supplier}")["containments"]]
+
+        self.cluster.commission("enterprise")
+        for name in ("S1", "S2"):
+            self.must("erp", f"batches/{name}/receive", {"material": "M", "supplier": name} | each(1))
+            self.cluster.must("sqm", "enterprise", f"suppliers/{name}/report-quality-event", {"event": "E", "reason": "rust"})
+        eventually("the second has its own id", lambda: "E" not in containments("S2"))
+        for name in ("S1", "S2"):
+            (own,) = containments(name)
+            eventually("it is enforced", lambda: master(f"supplier-containments/{own}").get("status") == "enforced")
+            self.assertEqual(master(f"supplier-containments/{own}")["supplier"], name)
+            self.assertEqual([one["hold"] for one in self.state(f"batches/{name}")["holds"]], [own])
 
 
 if __name__ == "__main__":
