@@ -11,34 +11,32 @@ namespace {
 
 constexpr std::int64_t early_use_poll_ms = 250;
 
-/// A report that can never be linked keeps its code, and is not waited for.
-bool awaits_retry(step& s, const parked_command<lot::ConsumeT>& fact) {
-  const auto& c = fact.command;
-  return fact.code == "batch.unknown" && (c.material.empty() || c.material == s.next.material) &&
-         issue_in_lot_unit(s, s.next.consumed, c.quantity, c.unit)
-             .value_or(decimal())
-             .is_positive();
+template <class Command>
+bool awaits_retry(step& s) {
+  return std::ranges::any_of(s.ctx.parked<lot::schema, Command>(),
+                             [](const auto& fact) { return fact.code == "batch.unknown"; });
 }
 
 }  // namespace
 
 void expect_early_uses(step& s) {
   const bool created = s.before.material.empty() && !s.next.material.empty();
-  if (!s.any_size || !created || s.ctx.parked_count<lot::schema, lot::ConsumeT>() == 0) return;
+  if (!s.any_size || !created) return;
+  if (s.ctx.parked_count<lot::schema, lot::ConsumeT>() == 0 &&
+      s.ctx.parked_count<lot::schema, lot::LinkOutputT>() == 0)
+    return;
   await(s, {std::string(awaited_early_use)});
   s.d.continue_with(task::early_uses, {}, Lane::confirmation);
 }
 
 void check_early_uses(step& s) {
-  if (std::ranges::any_of(s.ctx.parked<lot::schema, lot::ConsumeT>(),
-                          [&](const auto& fact) { return awaits_retry(s, fact); }))
+  if (awaits_retry<lot::ConsumeT>(s) || awaits_retry<lot::LinkOutputT>(s))
     s.d.timer(task::early_uses, s.ctx.now().plus_ms(early_use_poll_ms));
   else
     end_early_use(s, std::string(awaited_early_use));
 }
 
 void note_early_use(step& s, const lot::ConsumeT& c) {
-  if (!s.any_size || s.ctx.parked_as() != "batch.unknown") return;
   const auto name = std::string(awaited_early_use) + c.order + '/' + c.report;
   await(s, {name});
   // The order must get this decision's result first.

@@ -64,14 +64,19 @@ bool still_used(step& s, const lot::LinkT& link) {
   return !used || !used->reversed;
 }
 
-/// An order names the lot as its own output to report a use that is parked at the order.
+/// An order names the lot as its own output to report a use that is parked at the order. It gives
+/// no quantity if the lot did not exist then: the lot has to ask for the links.
 made judge_parked_use(step& s, const lot::LinkOutputT& c) {
   if (s.ctx.has_row("movements", key_of("consume", c.order, c.report))) return s.done();
   lot::ConsumeT used;
   used.order = c.order;
   used.report = c.report;
   used.occurred_at = c.at;
-  static_cast<void>(check_expiry(s, used, in_lot_unit(s, c.quantity, c.unit).value_or(c.quantity)));
+  if (s.any_size && c.quantity.is_zero())
+    note_early_use(s, used);
+  else
+    static_cast<void>(
+        check_expiry(s, used, in_lot_unit(s, c.quantity, c.unit).value_or(c.quantity)));
   return s.done();
 }
 

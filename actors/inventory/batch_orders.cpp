@@ -17,13 +17,13 @@ std::string posting_key(std::string_view what, std::string_view order, std::stri
   return key_of(what, order, report);
 }
 
-void link_outputs(step& s, const lot::ConsumeT& c, decimal quantity) {
+void link_outputs(step& s, const lot::ConsumeT& c, std::optional<decimal> quantity) {
   for (const auto& output : c.outputs) {
     if (output == s.ctx.id()) continue;
     lot::LinkT link;
     link.batch = output;
-    link.quantity = quantity;
-    link.unit = s.next.unit;
+    link.quantity = quantity.value_or(c.quantity);
+    link.unit = quantity ? s.next.unit : c.unit;
     link.order = c.order;
     link.operation = c.operation;
     link.basis = c.basis;
@@ -110,8 +110,10 @@ std::optional<obstacle> why_not_consume(step& s, const lot::ConsumeT& c, decimal
 /// The order has left out what it was told does not exist: it links now what has been made since.
 void tell_of_coming(step& s, const lot::ConsumeT& c, const obstacle& why) {
   constexpr std::array not_linked{"batch.unknown", "batch.material_mismatch", "actor.quarantined"};
-  if (std::ranges::find(not_linked, s.ctx.parked_as()) == not_linked.end() ||
-      why.why == lot::Refusal::material_mismatch || !in_force(s.ctx, feature::late_lots))
+  const bool no_news = why.why == lot::Refusal::material_mismatch &&
+                       (!s.any_size || s.ctx.parked_as() == "batch.material_mismatch");
+  if (std::ranges::find(not_linked, s.ctx.parked_as()) == not_linked.end() || no_news ||
+      !in_force(s.ctx, feature::late_lots))
     return;
   millrace::order::MarkParkedT told;
   told.report = c.report;
@@ -120,26 +122,33 @@ void tell_of_coming(step& s, const lot::ConsumeT& c, const obstacle& why) {
   s.d.tell<millrace::order::schema>(c.order, told, Lane::confirmation);
 }
 
+std::optional<obstacle> unfit_quantity(const step& s, const lot::ConsumeT& c,
+                                       std::optional<decimal> quantity) {
+  if (!quantity)
+    return obstacle{lot::Refusal::unit_mismatch,
+                    "Unit " + c.unit + " has no conversion to " + s.next.unit + "."};
+  if (!quantity->is_positive())
+    return obstacle{lot::Refusal::quantity_range, "A consumption is more than nothing."};
+  return std::nullopt;
+}
+
 }  // namespace
 
 made consume(step& s, const lot::ConsumeT& c) {
   if (s.ctx.has_row("movements", posting_key("consume", c.order, c.report)))
     return s.done();  // posted, or taken back before
   const auto quantity = issue_in_lot_unit(s, s.next.consumed, c.quantity, c.unit);
-  if (!quantity)
-    return made::refuse(lot::Refusal::unit_mismatch,
-                        "Unit " + c.unit + " has no conversion to " + s.next.unit + ".");
-  if (!quantity->is_positive())
-    return made::refuse(lot::Refusal::quantity_range, "A consumption is more than nothing.");
+  const auto unfit = unfit_quantity(s, c, quantity);
+  // A report from before the lot existed is acknowledged, so it is linked even if it cannot post.
+  const bool early = s.any_size && s.ctx.parked_as() == "batch.unknown";
+  if (unfit && !early) return made::refuse(unfit->why, unfit->detail);
   reach_operation(s, c.operation);
   const auto wrong_material = !c.material.empty() && c.material != s.next.material;
-  const auto expired = wrong_material ? std::nullopt : check_expiry(s, c, *quantity);
-  if (!wrong_material) {
-    note_early_use(s, c);
-    link_outputs(s, c, *quantity);
-  }
-  auto why = why_not_consume(s, c, *quantity);
-  if (expired && !(why && why->why == lot::Refusal::held)) why = expired;
+  const auto expired = check_expiry(s, c, quantity.value_or(c.quantity));
+  if (early) note_early_use(s, c);
+  if (s.any_size || !wrong_material) link_outputs(s, c, quantity);
+  auto why = unfit ? unfit : why_not_consume(s, c, *quantity);
+  if (expired && !wrong_material && !(why && why->why == lot::Refusal::held)) why = expired;
   if (why) {
     if (why->why == lot::Refusal::held) alert_quality(s, c, *quantity);
     tell_of_coming(s, c, *why);

@@ -5,6 +5,7 @@
 
 #include "actors/inventory/batch_step.hpp"
 #include "actors/policy/plant_time.hpp"
+#include "cluster/base/sha256.hpp"
 #include "schemas/text.hpp"
 
 namespace millrace::actors::batches {
@@ -50,13 +51,43 @@ std::optional<lot::Refusal> check_serials(step& s, const std::vector<std::string
   return std::nullopt;
 }
 
+/// Holds received units that are in stock in another lot. The material holds those that it has not
+/// registered yet; it forms the same id from `prefix`, so the same units get one hold.
+static void hold_duplicates(step& s, const std::vector<std::string>& serials,
+                            const std::string& prefix) {
+  lot::HoldEntryT entry;
+  for (const auto& serial : serials) {
+    const auto owner = s.ctx.look_up_row<material::schema, millrace::material::SerialRowT>(
+        s.next.material, "serials", serial);
+    if (!owner || owner->batch == s.ctx.id()) continue;
+    const auto unit =
+        s.ctx.look_up_row<lot::schema, lot::SerialRowT>(owner->batch, "serials", serial);
+    if (!unit || !unit->order.empty() || !unit->gone.empty()) continue;
+    if (entry.serials.empty())
+      entry.reason = "Serial number " + serial + " belongs to lot " + owner->batch + '.';
+    entry.serials.push_back(serial);
+  }
+  if (entry.serials.empty()) return;
+  entry.hold = prefix + std::to_string(entry.serials.size());
+  entry.type = lot::HoldType::quality;
+  entry.source = "material/" + s.next.material;
+  entry.placed_by = entry.source;
+  raise_hold(s, std::move(entry));
+}
+
 void note_serials(step& s, const std::vector<std::string>& serials, bool received) {
   if (serials.empty()) return;
   units_come_back(s, serials);
   millrace::material::NoteSerialsT note;
   note.batch = s.ctx.id();
   note.serials = serials;
-  if (received && s.any_size) note.note = millrace::material::SerialNote::received;
+  if (received && s.any_size) {
+    note.note = millrace::material::SerialNote::received;
+    const auto receipt =
+        key_of(s.ctx.plant(), s.ctx.id(), serials.front(), s.ctx.now().to_string());
+    note.claim = "duplicate-" + sha256_hex(receipt).substr(0, 12) + '-';
+    hold_duplicates(s, serials, note.claim);
+  }
   s.d.tell<millrace::material::schema>(s.next.material, note, Lane::confirmation);
 }
 

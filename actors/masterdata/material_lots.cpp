@@ -32,6 +32,23 @@ std::string lot_with(const std::string& serial, const mt::NoteSerialsT& c, conte
   return is_free ? std::string() : other;
 }
 
+/// The receipt is posted: holds its duplicates and registers its other units. A receipt's `claim`
+/// is the prefix of the hold's id.
+void contain_duplicates(made& d, const mt::NoteSerialsT& c, const std::string& reason,
+                        context& ctx) {
+  millrace::batch::PlaceHoldT request;
+  mt::SerialsNotedT unique;
+  for (const auto& serial : c.serials)
+    (lot_with(serial, c, ctx).empty() ? unique.serials : request.serials).push_back(serial);
+  request.hold = c.claim + std::to_string(request.serials.size());
+  request.type = millrace::batch::HoldType::quality;
+  request.reason = reason;
+  d.tell<millrace::batch::schema>(c.batch, request, Lane::hold);
+  unique.batch = c.batch;
+  unique.note = c.note;
+  if (!unique.serials.empty()) d.emit(std::move(unique));
+}
+
 void find_own_lots(made& d, std::string_view after, context& ctx) {
   d.find_page("batch", {{"material", std::string(ctx.id())}}, "index/" + std::string(after), after,
               page_size(ctx));
@@ -42,11 +59,15 @@ void find_own_lots(made& d, std::string_view after, context& ctx) {
 made note_serials(const mt::NoteSerialsT& c, context& ctx) {
   if (c.note == mt::SerialNote::claimed || c.note == mt::SerialNote::received)
     for (const auto& serial : c.serials)
-      if (const auto other = lot_with(serial, c, ctx); !other.empty())
-        return made::park(mt::Refusal::serial_exists,
-                          "Serial number " + serial + " belongs to lot " + other +
-                              " and was reported for lot " + c.batch +
-                              ". Correct or discard this report, or reverse the other.");
+      if (const auto other = lot_with(serial, c, ctx); !other.empty()) {
+        const auto conflict = "Serial number " + serial + " belongs to lot " + other +
+                              " and was reported for lot " + c.batch + '.';
+        auto out = made::park(mt::Refusal::serial_exists,
+                              conflict + " Correct or discard this report, or reverse the other.");
+        if (c.note == mt::SerialNote::received && !ctx.reposting())
+          contain_duplicates(out, c, conflict, ctx);
+        return out;
+      }
   mt::SerialsNotedT event;
   event.batch = c.batch;
   event.serials = c.serials;

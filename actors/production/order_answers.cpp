@@ -8,6 +8,7 @@
 
 #include "actors/masterdata/material.hpp"
 #include "actors/policy/plant_time.hpp"
+#include "actors/production/order_lots.hpp"
 #include "actors/production/order_parts.hpp"
 #include "cluster/feature_level.hpp"
 #include "schemas/inventory/batch_kind.hpp"
@@ -19,10 +20,10 @@ namespace {
 
 namespace lot = millrace::batch;
 
-/// Whether a lot that parks a consumption with this code can have been used: it is there, and of
-/// the material that the report names.
-bool is_used(std::string_view code) {
-  return code != "batch.unknown" && code != "batch.material_mismatch";
+/// Whether a lot that parks a consumption with this code can have been used.
+bool is_used(std::string_view code, context& ctx) {
+  return code != "batch.unknown" &&
+         (code != "batch.material_mismatch" || in_force(ctx, feature::plant_data));
 }
 
 /// What the lot posted, in the report's unit: the reported quantity, unless it was corrected.
@@ -156,7 +157,7 @@ made parked(const po::StateT& state, const po::MovementT& m, po::MovementParkedT
   made d;
   event.kind = m.kind;
   event.report = m.report;
-  const bool used = m.kind == po::ReportKind::consumption && is_used(event.code);
+  const bool used = m.kind == po::ReportKind::consumption && is_used(event.code, ctx);
   if (used && !m.linked) link_to_outputs(d, state, input_of(m, m.quantity, m.unit), m.known, ctx);
   event.linked = m.linked || (used && !tells_at_once(state, m));
   d.emit(std::move(event));
@@ -271,9 +272,12 @@ made on_movement_answer(const po::StateT& state, po::ReportKind kind, std::strin
 
 made mark_parked(const po::StateT& state, const po::MarkParkedT& c, context& ctx) {
   const auto m = movement_of(ctx, po::ReportKind::consumption, c.report);
-  if (m && c.code.empty()) {  // the lot asks for a response once all links have been sent
+  if (c.code.empty()) {  // the lot asks for a response once all links have been sent
+    const std::string lot_id(split_local(ctx.from().from).second);
+    const bool at_lot = m && m->batch == lot_id && m->status != po::MovementStatus::refused;
     made d;
-    d.continue_with("link_confirm/" + c.report, std::to_string(m->known), Lane::confirmation)
+    d.continue_with("link_confirm/" + parked_input_key(c.report, lot_id),
+                    std::to_string(at_lot ? m->known : 0), Lane::confirmation)
         .wait();
     return d;
   }

@@ -74,14 +74,31 @@ std::vector<lot::InputT> inputs_for_lot(const std::vector<po::InputLotT>& inputs
   return out;
 }
 
+std::optional<po::InputLotT> input_in_force(std::string_view key, context& ctx) {
+  if (const auto row = ctx.row<po::ParkedInputRowT>("parked_inputs", key)) return *row->input;
+  const auto m = movement_of(ctx, po::ReportKind::consumption, key.substr(0, key.rfind('\x1f')));
+  if (!m || m->status >= po::MovementStatus::refused ||
+      parked_input_key(m->report, m->batch) != key)
+    return std::nullopt;
+  return input_of(*m, m->quantity, m->unit);
+}
+
 /// Sends a consumption's links, of which the lot ignores repeats, and then responds to the lot.
-made confirm_links(const po::StateT& state, const po::MovementT& m, std::uint32_t after,
+/// `key` is the parked_input_key of the report and that lot.
+made confirm_links(const po::StateT& state, std::string_view key, std::uint32_t after,
                    const continuation& c, context& ctx) {
   made d;
-  const auto input = input_of(m, m.quantity, m.unit);
-  const auto page = outputs_from(state, ctx, input, after);
-  if (m.status < po::MovementStatus::refused)
-    for (const auto& output : page.entries) link(d, input, output, ctx);
+  const auto input = input_in_force(key, ctx);
+  if (!input) {  // not linked yet, or withdrawn
+    d = link_late_lots(state, 0, ctx);
+    if (d.events.empty())
+      d.settle(c.origin);
+    else
+      d.continue_with(c.task, c.cursor, Lane::confirmation);
+    return d;
+  }
+  const auto page = outputs_from(state, ctx, *input, after);
+  for (const auto& output : page.entries) link(d, *input, output, ctx);
   if (page.more)
     d.continue_with(c.task, std::to_string(page.end), Lane::confirmation);
   else
@@ -97,8 +114,7 @@ std::string parked_input_key(const std::string& report_id, const std::string& lo
 
 bool can_be_linked(const po::MovementT& m, context& ctx) {
   if (m.batch.empty() || !in_force(ctx, feature::plant_data)) return false;
-  const auto* source = ctx.look_up_state<lot::schema>(m.batch);
-  return source != nullptr && source->material == m.material;
+  return ctx.look_up_state<lot::schema>(m.batch) != nullptr;
 }
 
 bool link_to_outputs(made& d, const po::StateT& state, const po::InputLotT& input,
@@ -146,6 +162,7 @@ made continue_links(const po::StateT& state, std::string_view task, std::string_
                     const continuation& c, context& ctx) {
   made d;
   auto after = static_cast<std::uint32_t>(number_in(c.cursor));
+  if (task == "link_confirm") return confirm_links(state, subject, after, c, ctx);
   if (task == "link_parked") {
     if (const auto row = ctx.row<po::ParkedInputRowT>("parked_inputs", subject))
       link_to_outputs(d, state, *row->input, after, ctx);
@@ -155,7 +172,6 @@ made continue_links(const po::StateT& state, std::string_view task, std::string_
   const auto m = movement_of(
       ctx, of_output ? po::ReportKind::production : po::ReportKind::consumption, subject);
   if (!m) return made::fault("links of report " + std::string(subject) + ", which is not known");
-  if (task == "link_confirm") return confirm_links(state, *m, after, c, ctx);
   bool more = false;
   if (of_output) {
     if (!is_output(state, ctx, m->batch)) after = input_count(state);  // reversed meanwhile

@@ -321,7 +321,16 @@ std::size_t room_taken(const po::StateT& state) {
 constexpr std::int64_t late_lot_ms_min = 500;
 constexpr std::int64_t late_lot_ms_max = 10'000;
 
-/// A lot that does not exist yet knows nothing of a report parked here, so the order polls for it.
+/// Waits at a lot that does not exist yet, which then asks for the links of the report parked here.
+void announce_early_use(made& d, const po::MovementT& m, const context& ctx) {
+  lot::LinkOutputT notice;
+  notice.output = m.batch;
+  notice.order = ctx.id();
+  notice.report = m.report;
+  d.tell<lot::schema>(m.batch, notice, Lane::hold);
+}
+
+/// An operator may discard that notice, so the order also polls for the lot.
 void watch_late_lots(made& d, std::int64_t delay_ms, const context& ctx) {
   d.timer("late_lots/" + std::to_string(delay_ms), ctx.now().plus_ms(delay_ms));
 }
@@ -415,8 +424,10 @@ made report_consumption(const po::StateT& state, const po::ReportConsumptionT& c
     if (answered->outcome == engine::Outcome::parked && choose_lot(movement, ctx)) {
       link_parked(*answered, state, movement, ctx);
       if (unbounded && !ctx.reposting() &&
-          ctx.look_up_state<lot::schema>(movement.batch) == nullptr)
+          ctx.look_up_state<lot::schema>(movement.batch) == nullptr) {
+        announce_early_use(*answered, movement, ctx);
         watch_late_lots(*answered, late_lot_ms_min, ctx);
+      }
     }
     return std::move(*answered);
   }
@@ -442,7 +453,7 @@ made link_late_lots(const po::StateT& state, std::int64_t waited_ms, context& ct
     if (!d.events.empty()) break;  // the change has all other parked reports tried again
   }
   if (!absent.empty() || !d.events.empty())
-    watch_late_lots(d, std::min(2 * waited_ms, late_lot_ms_max), ctx);
+    watch_late_lots(d, std::clamp(2 * waited_ms, late_lot_ms_min, late_lot_ms_max), ctx);
   return d;
 }
 

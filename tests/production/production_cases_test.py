@@ -364,6 +364,51 @@ class Genealogy(unittest.TestCase):
         s.hold("LATE")
         becomes(lambda: (s.inputs("F"), s.holds("F")), (["LATE", "LATE"], ["H"]))
 
+    def assert_enforced_on(self, s, lots):
+        becomes(lambda: s.state("holds/H").get("status"), "enforced")
+        hold = s.state("holds/H")
+        self.assertEqual(hold["lots"], lots)
+        self.assertLessEqual(max(one["at"] for one in hold["closure"]), hold["enforced_at"])
+
+    def test_a_lot_of_another_material_is_linked_until_the_report_is_discarded(self):
+        for code, fields in [("batch.material_mismatch", {}), ("order.operation_unknown", {"operation": "99"})]:
+            with self.subTest(code):
+                s = new_shop()
+                s.receive("LD", 10, "D")
+                s.release(10)
+                s.produce("F1")
+                s.consume("R", "LD", status=202, **fields)
+                s.produce("F2")
+                s.hold("LD")
+                self.assert_enforced_on(s, 3)
+                s.resolve(code, "discard", reason="wrong scan")
+                becomes(lambda: (s.inputs("F1"), s.inputs("F2"), s.consumed("LD")), ([], [], ["0"]))
+
+    def test_a_hold_on_a_late_lot_waits_for_every_parked_report(self):
+        for operation, (material, unit) in itertools.product(["10", "99"], [("C", "EA"), ("D", "EA"), ("K", "KGM")]):
+            with self.subTest(operation=operation, material=material):
+                s = new_shop()
+                s.define("K", base_unit="KGM")
+                s.release(10)
+                for n in range(5):
+                    s.produce(f"F{n}")
+                s.consume("R", "LATE", status=202, operation=operation)
+                s.receive("LATE", 5, material, unit)
+                s.hold("LATE")
+                self.assert_enforced_on(s, 6)
+                self.assertNotIn("batch.unknown", s.codes())
+
+    def test_a_late_lot_does_not_wait_for_a_discarded_report(self):
+        s = new_shop()
+        s.release(1)
+        s.produce("F")
+        s.consume("R", "LATE", status=202, operation="99")
+        s.resolve("order.operation_unknown", "discard", reason="not used")
+        s.receive("LATE", 5)
+        s.hold("LATE")
+        self.assert_enforced_on(s, 1)
+        s.settles()
+
     def test_an_alternative_reported_as_the_component_is_linked(self):
         s = new_shop()
         s.receive("LD", 10, "D")
@@ -537,6 +582,25 @@ class Materials(unittest.TestCase):
         s.resolve("material.serial_exists", "correct", serials=["SN2"])
         s.settles("O2")
         self.assertEqual([one["key"] for one in cluster.get(f"/v1/plants/{s.plant}/batches/F2/serials")["items"]], ["SN2"])
+
+    def test_a_duplicate_serial_in_a_receipt_is_held(self):
+        s = new_shop()
+        s.receive("L1", 1, serials=["SN1"])
+        for lot, serials in [("L2", ["SN1", "SN2"]), ("L3", ["SN2", "SN3"])]:
+            becomes(lambda: len(s.rows("materials/C/serials")), int(lot[1]) - 1)
+            s.receive(lot, 2, serials=serials)
+            state = s.state(f"batches/{lot}")
+            self.assertEqual((state["allocatable"], [one["serials"] for one in state["holds"]]), ("1", [serials[:1]]))
+        becomes(s.codes, ["material.serial_exists"] * 2)
+        (hold,) = s.holds("L2")
+        s.send("qms", "batches/L2/release-hold", {"hold": hold, "reason": "checked"})
+        becomes(lambda: s.state("batches/L2")["allocatable"], "2")
+
+    def test_concurrent_receipts_of_a_serial_leave_one_unit_free(self):
+        s, lots = new_shop(), [f"L{n}" for n in range(8)]
+        with concurrent.futures.ThreadPoolExecutor(8) as pool:
+            list(pool.map(lambda lot: s.receive(lot, 1, serials=["SN1"]), lots))
+        becomes(lambda: sorted(s.state(f"batches/{lot}")["allocatable"] for lot in lots), ["0"] * 7 + ["1"])
 
     def test_a_duplicate_serial_is_discarded(self):
         s = self.duplicate()

@@ -73,19 +73,17 @@ BOOST_AUTO_TEST_CASE(over_consumption_becomes_an_exception_and_posts_itself_late
 }
 
 BOOST_AUTO_TEST_CASE(only_a_lot_that_may_have_been_used_is_linked_before_it_has_posted) {
-  for (const char* code : {"batch.unknown", "batch.material_mismatch"}) {
-    auto g = released();
-    g.when(consume(), System::mes)
-        .when_parked("batch/HSG-0001", "consumption/G-1", code, "x")
-        .then_state([](const StateT& s) { BOOST_CHECK(s.inputs.empty()); })
-        .when(produce(), System::mes)
-        .when_granted<actors::batch>("batch/PMP-0001", "production/P-1", lot_produced())
-        .when_granted<actors::batch>("batch/HSG-0001", "consumption/G-1", lot_consumed())
-        .then_effects({"tell batch/HSG-0001"});  // linked to the output that has come meanwhile
-    const auto link = g.sent<actors::batch, lot::LinkOutputT>();
-    BOOST_REQUIRE(link);
-    BOOST_CHECK_EQUAL(link->output, "PMP-0001");
-  }
+  auto g = released();
+  g.when(consume(), System::mes)
+      .when_parked("batch/HSG-0001", "consumption/G-1", "batch.unknown", "x")
+      .then_state([](const StateT& s) { BOOST_CHECK(s.inputs.empty()); })
+      .when(produce(), System::mes)
+      .when_granted<actors::batch>("batch/PMP-0001", "production/P-1", lot_produced())
+      .when_granted<actors::batch>("batch/HSG-0001", "consumption/G-1", lot_consumed())
+      .then_effects({"tell batch/HSG-0001"});  // linked to the output that has come meanwhile
+  const auto link = g.sent<actors::batch, lot::LinkOutputT>();
+  BOOST_REQUIRE(link);
+  BOOST_CHECK_EQUAL(link->output, "PMP-0001");
 }
 
 BOOST_AUTO_TEST_CASE(an_exception_that_is_given_up_takes_its_links_back) {
