@@ -247,6 +247,16 @@ void leave_unresolved(made& d, const pc::TransactionT& t, std::string_view reaso
   tell_order(d, t, PostingStatus::sent, {}, reason, {}, ctx);
 }
 
+/// The order takes a booked reversal to end the original. One that the ERP rejected stays open.
+void keep_rejected_original(made& d, const pc::TransactionT& reversal, context& ctx) {
+  const auto kind = reversal.kind == ReportKind::cancel_confirmation   ? ReportKind::confirmation
+                    : reversal.kind == ReportKind::reverse_consumption ? ReportKind::consumption
+                                                                       : ReportKind::production;
+  const auto t = find_indexed(kind, reversal.report, ctx);
+  if (t && (t->status == PostingStatus::refused || t->status == PostingStatus::partly_posted))
+    tell_order(d, *t, t->status, t->document, t->reason, {}, ctx);
+}
+
 void end(made& d, const pc::TransactionT& t, PostingStatus status, const std::string& document,
          const std::string& reason, context& ctx) {
   const auto at = status == PostingStatus::posted ? ctx.now() : timestamp();
@@ -275,6 +285,7 @@ void end(made& d, const pc::TransactionT& t, PostingStatus status, const std::st
     d.emit(std::move(event));
   }
   tell_order(d, t, status, document, reason, at, ctx);
+  if (status == PostingStatus::posted && is_reversal(t.kind)) keep_rejected_original(d, t, ctx);
 }
 
 /// Whether the ERP only repeats what has ended that transaction. Of those without a row in

@@ -145,12 +145,16 @@ void check_orders(const plant_floor& f) {
         s.status == order_release::Status::dispatching)
       f.wrong("order_release/", id, " is ", order_release::EnumNameStatus(s.status));
   });
-  std::map<std::string, std::uint32_t> later;  // receipts that wait for the order's end
+  std::map<std::string, std::uint32_t> later;    // receipts that wait for the order's end
+  std::map<std::string, std::uint32_t> refused;  // by the ERP's own report, which stands
   each<production_confirmation::schema>(
       f.book, [&](const std::string& id, const production_confirmation::StateT& s) {
         for (const auto& t : s.open)
           if (t.after_final && t.status == order::PostingStatus::accepted)
             ++later[id];
+          else if (t.reason == reported_by_erp && (t.status == order::PostingStatus::refused ||
+                                                   t.status == order::PostingStatus::partly_posted))
+            ++refused[id];
           else
             f.wrong("production_confirmation/", id, ": ", order::EnumNameReportKind(t.kind), ' ',
                     t.report, " is ", order::EnumNamePostingStatus(t.status));
@@ -158,7 +162,7 @@ void check_orders(const plant_floor& f) {
   each<order::schema>(f.book, [&](const std::string& id, const order::StateT& s) {
     if (later.contains(id) && is_final(s))
       f.wrong("order/", id, " has ended, and the ERP has not got all that it has made");
-    if (s.postings_open != later[id] || s.postings_refused != 0)
+    if (s.postings_open != later[id] || s.postings_refused != refused[id])
       f.wrong("order/", id, " counts ", std::to_string(s.postings_open), " open and ",
               std::to_string(s.postings_refused), " refused postings");
     if (s.change_command.given() || s.cancel_command.given())

@@ -10,6 +10,9 @@
 
 namespace millrace::simulation {
 
+/// The reason in every rejection that the simulated ERP reports by itself.
+inline constexpr std::string_view reported_by_erp = "reported by the ERP";
+
 using all_books = std::map<std::string, std::unique_ptr<account>>;
 
 /// `n`: where the child rows are read.

@@ -15,6 +15,7 @@
 #include "schemas/quality/capa_kind.hpp"
 #include "schemas/quality/nonconformance_kind.hpp"
 #include "schemas/quality/supplier_containment_kind.hpp"
+#include "tests/simulation/agreement.hpp"
 #include "tests/simulation/clients.hpp"
 
 namespace millrace::simulation {
@@ -382,6 +383,7 @@ shared_operation clients::draw_erps_word() {
     c.report = op.report;
     c.status = words[world_.below(4)];
     c.document = "4900001";
+    if (c.status != order::PostingStatus::posted) c.reason = reported_by_erp;
     return make<pc::ReportPostingT, pc::schema>(op.to.plant, op.to.id, c, System::erp);
   }
   return draw_report(fleet_.plant_names().front());
