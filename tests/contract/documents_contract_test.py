@@ -88,7 +88,6 @@ class B2mmlFolders(OutputContract, FolderInput, unittest.TestCase):
 class B2mmlHttp(OutputContract, unittest.TestCase):
     """B2MML has no lookup of a message. The receiver ignores a message that it has seen, so repeats must be identical."""
 
-
     @classmethod
     def connect(cls):
         cls.mes = cls.enterClassContext(Stub(lambda request: (200, confirm(request.body.decode()) if request.body else "")))

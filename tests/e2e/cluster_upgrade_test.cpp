@@ -86,7 +86,9 @@ BOOST_AUTO_TEST_CASE(a_new_program_comes_node_by_node_and_no_request_fails) {
   });
   replace(c, 2, MILLRACE_PREVIOUS);
   for (std::size_t n = 1; n <= nodes; ++n) replace(c, n, MILLRACE_PROGRAM);
-  BOOST_TEST(upgrade(c).find("still works at feature level 1 of 3") != std::string::npos);
+  c.eventually("every node has reported its version", [&] {
+    return upgrade(c).find("still works at feature level 1 of 3") != std::string::npos;
+  });
   BOOST_TEST(starts(c) == 0u);
   BOOST_TEST(upgrade(c, " --finish --reason well") == "no upgrade is under way\n");
   for (std::size_t n = 1; n <= nodes; ++n)

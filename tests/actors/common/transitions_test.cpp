@@ -376,6 +376,7 @@ BOOST_AUTO_TEST_CASE(supplier_status) {
       {Command::TakeMaster, from<subject>("supplier/ACME", copy_of_master()),
        std::vector<std::string>(4, "approved")},
       {Command::Contain, process(contained<ns::ContainT>()), stays},
+      {Command::CheckReceipts, process(contained<ns::CheckReceiptsT>()), stays},
       {Command::Lift, process(contained<ns::LiftT>()), stays},
       {Command::ContinueContainment, process(contained<ns::ContinueContainmentT>()), stays},
       {Command::ContainmentEnded, process(contained<ns::ContainmentEndedT>()), stays},
