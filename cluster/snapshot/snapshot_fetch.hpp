@@ -42,7 +42,7 @@ class snapshot_fetch {
   struct discard {};  // the staged bytes
   struct write_staged {
     snapshot_staged before;  // the bytes go behind those
-    bytes content;
+    millrace::bytes content;
   };
   struct verify {  // the staged file against its hash: verified() tells
     snapshot_staged whole;
