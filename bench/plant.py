@@ -19,6 +19,7 @@ from millrace_cluster import Cluster, eventually
 
 Command = tuple[str, str, dict[str, Any]]  # "kind/id", command, body
 BULK = 200
+SETTLE_S = 20  # after a large set-up, the node checkpoints its actors and serializes the idle ones
 ROUTING = [{"operation": "10", "work_center": "W"}]
 HOLD = {"hold": "H", "type": "quality", "reason": "benchmark"}
 
@@ -52,6 +53,8 @@ class Run:
 
     @contextlib.contextmanager
     def measured(self, commands: int) -> Iterator[None]:
+        if self.wait_idle() > 0.3:
+            time.sleep(SETTLE_S)
         before = self.wait_idle()
         yield
         self.cost_us = (self.wait_idle() - before) / commands * 1e6
