@@ -3,7 +3,10 @@
 
 #include <cstdlib>
 #include <ctime>
-#include <lua.hpp>
+
+// Not lua.hpp: it forces C linkage, and Debian 13's C++ build of Lua has C++ linkage.
+#include <lauxlib.h>
+#include <lua.h>
 
 #include "nodes/adapters/mapping_script_library.hpp"
 #include "schemas/text.hpp"

@@ -5,7 +5,10 @@
 #include <algorithm>
 #include <cctype>
 #include <cstring>
-#include <lua.hpp>
+
+// Not lua.hpp: it forces C linkage, and Debian 13's C++ build of Lua has C++ linkage.
+#include <lauxlib.h>
+#include <lua.h>
 
 #include "schemas/native.hpp"
 #include "schemas/text.hpp"
