@@ -8,6 +8,8 @@
 #include <string_view>
 #include <vector>
 
+// In debug builds toml++ 3.3 asserts on a malformed table name before it reports the error.
+#define TOML_ASSERT(condition) static_cast<void>(0)
 #include <toml++/toml.h>
 
 #include "schemas/result.hpp"

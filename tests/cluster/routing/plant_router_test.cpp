@@ -696,14 +696,17 @@ class world {
 }  // namespace
 
 BOOST_AUTO_TEST_CASE(a_batch_that_was_cut_keeps_its_order_when_frames_are_lost) {
+  std::size_t accepted = 0;  // compilers draw the random arguments of a call in different orders
   for (std::uint64_t seed = 1; seed <= 100; ++seed) {
     BOOST_TEST_CONTEXT("seed " << seed) {
       world w(seed, true);
       w.play();
       w.check();
-      BOOST_TEST(w.accepted() > 30u);
+      BOOST_TEST(w.accepted() > 10u);
+      accepted += w.accepted();
     }
   }
+  BOOST_TEST(accepted > 100 * 30u);
 }
 
 BOOST_AUTO_TEST_CASE(a_frame_waits_for_the_one_before_it_and_no_longer) {
