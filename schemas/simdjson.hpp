@@ -6,4 +6,6 @@
 #error "include schemas/simdjson.hpp, not <simdjson.h>"
 #endif
 #define SIMDJSON_EXCEPTIONS 0
+// Unoptimised builds turn these on, which gives the parser another layout than the library has.
+#define SIMDJSON_DEVELOPMENT_CHECKS 0
 #include <simdjson.h>  // IWYU pragma: export
