@@ -29,6 +29,10 @@ std::int64_t seconds_of(context& ctx, std::string_view rule, std::int64_t fallba
 
 bool at_work(pr::Status status) { return status <= pr::Status::dispatching; }
 
+bool is_searching(const pr::StateT& state) {
+  return state.status == pr::Status::checking || state.adjusting;
+}
+
 made start(const pr::StateT& state, const pr::StartT& c, context& ctx) {
   if (ctx.sequence() != 0 && at_work(state.status))
     return made::refuse(pr::Refusal::under_way, "A release of this order is at work already.");
@@ -82,11 +86,17 @@ made revoked(const pr::StateT& state, const pr::ReservationRevokedT& c, context&
     blocker.check = "component";
     blocker.reason = "Reserved stock of lot " + c.batch + " is held by " + c.hold + '.';
     tell_blocked(work, {blocker});
-  } else if (state.status == pr::Status::checking && !state.recheck) {
-    pr::RecheckNotedT note;
-    note.cause = "hold " + c.hold;
-    work.emit(std::move(note));
   }
+  if (!is_searching(state)) return std::move(work).done();
+  // A revocation has hold priority and can overtake the grant that it revokes. A new round does not
+  // count the grants of this one, but gives them back.
+  const auto asks_lot = [&](const pr::NeedT& need) { return need.asking == c.batch; };
+  if (std::ranges::none_of(state.needs, asks_lot))
+    check_again(work, "hold " + c.hold);
+  else if (state.adjusting)
+    begin_adjustment(work);
+  else
+    begin_round(work);
   return std::move(work).done();
 }
 
@@ -136,10 +146,6 @@ result<void> take(pr::StateT& state, const pr::ReleaseStartedT& e, timestamp sta
 bool awaits(const pr::NeedT& need, std::string_view what, std::string_view from) {
   if (what == "find") return need.searching;
   return !need.asking.empty() && split_local(from).second == need.asking;
-}
-
-bool is_searching(const pr::StateT& state) {
-  return state.status == pr::Status::checking || state.adjusting;
 }
 
 result<void> take(pr::StateT& state, const pr::OrderUpdatedT& e) {

@@ -441,6 +441,75 @@ BOOST_AUTO_TEST_CASE(reserved_stock_that_a_hold_takes_back_is_looked_for_again) 
       });
 }
 
+namespace {
+
+ReservationRevokedT revocation(int quantity) {
+  ReservationRevokedT c;
+  c.batch = "HSG-0001";
+  c.quantity = decimal::from_units(quantity);
+  c.unit = "EA";
+  c.hold = "H-9";
+  return c;
+}
+/// Released with 10 of HSG-0001. A change needs 5 more, and round 2 has asked `next_lot` for them.
+given<subject> adjusting(const std::string& next_lot) {
+  auto g = checking();
+  g.when_found("find/1/0", {"HSG-0001"})
+      .when_granted<actors::batch>("batch/HSG-0001", "reserve/1/0", reserved(10));
+  ChangeT change;
+  change.adjust = true;
+  change.order = std::make_unique<po::SnapshotT>(*g.state().order);
+  change.order->quantity = decimal::from_units(15);
+  change.order->components.at(0).planned = decimal::from_units(15);
+  g.when_from("order/1000042", change)
+      .when_found("find/2/0", {next_lot})
+      .then_effects({"ask batch/" + next_lot + " reserve/2/0"});
+  return g;
+}
+
+}  // namespace
+
+BOOST_AUTO_TEST_CASE(a_grant_that_its_revocation_overtook_is_not_dispatched) {
+  for (const auto* level : {"2", "3"}) {
+    auto g = ready();
+    g.rule("feature_level", level)
+        .bound(System::mes)
+        .when_from("order/1000042", start())
+        .when_found("find/1/0", {"HSG-0001"})
+        .when_from("batch/HSG-0001", revocation(10))
+        .then_event_names({"ReservationLost", "ChecksBegun"})
+        .then_effects({"find batch find/2/0"})
+        .when_granted<actors::batch>("batch/HSG-0001", "reserve/1/0", reserved(10))
+        .then_events()
+        .then_effects({"tell batch/HSG-0001"})
+        .when_found("find/2/0", {"HSG-0001"})
+        .when_refused("batch/HSG-0001", "reserve/2/0", "batch.held");
+    BOOST_CHECK(g.state().status == Status::parked);
+    BOOST_CHECK(g.state().reservations.empty());
+  }
+}
+
+BOOST_AUTO_TEST_CASE(a_grant_that_its_revocation_overtook_does_not_cover_a_change) {
+  auto g = adjusting("HSG-0001");
+  g.when_from("batch/HSG-0001", revocation(15))
+      .then_event_names({"ReservationLost", "ReservationsAdjusted"})
+      .when_granted<actors::batch>("batch/HSG-0001", "reserve/2/0", reserved(5))
+      .then_events()
+      .then_effects({"tell batch/HSG-0001"});
+  BOOST_CHECK(g.state().adjusting);
+  BOOST_CHECK(g.state().reservations.empty());
+}
+
+BOOST_AUTO_TEST_CASE(stock_that_is_revoked_during_a_change_is_looked_for_again) {
+  auto g = adjusting("HSG-0002");
+  g.when_from("batch/HSG-0001", revocation(10))
+      .then_event_names({"ReservationLost", "RecheckNoted"})
+      .when_granted<actors::batch>("batch/HSG-0002", "reserve/2/0", reserved(5))
+      .then_effects({"find batch find/3/0"});
+  BOOST_CHECK(g.state().adjusting);
+  BOOST_CHECK(g.state().needs.at(0).reserved == decimal::from_units(5));
+}
+
 BOOST_AUTO_TEST_CASE(a_work_center_that_is_down_parks_the_release_until_it_is_back) {
   millrace::work_center::StateT down;
   down.life = millrace::work_center::Life::down;
