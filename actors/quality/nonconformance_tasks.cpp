@@ -174,8 +174,14 @@ void unblock(step& s, const nc::TaskT& task) {
   s.d.ask<lot::schema>(task.batch, move, tag_of(task.task), Lane::hold);
 }
 
-/// The movement's id at the lot, and the hold whose disposition it is.
+/// The movement's id at the lot, which posts an id only once. Without an affected quantity, the
+/// lines after a reopening cover the stock that is left, so they need new ids even under the same
+/// hold. With one, they cover all of it again, and a repeated line must not post twice.
 std::string posting_of(const step& s, const nc::TaskT& task) {
+  const auto* affected = find_affected(s.next, task.batch);
+  if (s.next.reopened != 0 && affected != nullptr && !affected->quantity)
+    return std::string(s.ctx.id()) + '~' + std::to_string(s.next.reopened) + '~' +
+           std::to_string(task.task);
   const auto base =
       s.next.hold.empty() ? std::string(s.ctx.id()) : s.next.hold;  // anew when reopened
   return base + '~' + std::to_string(task.task);

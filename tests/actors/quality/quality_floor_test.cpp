@@ -168,6 +168,30 @@ BOOST_AUTO_TEST_CASE(a_nonconformance_from_the_andon_to_its_end) {
   BOOST_CHECK(lot(f, "HSG-1").allocatable == units(100));
 }
 
+BOOST_AUTO_TEST_CASE(a_scrap_after_a_reopening_is_not_taken_for_the_earlier_one) {
+  floor_double f;
+  receive(f, "HSG-1");
+  accepted(f.post("nonconformances/NC-1/raise", System::mes,
+                  R"({"title":"porous","lots":[{"batch":"HSG-1"}]})"));
+  accepted(f.post("nonconformances/NC-1/begin-review", System::qms, "{}"));
+  // The return has no document, so its task stays open and the hold stays.
+  accepted(f.post(
+      "nonconformances/NC-1/dispose", System::qms,
+      R"({"reason":"inspected","lines":[)"
+      R"({"disposition":"scrap","batch":"HSG-1","quantity":"50","unit":"EA"},)"
+      R"({"disposition":"return_to_supplier","batch":"HSG-1","quantity":"50","unit":"EA"}]})"));
+  accepted(f.post("nonconformances/NC-1/execute", System::qms, "{}"));
+  BOOST_CHECK(lot(f, "HSG-1").issued == units(50));
+  accepted(f.post("nonconformances/NC-1/reopen", System::qms, R"({"reason":"no return"})"));
+  BOOST_CHECK_EQUAL(nonconformity(f).hold, "NC-1");
+  accepted(f.post("nonconformances/NC-1/dispose", System::qms,
+                  R"({"reason":"scrap the rest","lines":[)"
+                  R"({"disposition":"scrap","batch":"HSG-1","quantity":"50","unit":"EA"}]})"));
+  accepted(f.post("nonconformances/NC-1/execute", System::qms, "{}"));
+  BOOST_CHECK(lot(f, "HSG-1").issued == units(100));
+  BOOST_CHECK(lot(f, "HSG-1").allocatable.is_zero());
+}
+
 BOOST_AUTO_TEST_CASE(a_disposition_scraps_returns_and_regrades_the_held_lot_itself) {
   floor_double f;
   receive(f, "HSG-1");
