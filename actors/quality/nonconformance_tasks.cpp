@@ -142,7 +142,13 @@ void mark_ended(step& s, std::uint32_t task, const std::string& reference, const
   s.emit(std::move(event));
 }
 
-std::string tag_of(std::uint32_t task) { return "task\x1f" + std::to_string(task); }
+/// Task numbers start at 1 again after a reopening, so the tag also counts the reopenings. Earlier
+/// versions read only the task number.
+std::string tag_of(const step& s, std::uint32_t task) {
+  auto tag = "task\x1f" + std::to_string(task);
+  if (s.next.reopened != 0) tag += '\x1f' + std::to_string(s.next.reopened);
+  return tag;
+}
 
 /// The rework order carries the nonconformance's id, so that both find each other.
 void create_order(step& s, const nc::TaskT& task) {
@@ -159,7 +165,7 @@ void create_order(step& s, const nc::TaskT& task) {
   create.components.push_back(std::move(input));
   const auto id = std::string(s.ctx.id()) + '-' + std::to_string(task.task);
   mark_asked(s, task.task, "order/" + id);
-  s.d.ask<po::schema>(id, create, tag_of(task.task));
+  s.d.ask<po::schema>(id, create, tag_of(s, task.task));
 }
 
 void unblock(step& s, const nc::TaskT& task) {
@@ -171,7 +177,7 @@ void unblock(step& s, const nc::TaskT& task) {
   move.document = s.ctx.id();
   move.reason = s.next.title;
   mark_asked(s, task.task);
-  s.d.ask<lot::schema>(task.batch, move, tag_of(task.task), Lane::hold);
+  s.d.ask<lot::schema>(task.batch, move, tag_of(s, task.task), Lane::hold);
 }
 
 /// The movement's id at the lot, which posts an id only once. Without an affected quantity, the
@@ -203,7 +209,7 @@ void ask_lot(step& s, const nc::TaskT& task, Move move) {
   move.document = task.document;
   move.reason = s.next.title;
   move.hold = hold_on(s.next, task.batch);
-  s.d.ask<lot::schema>(task.batch, move, tag_of(task.task), Lane::hold);
+  s.d.ask<lot::schema>(task.batch, move, tag_of(s, task.task), Lane::hold);
 }
 
 /// Scrap (555), return and rejection (122): the lot posts it, held as it is. What names no lot, or
@@ -298,6 +304,8 @@ made retry_task(step& s, const nc::RetryTaskT& c) {
 made task_answered(step& s, std::string_view number, const answer& a) {
   std::uint32_t n = 0;
   std::from_chars(number.data(), number.data() + number.size(), n);
+  // Below feature level 3, a leader with an earlier version may have asked without the count.
+  if (a.tag != tag_of(s, n) && in_force(s.ctx, feature::plant_data)) return s.done();
   const auto* task = find_task(s.next, n);
   if (task == nullptr || task->status != TaskStatus::asked) return s.done();
   if (task->kind == TaskKind::rework && a.granted())

@@ -501,6 +501,19 @@ BOOST_AUTO_TEST_CASE(reopened_before_anything_was_released_the_hold_stays) {
       });
 }
 
+BOOST_AUTO_TEST_CASE(a_response_from_before_a_reopening_does_not_end_a_new_task) {
+  const auto new_tag = task_tag(1) + '\x1f' + '1';
+  auto g = executing({line(Disposition::rework, 10)});
+  g.when(reopen(), System::qms)
+      .when(dispose({line(Disposition::scrap, 10)}), System::qms)
+      .when(nc::ExecuteT(), System::qms)
+      .then_effects({"ask batch/PMP-1 " + new_tag})
+      .when_granted<actors::order>("order/NC-1-1", task_tag(1))
+      .then_nothing()
+      .when_granted<actors::batch>("batch/PMP-1", new_tag)
+      .then_effects({"ask batch/PMP-1 " + release_tag()});
+}
+
 BOOST_AUTO_TEST_CASE(reopened_half_way_each_lot_has_one_hold) {
   auto g = fresh();
   g.when(raise({{"A", 1}, {"B", 1}}), System::mes)
