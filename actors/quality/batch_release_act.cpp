@@ -215,6 +215,9 @@ void on_task(draft& work, const std::string& tag, const answer& a) {
   const bool ours =
       std::ranges::any_of(work.state.tasks, [&](const auto& t) { return t.tag == tag; });
   if (!ours) return;
+  // A failed task ends a decision while its other tasks are under way. Their responses must not
+  // count for a decision that was signed since.
+  if (work.state.command.given() && a.origin.given() && a.origin != work.state.command) return;
   // Somebody else has let the hold go: that is what was wanted.
   const bool gone = tag == unhold_task && a.code == "batch.hold_unknown";
   if (!a.granted() && !gone) {

@@ -327,6 +327,29 @@ BOOST_AUTO_TEST_CASE(a_step_that_is_refused_goes_back_to_quarantine_and_is_tried
   BOOST_CHECK(g.state().status == Status::awaiting_signature);  // signed again
 }
 
+BOOST_AUTO_TEST_CASE(a_late_acceptance_does_not_count_as_the_rejection_that_followed) {
+  constexpr hash128 releasing{7, 7};
+  constexpr hash128 rejecting{8, 8};
+  auto twice = syrup();
+  twice.lots.emplace_back().inspection = "IL-2";
+  twice.lots[1].open = true;
+  auto g = ready();
+  g.reference<actors::batch>("SYR-1", twice).reference<actors::inspection>("IL-2", tested());
+  look(g);
+  g.command_id(releasing).when(sign(Decision::release), System::qms).then_pending();
+  g.origin(releasing).when_refused("inspection/IL-1", "usage~IL-1", "inspection.busy");
+  RejectT c;
+  c.reason = "recall";
+  g.command_id(rejecting).when(c, System::qms).then_pending();
+  g.when_granted<actors::inspection>("inspection/IL-2", "usage~IL-2").then_nothing();
+  g.origin(rejecting)
+      .when_granted<actors::inspection>("inspection/IL-1", "usage~IL-1")
+      .then_event_names({"TaskDone"})
+      .when_refused("inspection/IL-2", "usage~IL-2", "inspection.decided")
+      .then_settled(rejecting, engine::Outcome::refused, "inspection.decided");
+  BOOST_CHECK(g.state().status == Status::quarantined);
+}
+
 BOOST_AUTO_TEST_CASE(quality_rejects_whatever_the_rules_say) {
   RejectT c;
   c.reason = "recall";
