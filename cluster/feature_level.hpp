@@ -31,6 +31,7 @@ enum class feature : level_number {
   plant_data = 3,
   access = 3,
   repair = 3,
+  compression = 3,
 };
 
 struct feature_note {
@@ -51,6 +52,7 @@ inline constexpr std::array features{
     feature_note{feature::plant_data, "orders, lots, holds and inspections of any size"},
     feature_note{feature::access, "replicated API clients"},
     feature_note{feature::repair, "repair of damaged replicas, and backups with full history"},
+    feature_note{feature::compression, "compressed journal entries and child rows"},
 };
 
 struct program_levels {

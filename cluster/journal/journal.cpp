@@ -75,7 +75,8 @@ journal::journal(store& on, guards on_guards, const level_gate* levels)
     : store_(on), guards_(on_guards), levels_(levels) {}
 
 bool journal::compresses() const {
-  return levels_ != nullptr && levels_->in_force() >= static_cast<level_number>(feature::repair);
+  return levels_ != nullptr &&
+         levels_->in_force() >= static_cast<level_number>(feature::compression);
 }
 
 result<journal_group> journal::load_group(store_snapshot& snapshot, group_number number) const {

@@ -192,6 +192,9 @@ class journal {
   [[nodiscard]] result<bool> back_fill(write_batch& to, group_number number,
                                        const history_chunk& chunk);
 
+  /// Whether the feature level allows compressed entries.
+  [[nodiscard]] bool compresses() const;
+
  private:
   [[nodiscard]] result<journal_group> load_group(store_snapshot& snapshot,
                                                  group_number number) const;
@@ -200,7 +203,6 @@ class journal {
   void install(write_batch& to, journal_group& g, const group_output& output);
   [[nodiscard]] result<void> truncate(write_batch& to, journal_group& g, journal_index from);
   [[nodiscard]] result<void> cut(write_batch& to, journal_group& g, journal_index last_cut);
-  [[nodiscard]] bool compresses() const;
 
   store& store_;
   guards guards_;

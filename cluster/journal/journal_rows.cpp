@@ -3,7 +3,7 @@
 #include "cluster/journal/journal_rows.hpp"
 
 #include "cluster/base/crc32c.hpp"
-#include "cluster/journal/payload_compression.hpp"
+#include "cluster/raft/payload_compression.hpp"
 
 namespace millrace::journal_rows {
 
@@ -153,8 +153,10 @@ std::array<std::uint8_t, journal_head_bytes> entry_head(const entry_key_bytes& k
 
 void put_entry(write_batch& to, group_number group, log_entry entry, const chain_hash& chain,
                bool compress) {
-  if (auto frame = compress && entry.payload ? compress_payload(*entry.payload) : nullptr) {
-    entry.payload = std::move(frame);
+  if (compress && entry.payload && !entry.compressed)
+    entry.compressed = compress_payload(*entry.payload);
+  if (compress && entry.compressed) {
+    entry.payload = entry.compressed;
     entry.type = static_cast<entry_type>(static_cast<std::uint8_t>(entry.type) | compressed_bit);
   }
   const auto key = entry_key(group, entry.index);

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "cluster/raft/group_engine.hpp"
+#include "cluster/raft/payload_compression.hpp"
 
 namespace millrace {
 
@@ -150,7 +151,8 @@ void group::engine::drop_cache() {
   }
 }
 
-result<void> group::propose(std::span<const shared_bytes> payloads, std::uint64_t now_ms) {
+result<void> group::propose(std::span<const shared_bytes> payloads, std::uint64_t now_ms,
+                            bool compress) {
   engine& e = *engine_;
   check(e.started);
   if (payloads.empty()) return {};
@@ -164,8 +166,8 @@ result<void> group::propose(std::span<const shared_bytes> payloads, std::uint64_
   std::vector<log_entry> entries;
   entries.reserve(payloads.size());
   for (const shared_bytes& p : payloads)
-    entries.push_back(
-        {e.last + entries.size() + 1, raft_current_term(&e.r), entry_type::command, p});
+    entries.push_back({e.last + entries.size() + 1, raft_current_term(&e.r), entry_type::command, p,
+                       compress ? compress_payload(*p) : nullptr});
   return e.submit(entries);
 }
 

@@ -124,8 +124,10 @@ class group {
   [[nodiscard]] result<void> start(const group_image& image, std::uint64_t now_ms);
 
   /// Appends proposals, or keeps them while leadership is handed over. Error: node.not_ready when
-  /// not leader (harmless, nothing was appended).
-  [[nodiscard]] result<void> propose(std::span<const shared_bytes> payloads, std::uint64_t now_ms);
+  /// not leader (harmless, nothing was appended). With `compress`, all peers must understand
+  /// log_entry::compressed.
+  [[nodiscard]] result<void> propose(std::span<const shared_bytes> payloads, std::uint64_t now_ms,
+                                     bool compress = false);
   /// Proposals that were kept and are certainly not in the log, since leadership went.
   [[nodiscard]] std::vector<shared_bytes> take_refused();
   /// Appends an entry without content. Error: node.not_ready (harmless).

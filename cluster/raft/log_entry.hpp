@@ -23,7 +23,8 @@ struct log_entry {
   journal_index index = 0;
   term_number term = 0;
   entry_type type = entry_type::command;
-  shared_bytes payload;  // of a proposal of this process: the very buffer that was proposed
+  shared_bytes payload;          // of a proposal of this process: the very buffer that was proposed
+  shared_bytes compressed = {};  // `payload` as a zstd frame, if the leader made one
 };
 
 enum class group_role : std::uint8_t { follower, candidate, leader };

@@ -177,7 +177,7 @@ result<void> loop_core::propose_waiting(std::uint64_t now_ms) {
   }
   for (auto& [number, m] : awake_) {
     if (m->proposals.empty()) continue;
-    auto ok = m->core.propose(m->proposals, now_ms);
+    auto ok = m->core.propose(m->proposals, now_ms, journal_.compresses());
     if (!ok && ok.error().code != "node.not_ready") return ok;
     if (!ok) refuse(*m, m->proposals, ok.error());
     m->proposals.clear();

@@ -59,8 +59,10 @@ void loop_core::receive(node_number from, bytes_view envelope) {
     ++status_.envelopes_refused;
     return;
   }
-  inbox_bytes_ += envelope.size();
-  for (peer_frame& f : e->frames) inbox_.push_back({from, e->identity, std::move(f)});
+  for (peer_frame& f : e->frames) {
+    inbox_bytes_ += wire_size(f.what);  // as it is in memory, uncompressed
+    inbox_.push_back({from, e->identity, std::move(f)});
+  }
 }
 
 /// What was proposed at a feature level goes to nobody whose program would misread it: every node

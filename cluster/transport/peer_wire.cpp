@@ -6,8 +6,10 @@
 #include <array>
 #include <cstring>
 #include <optional>
+#include <utility>
 
 #include "cluster/base/crc32c.hpp"
+#include "cluster/raft/payload_compression.hpp"
 #include "schemas/engine/peer_generated.h"
 #include "schemas/fields.hpp"
 
@@ -40,10 +42,11 @@ packed pack(builder& b, const request_vote_result& m) {
 packed pack(builder& b, const append_entries& m) {
   std::vector<flatbuffers::Offset<wire::Entry>> entries;
   entries.reserve(m.entries.size());
-  for (const log_entry& e : m.entries)
-    entries.push_back(
-        wire::CreateEntry(b, e.term, static_cast<std::uint8_t>(e.type),
-                          e.payload ? b.CreateVector(e.payload->data(), e.payload->size()) : 0));
+  for (const log_entry& e : m.entries) {
+    const auto& sent = e.compressed ? e.compressed : e.payload;
+    entries.push_back(wire::CreateEntry(b, e.term, static_cast<std::uint8_t>(e.type),
+                                        sent ? b.CreateVector(*sent) : 0, e.compressed != nullptr));
+  }
   const auto list = entries.empty() ? 0 : b.CreateVector(entries);
   return {wire::Message::AppendEntries,
           wire::CreateAppendEntries(b, m.term, m.previous_index, m.previous_term, m.commit, list)
@@ -84,7 +87,16 @@ unpacked unpack(const wire::RequestVoteResult& m) {
   return request_vote_result{m.term(), m.granted(), m.pre_vote()};
 }
 
-unpacked unpack(const wire::AppendEntries& m) {
+/// `room`: how many bytes the envelope's compressed entries may still expand to.
+bool expand(log_entry& e, std::size_t& room) {
+  const auto size = decompressed_size(*e.payload);
+  if (!size || *size > room) return false;
+  room -= *size;
+  e.compressed = std::exchange(e.payload, decompress_payload(*e.payload));
+  return e.payload != nullptr;
+}
+
+unpacked unpack(const wire::AppendEntries& m, std::size_t& room) {
   if (m.term() == 0 || (m.previous_index() == 0) != (m.previous_term() == 0)) return std::nullopt;
   append_entries out{m.term(), m.previous_index(), m.previous_term(), m.commit(), {}, 0};
   if (m.entries() == nullptr) return out;
@@ -99,6 +111,7 @@ unpacked unpack(const wire::AppendEntries& m) {
     out.entries.push_back({m.previous_index() + out.entries.size() + 1, e->term(),
                            static_cast<entry_type>(e->type()),
                            std::make_shared<const bytes>(std::move(payload))});
+    if (e->compressed() && !expand(out.entries.back(), room)) return std::nullopt;
   }
   return out;
 }
@@ -126,7 +139,7 @@ unpacked unpack(const wire::TimeoutNow& m) {
   return timeout_now{m.term(), m.last_index(), m.last_term()};
 }
 
-unpacked unpack(const wire::Frame& frame) {
+unpacked unpack(const wire::Frame& frame, std::size_t& room) {
   if (frame.message() == nullptr) return std::nullopt;
   switch (frame.message_type()) {
     case wire::Message::NONE:
@@ -136,7 +149,7 @@ unpacked unpack(const wire::Frame& frame) {
     case wire::Message::RequestVoteResult:
       return unpack(*frame.message_as_RequestVoteResult());
     case wire::Message::AppendEntries:
-      return unpack(*frame.message_as_AppendEntries());
+      return unpack(*frame.message_as_AppendEntries(), room);
     case wire::Message::AppendEntriesResult:
       return unpack(*frame.message_as_AppendEntriesResult());
     case wire::Message::InstallSnapshot:
@@ -218,8 +231,9 @@ result<peer_envelope> decode_envelope(bytes_view from) {
   out.level = e->level();
   out.reaches = e->reaches();
   out.frames.reserve(e->frames()->size());
+  auto room = envelope_bytes_max;
   for (const wire::Frame* f : *e->frames()) {
-    auto message = unpack(*f);
+    auto message = unpack(*f, room);
     if (!message) {
       if (f->message_type() > wire::Message::MAX) continue;  // of a later version: Raft repeats
       return malformed("has a message against the rules");

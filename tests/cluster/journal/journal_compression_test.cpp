@@ -6,7 +6,7 @@
 
 #include "cluster/api/level_gate.hpp"
 #include "cluster/journal/journal_rows.hpp"
-#include "cluster/journal/payload_compression.hpp"
+#include "cluster/raft/payload_compression.hpp"
 #include "cluster/storage/memory_store.hpp"
 
 using namespace millrace;

@@ -1,5 +1,5 @@
-// An entry's payload as one zstd frame. Only the journal's rows use this form: the hash chain,
-// peers and backups see the original bytes.
+// An entry's payload as one zstd frame, for the journal's rows and for replication. The hash chain
+// and backups see the original bytes.
 #pragma once
 
 #include <optional>

@@ -1,5 +1,5 @@
 // Each thread keeps its zstd contexts, which cost more to create than a small entry to compress.
-#include "cluster/journal/payload_compression.hpp"
+#include "cluster/raft/payload_compression.hpp"
 
 #include <zstd.h>
 
