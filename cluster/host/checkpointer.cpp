@@ -102,12 +102,15 @@ void checkpointer::on_image(slot_number slot, std::shared_ptr<const actor_image>
   const auto plant = plant_prefix(options_.plant);
   put_checked(to, state_table::actors, actor_key(options_.plant, image->actor),
               shared_bytes(image, &image->row));
+  const bool packs = port_->allows(feature::compression);
   for (const auto& row : image->rows) {
     const auto key = child_key(options_.plant, image->actor, row.table, row.key);
-    if (row.row)
-      put_checked(to, state_table::children, key, row.row);
-    else
+    if (!row.row)
       to.erase(state_table::children, as_bytes_view(key));
+    else if (packs)
+      put_packed_child(to, key, row.row);
+    else
+      put_checked(to, state_table::children, key, row.row);
   }
   const auto [kind_name, id] = split_local(image->actor);
   for (const auto& c : *indexes) {

@@ -46,7 +46,8 @@ table_digests& digests_of(state_digests& all, std::string_view plant) {
 
 result<void> check_state_row(table_id table, std::string_view what, bytes_view value) {
   if (table == state_table::indexes || table == state_table::correlations) return {};
-  if (table == state_table::actors || table == state_table::children) {
+  if (table == state_table::children) return check_child(value, what);
+  if (table == state_table::actors) {
     const auto body = checked_body(value, what);
     return body ? result<void>() : result<void>(body.error());
   }

@@ -4,12 +4,14 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <optional>
 
 #include "cluster/base/crc32c.hpp"
 #include "cluster/base/row.hpp"
 #include "cluster/journal/entry.hpp"
 #include "cluster/state/row_names.hpp"
+#include "cluster/state/zero_packing.hpp"
 #include "schemas/fields.hpp"
 
 namespace millrace {
@@ -76,6 +78,31 @@ result<void> collect_all(journal_reader& journal, std::string_view local, journa
   return {};
 }
 
+struct sealed_body {
+  bytes_view body;
+  bool packed = false;
+};
+
+result<sealed_body> open_row(bytes_view value, std::string_view what, bool may_be_packed) {
+  std::uint32_t crc = 0;
+  if (value.size() < sizeof crc)
+    return error{"state.damaged", std::string(what) + ": the row is too short"};
+  std::memcpy(&crc, value.data(), sizeof crc);
+  const auto body = value.subspan(sizeof crc);
+  const auto actual = crc32c(body);
+  if (crc != actual && !(may_be_packed && crc == ~actual))
+    return error{"state.damaged", std::string(what) + ": the row's checksum does not match"};
+  return sealed_body{body, crc != actual};
+}
+
+result<bytes> child_body(bytes_view value, std::string_view what) {
+  const auto row = open_row(value, what, true);
+  if (!row) return row.error();
+  if (!row->packed) return bytes(row->body.begin(), row->body.end());
+  if (auto plain = unpack_zeros(row->body)) return *std::move(plain);
+  return error{"state.damaged", std::string(what) + ": the row cannot be unpacked"};
+}
+
 /// False when a child row of the actor does not have its checksum.
 result<bool> children_whole(store_snapshot& state, std::string_view plant, std::string_view local) {
   auto cursor = state.scan(state_table::children);
@@ -83,7 +110,7 @@ result<bool> children_whole(store_snapshot& state, std::string_view plant, std::
   const auto prefix = actor_key(plant, local) + '\0';
   auto at = (*cursor)->seek(as_bytes_view(prefix));
   for (; at && *at && as_text((*cursor)->key()).starts_with(prefix); at = (*cursor)->next())
-    if (!checked_body((*cursor)->value(), local)) return false;
+    if (!check_child((*cursor)->value(), local)) return false;
   if (!at) return std::move(at).error();
   return true;
 }
@@ -161,14 +188,24 @@ void put_checked(write_batch& to, table_id table, std::string_view key, shared_b
 }
 
 result<bytes_view> checked_body(bytes_view value, std::string_view what) {
-  std::uint32_t crc = 0;
-  if (value.size() < sizeof crc)
-    return error{"state.damaged", std::string(what) + ": the row is too short"};
-  std::memcpy(&crc, value.data(), sizeof crc);
-  const auto body = value.subspan(sizeof crc);
-  if (crc32c(body) != crc)
-    return error{"state.damaged", std::string(what) + ": the row's checksum does not match"};
-  return body;
+  const auto row = open_row(value, what, false);
+  if (!row) return row.error();
+  return row->body;
+}
+
+void put_packed_child(write_batch& to, std::string_view key, shared_bytes body) {
+  thread_local bytes packed;
+  pack_zeros(*body, packed);
+  if (packed.size() >= body->size())
+    return put_checked(to, state_table::children, key, std::move(body));
+  const auto head = std::bit_cast<std::array<std::uint8_t, 4>>(~crc32c(packed));
+  packed.insert(packed.begin(), head.begin(), head.end());
+  to.put(state_table::children, as_bytes_view(key), packed);
+}
+
+result<void> check_child(bytes_view value, std::string_view what) {
+  const auto row = open_row(value, what, true);
+  return row ? result<void>() : row.error();
 }
 
 result<std::optional<bytes_view>> read_actor_row(store_snapshot& state, std::string_view plant,
@@ -210,9 +247,9 @@ result<std::optional<bytes>> read_child_row(store_snapshot& state, std::string_v
   auto value = state.get(state_table::children, as_bytes_view(child_key(plant, local, table, key)));
   if (!value) return std::move(value).error();
   if (!*value) return std::optional<bytes>();
-  auto body = checked_body(**value, local);
+  auto body = child_body(**value, local);
   if (!body) return std::move(body).error();
-  return std::optional<bytes>(bytes(body->begin(), body->end()));
+  return std::optional(*std::move(body));
 }
 
 result<std::vector<row_view>> read_child_rows(store_snapshot& state, std::string_view plant,
@@ -230,9 +267,9 @@ result<std::vector<row_view>> read_child_rows(store_snapshot& state, std::string
     const auto name = key.substr(prefix.size());
     if (!name.starts_with(key_prefix)) break;
     if (!after.empty() && name <= after) continue;
-    auto body = checked_body((*cursor)->value(), local);
+    auto body = child_body((*cursor)->value(), local);
     if (!body) return std::move(body).error();
-    out.push_back({std::string(name), bytes(body->begin(), body->end())});
+    out.push_back({std::string(name), *std::move(body)});
   }
   if (!at) return std::move(at).error();
   return out;

@@ -1,24 +1,26 @@
 // The tables of the state environment and the grammar of their keys and values.
 // Everything here is derivable from the journal: damaged, it is wiped and rebuilt.
 //
-//   plant   := name NUL                               every key begins with its plant
-//   actors       plant "kind/id"                      -> checked engine.ActorRow
-//   children     plant "kind/id" NUL table NUL key    -> checked row
-//   indexes      plant kind NUL field:u16 value NUL id -> (nothing)    value: at most 128 bytes,
-//   NUL as 0x01 window       plant index:u64                      -> sealed ids of that entry
-//   (window.hpp) timers       plant "kind/id" NUL name             -> sealed due outbox       plant
-//   number:u64                     -> sealed delivery (outbox_rows.cpp) streams      plant ... ->
-//   sealed (streams.cpp) asks         plant id:16                          -> sealed reply_to ask
-//   lane correlation origin exceptions   plant id                             -> sealed actor code
-//   index ordinal correlations plant name NUL index:u64 ordinal:u32 -> (nothing)     name: 16 raw
-//   bytes of a UUID after 'u', else 't' text plants       plant                                ->
-//   sealed cut: what the checkpoint contains behind       plant "kind/id"                      ->
-//   sealed needed:u64 last:u64: an actor whose row lacks records up to `last`, which the journal
-//   has from `needed` on
-//   installed    plant                                -> the head of the snapshot that the state
-//   began from last (snapshot_file.hpp)
+//   plant := name NUL                                    every key begins with its plant
+//   actors       "kind/id"                            -> checked engine.ActorRow
+//   children     "kind/id" NUL table NUL key          -> checked or packed row
+//   indexes      kind NUL field:u16 value NUL id      -> (nothing)
+//                value: at most 128 bytes, NUL as 0x01
+//   window       index:u64                            -> sealed ids of that entry (window.hpp)
+//   timers       "kind/id" NUL name                   -> sealed due
+//   outbox       number:u64                           -> sealed delivery (outbox_rows.cpp)
+//   streams      ...                                  -> sealed (streams.cpp)
+//   asks         id:16                          -> sealed reply_to ask lane correlation origin
+//   exceptions   id                                   -> sealed actor code index ordinal
+//   correlations see correlation_index.hpp
+//   plants       (nothing)                            -> sealed cut: what the checkpoint contains
+//   behind       "kind/id"                            -> sealed needed:u64 last:u64
+//                an actor whose row lacks records up to `last`; the journal has them from `needed`
+//   installed    (nothing)                            -> the head of the snapshot that the state
+//                                                        began from last (snapshot_file.hpp)
 //
-// Numbers in keys are big-endian. sealed: row.hpp. checked := crc32c:u32 bytes. Rows may be ahead
+// Numbers in keys are big-endian. sealed: row.hpp. checked := crc32c:u32 bytes.
+// packed := ~crc32c:u32 bytes, with the bytes as in zero_packing.hpp. Rows may be ahead
 // of the cut: actors, children and their indexes carry their stamp in the actor's row; of window,
 // outbox and correlations what lies above the cut is ignored and overwritten by the replay.
 #pragma once
@@ -80,6 +82,11 @@ inline constexpr std::size_t correlation_bytes_max =
 /// crc32c ++ body, and back. Error: state.damaged.
 void put_checked(write_batch& to, table_id table, std::string_view key, shared_bytes body);
 [[nodiscard]] result<bytes_view> checked_body(bytes_view value, std::string_view what);
+/// A child row as ~crc32c ++ pack_zeros(body), or checked if that is shorter. Needs
+/// feature::compression.
+void put_packed_child(write_batch& to, std::string_view key, shared_bytes body);
+/// Verifies a child row of either form. Error: state.damaged.
+[[nodiscard]] result<void> check_child(bytes_view value, std::string_view what);
 
 /// The stored ActorRow, nothing when there is none; the view lives as long as the snapshot. Error:
 /// state.damaged.
