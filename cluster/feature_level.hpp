@@ -52,7 +52,7 @@ inline constexpr std::array features{
     feature_note{feature::plant_data, "orders, lots, holds and inspections of any size"},
     feature_note{feature::access, "replicated API clients"},
     feature_note{feature::repair, "repair of damaged replicas, and backups with full history"},
-    feature_note{feature::compression, "compressed journal entries and child rows"},
+    feature_note{feature::compression, "compressed journal entries and state rows"},
 };
 
 struct program_levels {

@@ -35,7 +35,7 @@ void checkpointer::begin(timestamp now, std::function<void()> done_cb) {
     send_slice(false);
     return *cut_->slice;
   };
-  tables_.save(slice, *cut_->last);
+  tables_.save(slice, *cut_->last, port_->allows(feature::compression));
   auto& wanted = cut_->to_ask;
   for (const auto slot : actors_.take_dirty()) {
     auto& s = actors_[slot];
@@ -162,7 +162,7 @@ void checkpointer::advance_cut() {
   if (cut_->slices > 0) return;
   auto finished = std::move(cut_);
   checkpoint_ = finished->index;
-  tables_.saved(checkpoint_, finished->outbox_next);
+  tables_.saved(finished->outbox_next);
   overlay_.stored(checkpoint_);
   for (const auto slot : finished->slots) {
     actors_[slot].storing = false;

@@ -138,24 +138,10 @@ result<std::vector<journal_index>> plant_host::history(std::string_view local,
 
 result<std::vector<journal_index>> plant_host::correlated_entries(
     std::string_view correlation) const {
-  const auto name = correlation_name(correlation);
-  const auto prefix = plant_prefix(options_.plant) + name;
   auto snapshot = state_->snapshot();
   if (!snapshot) return std::move(snapshot).error();
-  auto cursor = (*snapshot)->scan(state_table::correlations);
-  if (!cursor) return std::move(cursor).error();
-  std::set<journal_index> where;
-  auto at = (*cursor)->seek(as_bytes_view(prefix));
-  for (; at && *at && where.size() < hops_entries_max; at = (*cursor)->next()) {
-    const auto key = as_text((*cursor)->key());
-    if (!key.starts_with(prefix) || key.size() != prefix.size() + 12) break;
-    if (const auto index = key_number(key.substr(prefix.size())); index <= tables_.applied())
-      where.insert(index);
-  }
-  if (!at) return std::move(at).error();
-  for (const auto& c : tables_.correlations())
-    if (c.name == name && where.size() < hops_entries_max) where.insert(c.index);
-  return std::vector<journal_index>(where.begin(), where.end());
+  return tables_.correlations().find(**snapshot, options_.plant, correlation, tables_.applied(),
+                                     hops_entries_max);
 }
 
 result<std::vector<hop>> plant_host::transaction(std::string_view correlation) const {

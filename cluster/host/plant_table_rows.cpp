@@ -42,7 +42,8 @@ bytes exception_row(const OpenException& e) {
 
 }  // namespace
 
-void plant_tables::save(const std::function<write_batch&()>& slice, write_batch& last) {
+void plant_tables::save(const std::function<write_batch&()>& slice, write_batch& last,
+                        bool compact) {
   const auto plant = plant_prefix(options_.plant);
   const auto numbered = [&](std::uint64_t n) {
     auto key = plant;
@@ -63,12 +64,7 @@ void plant_tables::save(const std::function<write_batch&()>& slice, write_batch&
     const bool ahead = number >= outbox_stored_ && !row.empty();
     put(ahead ? slice() : last, state_table::outbox, numbered(number), row);
   }
-  for (const auto& c : correlations_) {
-    auto key = plant + c.name;
-    append_key(key, c.index);
-    append_key32(key, c.ordinal);
-    slice().put(state_table::correlations, as_bytes_view(key), bytes_view());
-  }
+  correlations_.save(options_.plant, compact, slice);
   for (const auto& [key, row] : timers_.take_dirty())
     put(last, state_table::timers, plant + key, row);
   for (const auto& [key, row] : streams_.take_dirty())
@@ -217,10 +213,10 @@ result<void> plant_tables::load(store_snapshot& from) {
   return loaded;
 }
 
-void plant_tables::saved(journal_index index, std::uint64_t outbox_next) {
+void plant_tables::saved(std::uint64_t outbox_next) {
   outbox_stored_ = outbox_next;
   outbox_.rows_written(outbox_stored_);
-  std::erase_if(correlations_, [&](const correlated& c) { return c.index <= index; });
+  correlations_.saved();
 }
 
 }  // namespace millrace

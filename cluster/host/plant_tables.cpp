@@ -48,8 +48,7 @@ void plant_tables::end_entry(const log_entry& e) {
 
 void plant_tables::apply(const engine::Record& r, const position& at) {
   if (r.correlation() != nullptr)
-    correlations_.push_back(
-        {correlation_name(correlation_id_of(text(r.correlation()))), at.index, at.ordinal});
+    correlations_.add(correlation_id_of(text(r.correlation())), at.index);
   if (r.consumed() != nullptr)
     apply_consumed(r, at);
   else if (r.source() == engine::Source::host)

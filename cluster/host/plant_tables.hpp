@@ -13,6 +13,7 @@
 #include "cluster/journal/entry.hpp"
 #include "cluster/journal/generations.hpp"
 #include "cluster/journal/journal_size.hpp"
+#include "cluster/state/correlation_index.hpp"
 #include "cluster/state/state_tables.hpp"
 #include "cluster/state/timers.hpp"
 
@@ -49,11 +50,6 @@ class plant_tables {
     journal_index index = 0;
     std::uint32_t ordinal = 0;
   };
-  struct correlated {
-    std::string name;  // correlation_name
-    journal_index index = 0;
-    std::uint32_t ordinal = 0;
-  };
 
   /// All references outlive the tables.
   plant_tables(const host_options& options, store& state, journal_reader& journal,
@@ -67,10 +63,10 @@ class plant_tables {
   /// Loads the last checkpoint. Error: state.damaged.
   [[nodiscard]] result<void> load(store_snapshot& from);
   /// Writes the changes since the last call. Rows that may be stored ahead of the checkpoint go to
-  /// `slice()`, the others to its `last` transaction.
-  void save(const std::function<write_batch&()>& slice, write_batch& last);
-  /// The checkpoint at `index`, with the deliveries below `outbox_next`, is on disk.
-  void saved(journal_index index, std::uint64_t outbox_next);
+  /// `slice()`, the others to its `last` transaction. `compact` needs feature::compression.
+  void save(const std::function<write_batch&()>& slice, write_batch& last, bool compact);
+  /// The checkpoint, with the deliveries below `outbox_next`, is on disk.
+  void saved(std::uint64_t outbox_next);
 
   // The leader keeps its volatile progress (sent, fired, attempted) in these tables too.
   [[nodiscard]] timer_table& timers() { return timers_; }
@@ -87,8 +83,7 @@ class plant_tables {
   [[nodiscard]] const stream_table& streams() const { return streams_; }
   [[nodiscard]] const outbox& deliveries() const { return outbox_; }
   [[nodiscard]] const auto& exceptions() const { return exceptions_; }
-  /// Only those newer than the checkpoint.
-  [[nodiscard]] const std::vector<correlated>& correlations() const { return correlations_; }
+  [[nodiscard]] const correlation_index& correlations() const { return correlations_; }
   [[nodiscard]] const generations& founded() const { return generations_; }
   [[nodiscard]] journal_index applied() const { return applied_; }
   [[nodiscard]] timestamp stamp() const { return stamp_; }
@@ -150,6 +145,7 @@ class plant_tables {
   timer_table timers_;
   stream_table streams_;
   outbox outbox_;
+  correlation_index correlations_;
   std::map<hash128, ask> asks_;
   std::map<std::string, open_exception, std::less<>> exceptions_;
   set_hash open_hash_;  // of asks_ and exceptions_
@@ -162,7 +158,6 @@ class plant_tables {
   journal_size journal_size_;
 
   // Changes since the last checkpoint.
-  std::vector<correlated> correlations_;
   std::set<hash128> dirty_asks_;
   std::set<std::string, std::less<>> dirty_exceptions_;
   std::uint64_t outbox_stored_ = 0;   // deliveries below have rows
