@@ -60,6 +60,10 @@ void plant_tables::save(const std::function<write_batch&()>& slice, write_batch&
     last.erase_range(state_table::window, as_bytes_view(plant), as_bytes_view(numbered(first)));
     window_erased_ = first;
   }
+  // A checkpoint that a crash interrupted may have left rows of deliveries that have ended since.
+  if (outbox_.next_number() > std::max<std::uint64_t>(outbox_stored_, 1))
+    slice().erase_range(state_table::outbox, as_bytes_view(numbered(outbox_stored_)),
+                        as_bytes_view(numbered(UINT64_MAX)));
   for (const auto& [number, row] : outbox_.take_dirty()) {
     const bool ahead = number >= outbox_stored_ && !row.empty();
     put(ahead ? slice() : last, state_table::outbox, numbered(number), row);

@@ -147,7 +147,10 @@ void outbox::remove(endpoint& e, std::uint64_t number) {
   }
   e.items.erase(it);
   --size_;
-  dirty_.insert(number);
+  if (number >= unsaved_from_)
+    dirty_.erase(number);
+  else
+    dirty_.insert(number);
   if (next == 0) return;
   auto& front = e.items.find(next)->second;
   if (front.state == phase::waiting && front.next_attempt == timestamp())

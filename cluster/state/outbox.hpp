@@ -168,7 +168,8 @@ class outbox {
   void name_by(const generations& all) { generations_ = all; }
 
   // ---- rows ----
-  /// (number, row); an empty row = erase. Clears what is dirty.
+  /// (number, row); an empty row = erase. Clears what is dirty. A delivery that was filed and has
+  /// ended since the last call is left out.
   [[nodiscard]] std::vector<std::pair<std::uint64_t, bytes>> take_dirty();
   /// The rows of all deliveries below `below` are in the state environment: their bodies may leave
   /// memory.
@@ -178,7 +179,7 @@ class outbox {
   /// Brings a delivery's body into memory, before it ends or is edited; false when there is none
   /// such.
   bool bring_back(std::uint64_t number, const fetch& load);
-  void set_next(std::uint64_t next) { next_ = next; }
+  void set_next(std::uint64_t next) { unsaved_from_ = next_ = next; }
   [[nodiscard]] std::uint64_t hash() const;
 
  private:
@@ -262,6 +263,7 @@ class outbox {
   random random_;
   timestamp took_over_;  // the first poll since restart()
   std::uint64_t next_ = 1;
+  std::uint64_t unsaved_from_ = 1;  // deliveries from this number on have no row yet
   std::size_t size_ = 0;
   std::map<System, endpoint> endpoints_;
   std::vector<key_queue> queues_;

@@ -162,6 +162,7 @@ std::vector<std::pair<std::uint64_t, bytes>> outbox::take_dirty() {
                             origin_of(number, *p.what), entry_of(retries_, number)));
   }
   dirty_.clear();
+  unsaved_from_ = next_;
   return out;
 }
 
@@ -196,7 +197,7 @@ result<void> outbox::load(std::uint64_t number, bytes_view row) {
   if (resident_bytes_ + weight(parsed->what) <= limits_.resident_bytes_max)
     keep(i, std::make_shared<const filing>(std::move(parsed->what)));
   enqueue(number, system, key, std::move(i));
-  next_ = std::max(next_, number + 1);
+  set_next(std::max(next_, number + 1));
   return {};
 }
 
