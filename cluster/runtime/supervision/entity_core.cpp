@@ -9,7 +9,10 @@
 namespace millrace {
 
 void entity_core::take(entity_mail& mail) {
+  ++taken_;
   if (passivated_) return;
+  if (mail.deferred.index != 0 && cell_->in_flight())
+    cell_->committed(mail.deferred.index, mail.deferred.ordinal);
   switch (mail.what) {
     case entity_order::offer:
       return propose(cell_->offer(std::move(std::get<std::vector<stimulus>>(mail.load)), mail.now));
@@ -85,7 +88,12 @@ void entity_core::serve_readers() {
     for (const auto& reader : *waiting) reader(*cell_);
 }
 
-void entity_core::propose(proposal p) {
+void entity_core::report(entity_report::body&& what) {
+  const bool waiting = cell_->stashed() > 0 || image_wanted_ || visits_;
+  reports_.push_back({slot_, epoch_, std::move(what), waiting ? 0 : taken_});
+}
+
+void entity_core::propose(proposal&& p) {
   for (const auto& v : p.verdicts)
     if (v.code == std::string_view("kind.fault"))
       report(entity_report::faulted{std::string(local()), v.detail,

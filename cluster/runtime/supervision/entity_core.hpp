@@ -31,6 +31,12 @@ struct evolve_load {
   std::vector<std::uint32_t> ordinals;  // ascending
 };
 
+/// Where the records of a proposal were committed. Index 0 = nowhere.
+struct commit_position {
+  journal_index index = 0;
+  std::uint32_t ordinal = 0;
+};
+
 struct entity_mail {
   entity_order what = entity_order::offer;
   std::uint32_t ordinal = 0;  // committed
@@ -39,6 +45,7 @@ struct entity_mail {
   std::variant<std::monostate, std::vector<stimulus>, evolve_load, std::unique_ptr<cell>,
                std::function<void(cell&)>>
       load = {};
+  commit_position deferred = {};  // a `committed` that precedes this message
 };
 
 /// An entity's response to its supervisor.
@@ -64,6 +71,7 @@ struct entity_report {
   slot_number slot;
   std::uint64_t epoch;
   body what;
+  std::uint64_t idle_after = 0;  // messages taken so far; 0 if anything waits for a commit
 };
 
 class entity_core {
@@ -81,18 +89,19 @@ class entity_core {
 
  private:
   [[nodiscard]] bool readable() const { return !cell_->in_flight() && !cell_->spoilt(); }
-  void report(entity_report::body what) { reports_.push_back({slot_, epoch_, std::move(what)}); }
+  void report(entity_report::body&& what);
   void evolve(entity_mail& mail);
   void replace(entity_mail& mail);
   void visit(std::function<void(cell&)> reader);
   void serve_readers();
-  void propose(proposal p);
+  void propose(proposal&& p);
 
   std::vector<entity_report>& reports_;
   std::unique_ptr<cell> cell_;
   std::unique_ptr<std::vector<std::function<void(cell&)>>> visits_;  // wait for the commit
   std::unique_ptr<std::vector<entity_mail>> evolves_;                // wait for the next cell
   std::uint64_t epoch_;
+  std::uint64_t taken_ = 0;  // messages
   slot_number slot_;
   bool image_wanted_ = false;
   bool passivated_ = false;

@@ -75,6 +75,17 @@ entity_supervisor::child& entity_supervisor::at(slot_number slot) {
   return children_[slot];
 }
 
+void entity_supervisor::send(slot_number slot, entity_mail&& mail) {
+  auto& c = at(slot);
+  if (std::exchange(c.idle, false) && mail.what == entity_order::committed) {
+    c.deferred = {mail.index, mail.ordinal};
+    return;
+  }
+  ++c.sent;
+  mail.deferred = std::exchange(c.deferred, {});
+  runtime_.tell(slot, std::move(mail));
+}
+
 void entity_supervisor::stop(slot_number slot) {
   if (std::exchange(at(slot).epoch, 0) != 0) runtime_.stop(slot);
 }
@@ -106,7 +117,7 @@ void entity_supervisor::tell(slot_number slot, entity_mail&& mail) {
     c.image_held = !ready;  // the image has to include the held records
     if (!ready) return;
   }
-  if (c.epoch != 0) runtime_.tell(slot, std::move(mail));
+  if (c.epoch != 0) send(slot, std::move(mail));
 }
 
 void entity_supervisor::visit(slot_number slot, std::function<void(cell&)> reader) {
@@ -137,8 +148,8 @@ void entity_supervisor::publish(const cell& loaded) {
 void entity_supervisor::send_held(slot_number slot) {
   auto& c = at(slot);
   if (const auto held = std::move(c.held))
-    for (auto& mail : *held) runtime_.tell(slot, std::move(mail));
-  if (std::exchange(c.image_held, false)) runtime_.tell(slot, {entity_order::image});
+    for (auto& mail : *held) send(slot, std::move(mail));
+  if (std::exchange(c.image_held, false)) send(slot, {entity_order::image});
 }
 
 void entity_supervisor::on_loaded(slot_number slot, std::uint64_t ticket,
@@ -156,11 +167,14 @@ void entity_supervisor::on_loaded(slot_number slot, std::uint64_t ticket,
   c.rebuilt = (*loaded)->dirty();
   publish(**loaded);
   if (c.epoch != 0) {
-    runtime_.tell(slot, {entity_order::replace, 0, 0, host.decision_time(now), std::move(*loaded)});
+    send(slot, {entity_order::replace, 0, 0, host.decision_time(now), std::move(*loaded)});
     return send_held(slot);
   }
   runtime_.spawn(slot, ticket, std::move(*loaded));
   c.epoch = ticket;
+  c.sent = 0;
+  c.deferred = {};
+  c.idle = false;
   // The loaded cell already contains the records that the previous entity did not answer for.
   const auto held = c.held ? static_cast<std::uint32_t>(c.held->size()) : 0;
   const auto unanswered = std::exchange(c.evolving, held) - held;
@@ -174,6 +188,7 @@ void entity_supervisor::on_report(entity_report&& report) {
   const auto slot = report.slot;
   auto& c = at(slot);
   if (c.epoch != report.epoch) return;
+  c.idle = report.idle_after == c.sent && c.deferred.index == 0;
   auto& host = plant_.core();
   auto* what = &report.what;
   if (auto* proposed = std::get_if<proposal>(what)) {

@@ -79,6 +79,7 @@ class entity_supervisor {
   /// As host_port::activate.
   void activate(slot_number slot, const std::string& local, journal_index upto, bool reload);
   /// `evolve` and `image` outlast a restart; other messages are dropped if there is no entity.
+  /// A `committed` that nothing waits for goes with the next message, which halves the messages.
   void tell(slot_number slot, entity_mail&& mail);
   [[nodiscard]] bool alive(slot_number slot) const {
     return slot < children_.size() && children_[slot].epoch != 0;
@@ -100,12 +101,16 @@ class entity_supervisor {
     std::uint64_t epoch = 0;     // of the entity, 0 = none
     std::uint64_t loading = 0;   // ticket of the load under way, 0 = none
     std::uint32_t evolving = 0;  // unanswered evolve messages
+    std::uint64_t sent = 0;      // messages to the entity
+    commit_position deferred;
+    bool idle = false;  // it has taken all messages, and none of them waits for a commit
     bool imaging = false;
     bool image_held = false;                         // until the load ends
     bool rebuilt = false;                            // the last loaded cell is newer than its rows
     std::unique_ptr<std::vector<entity_mail>> held;  // evolve messages, until the load ends
   };
   [[nodiscard]] child& at(slot_number slot);
+  void send(slot_number slot, entity_mail&& mail);
   void stop(slot_number slot);
   void publish(const cell& loaded);
   void send_held(slot_number slot);
