@@ -32,10 +32,10 @@ typename Table::NativeTableType unpacked(const actor_view& view) {
 }  // namespace
 
 void staged_sink::attempt_delivery(attempt a, done_attempt cb) {
-  {
-    const std::lock_guard lock(mutex_);
-    if (ordinary_.contains(a.plant)) return real_.attempt_delivery(std::move(a), std::move(cb));
-  }
+  std::unique_lock lock(mutex_);
+  const bool ordinary = ordinary_.contains(a.plant);
+  lock.unlock();
+  if (ordinary) return real_.attempt_delivery(std::move(a), std::move(cb));
   auto* engine = engine_.load();
   if (engine == nullptr) return cb(put_off("the node is starting"));
   address site{a.plant, "plant", a.plant};

@@ -55,15 +55,17 @@ class curl_rest_adapter final : public rest_adapter {
   ~curl_rest_adapter() override { stop(); }
 
   void attempt_delivery(attempt a, std::function<void(attempt_result)> cb) override {
-    {
-      const std::lock_guard lock(mutex_);
-      if (!stopping_) {
-        arrived_.push_back({std::move(a), std::move(cb), clock::now()});
-        if (arrived_.size() == 1) loop_.wake();
-        return;
-      }
+    const auto* at = find(a.plant, a.system);
+    const bool batched = at != nullptr && at->settings.batch > 1 && a.lane != Lane::hold;
+    std::unique_lock lock(mutex_);
+    if (stopping_) {
+      lock.unlock();
+      return cb(to_try_again("the node is stopping"));
     }
-    cb(to_try_again("the node is stopping"));
+    arrived_.push_back({std::move(a), std::move(cb), clock::now()});
+    const bool wakes = !(batched && gathering_) && !std::exchange(woken_, true);
+    lock.unlock();
+    if (wakes) loop_.wake();
   }
 
   bool bound(std::string_view plant, System system) const override {
@@ -156,12 +158,18 @@ class curl_rest_adapter final : public rest_adapter {
         fresh.swap(arrived_);
         completed.swap(completions_);
         stopping = stopping_;
+        woken_ = false;
       }
       for (const auto& then : completed) then();
       for (auto& a : fresh) take(std::move(a));
       if (stopping) return end_all();
       auto wait = wait_max;
       for (auto& h : hosts_) wait = std::min(wait, begin_some(h));
+      {
+        const std::lock_guard lock(mutex_);
+        gathering_ = wait <= options_.batch_quiet;
+        if (!gathering_ && !arrived_.empty()) wait = {};
+      }
       loop_.turn(wait);
     }
   }
@@ -332,11 +340,13 @@ class curl_rest_adapter final : public rest_adapter {
   const schema_model& model_;
   const std::vector<checked_endpoint> endpoints_;
   rest_options options_;
-  mutable std::mutex mutex_;  // guards the next four
+  mutable std::mutex mutex_;  // guards the next six
   std::vector<std::function<void()>> completions_;
   std::map<std::string, std::string> time_zones_;
   std::deque<outgoing> arrived_;
   bool stopping_ = false;
+  bool woken_ = false;       // since the thread last took what had arrived
+  bool gathering_ = false;   // the thread is filling a batch and will look again within batch_quiet
   std::vector<host> hosts_;  // by endpoint::host; the thread's own, as is what follows
   std::unordered_map<const checked_endpoint*, batch_size> together_;
   std::unordered_map<CURL*, running_transfer> under_way_;
