@@ -18,9 +18,8 @@ using flatbuffers::Table;
 
 constexpr std::string_view hex_digits = "0123456789abcdef";
 
-/// Goes over whole words in which nothing is to be escaped: no quote, backslash or control
-/// character.
-std::size_t plain_words(std::string_view text, std::size_t at) {
+/// The position of the next quote, backslash or control character; the size if there is none.
+std::size_t next_escape(std::string_view text, std::size_t at) {
   constexpr std::uint64_t ones = 0x0101010101010101, tops = ones * 0x80;
   const auto zero_in = [](std::uint64_t word) { return (word - ones) & ~word & tops; };
   for (; at + 8 <= text.size(); at += 8) {
@@ -29,6 +28,9 @@ std::size_t plain_words(std::string_view text, std::size_t at) {
     const auto control = (word - ones * 0x20) & ~word & tops;
     if ((control | zero_in(word ^ ones * '"') | zero_in(word ^ ones * '\\')) != 0) break;
   }
+  for (; at < text.size(); ++at)
+    if (const auto c = static_cast<unsigned char>(text[at]); c < 0x20 || c == '"' || c == '\\')
+      break;
   return at;
 }
 
@@ -198,8 +200,9 @@ void append_table(const table_plan& plan, const Table& table, std::string& out) 
     if (!is_written(field, table)) continue;
     const auto begin = out.size();
     if (!is_first) out += ',';
-    append_json_string(field.name, out);
-    out += ':';
+    out += '"';
+    out += field.name;  // an identifier
+    out += "\":";
     if (field.is_vector) {
       append_vector(field, table, out);
     } else if (field.shape == value_shape::choice) {
@@ -263,9 +266,8 @@ std::optional<std::string> field_text(const table_model& type, bytes_view table,
 void append_json_string(std::string_view text, std::string& out) {
   out += '"';
   std::size_t begin = 0;
-  for (auto i = plain_words(text, 0); i < text.size(); i = plain_words(text, i + 1)) {
+  for (auto i = next_escape(text, 0); i < text.size(); i = next_escape(text, i + 1)) {
     const auto c = static_cast<unsigned char>(text[i]);
-    if (c >= 0x20 && c != '"' && c != '\\') continue;
     out.append(text.data() + begin, i - begin);
     begin = i + 1;
     switch (c) {

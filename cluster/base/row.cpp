@@ -2,6 +2,8 @@
 // The checksum is CRC32C, as in the journal.
 #include "cluster/base/row.hpp"
 
+#include <endian.h>
+
 #include "cluster/base/crc32c.hpp"
 
 namespace millrace {
@@ -36,7 +38,8 @@ bytes_view row_reader::blob() {
 }
 
 void append_key(std::string& key, std::uint64_t v) {
-  for (int shift = 56; shift >= 0; shift -= 8) key.push_back(static_cast<char>(v >> shift));
+  const auto big_endian = htobe64(v);
+  key.append(reinterpret_cast<const char*>(&big_endian), sizeof big_endian);
 }
 
 void append_key32(std::string& key, std::uint32_t v) {

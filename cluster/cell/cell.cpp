@@ -65,7 +65,8 @@ std::string overlay_key(std::string_view table, std::string_view key) {
   std::string out;
   out.reserve(table.size() + 1 + key.size());
   out.append(table).push_back('\0');
-  return out.append(key);
+  out.append(key);
+  return out;
 }
 
 cell::cell(const kind& k, std::string_view id, environment& env)

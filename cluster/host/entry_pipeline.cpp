@@ -16,6 +16,7 @@ void entry_pipeline::add(slot_number slot, proposal&& p, bool urgent) {
   part out;
   out.slot = slot;
   out.count = static_cast<std::uint32_t>(p.records.size());
+  for (const auto& record : p.records) out.size += padded(record.size());
   out.urgent = urgent;
   out.what = std::move(p);
   auto at = ready_.end();
@@ -27,6 +28,15 @@ void entry_pipeline::add(slot_number slot, proposal&& p, bool urgent) {
 void entry_pipeline::retry_record(part&& p, timestamp now) {
   blocked_until_ = now.plus_ms(refused_record_delay_ms);
   add_record(std::move(p));
+}
+
+void entry_pipeline::reserve(flight& f) {
+  auto size = builder_.size_bytes();
+  auto parts = f.parts.size();
+  for (auto p = ready_.begin(); p != ready_.end() && size < options_.entry_bytes_aim; ++p, ++parts)
+    size += p->size;
+  builder_.reserve(size);
+  f.parts.reserve(parts);
 }
 
 shared_bytes entry_pipeline::next_entry(timestamp now, timestamp applied_stamp,
@@ -49,12 +59,12 @@ shared_bytes entry_pipeline::next_entry(timestamp now, timestamp applied_stamp,
     f.parts.push_back(std::move(own));
     host_records_.pop_front();
   }
+  reserve(f);
   while (!ready_.empty() && builder_.size_bytes() < options_.entry_bytes_aim) {
     auto& p = ready_.front();
-    std::size_t size = 0;
-    for (const auto& record : p.what.records) size += padded(record.size());
     const auto room = builder_.empty() ? entry_bytes_max : shared_entry_bytes_max;
-    if (builder_.size_bytes() + size > room || builder_.count() + p.count > records_of_entry_max) {
+    if (builder_.size_bytes() + p.size > room ||
+        builder_.count() + p.count > records_of_entry_max) {
       if (!builder_.empty()) break;
       oversized.push_back(std::move(p));
       ready_.pop_front();

@@ -18,6 +18,7 @@ class entry_pipeline {
   struct part {  // of an entry: one proposal, or one record of the host's own
     slot_number slot = no_slot;
     std::uint32_t first = 0, count = 0;  // ordinals
+    std::size_t size = 0;                // of the proposal's records in an entry
     bool urgent = false;                 // goes before what waits for the next entry
     proposal what;
     bytes record;
@@ -66,6 +67,8 @@ class entry_pipeline {
   }
 
  private:
+  void reserve(flight& f);
+
   const host_options& options_;
   std::deque<part> ready_;         // proposals for the next entries
   std::deque<part> host_records_;  // records of the host's own, likewise

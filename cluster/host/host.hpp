@@ -268,7 +268,7 @@ class plant_host : private plant_tables::listener {
   void dispatch(timestamp now);
   void dispatch_message(std::string_view source_plant, std::uint32_t generation, Lane lane,
                         const numbered_message& m);
-  void give(slot_number slot, waiter::kind what, stimulus s, std::uint64_t arrival = 0);
+  void give(slot_number slot, waiter::kind what, stimulus&& s, std::uint64_t arrival = 0);
   void retry_deferred(timestamp now);
   [[nodiscard]] bool must_wait(const waiter& w) const;
   [[nodiscard]] bool overtakes(const proposal& p);

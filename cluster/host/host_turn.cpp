@@ -126,7 +126,7 @@ void plant_host::retry_deferred(timestamp now) {
   }
 }
 
-void plant_host::give(slot_number slot, waiter::kind what, stimulus s, std::uint64_t arrival) {
+void plant_host::give(slot_number slot, waiter::kind what, stimulus&& s, std::uint64_t arrival) {
   waiter w;
   w.arrival = arrival != 0 ? arrival : deferred_.next_arrival();
   w.what = what;

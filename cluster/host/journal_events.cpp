@@ -15,7 +15,7 @@ namespace millrace {
 
 namespace {
 
-constexpr std::size_t read_bytes = 512 * 1024;            // of one read of the journal
+constexpr std::size_t read_bytes = 64 * 1024;  // of one read; a full page wastes the rest of it
 constexpr std::size_t page_bytes_max = 16 * 1024 * 1024;  // looked through for one page of events
 
 std::string json_object(
@@ -97,7 +97,7 @@ class pager {
     page_.next_index = entry_.index;
     page_.next_ordinal = ordinal_;
     if (!wanted) return true;
-    event_view v;
+    auto& v = page_.events.emplace_back();
     v.type = type;
     v.index = entry_.index;
     v.ordinal = ordinal_;
@@ -108,7 +108,6 @@ class pager {
     v.principal = text(r.principal());
     v.on_behalf_of = text(r.on_behalf_of());
     make(v);
-    page_.events.push_back(std::move(v));
     return true;
   }
 
@@ -130,9 +129,8 @@ void set_json(event_view& v, std::string id, const std::string& json) {
   v.body.assign(json.begin(), json.end());
 }
 
-bool own_events(pager& to, const kind_registry& kinds, std::string_view plant,
-                const engine::Record& r, timestamp stamp) {
-  const auto* k = kinds.find(split_local(text(r.actor())).first);
+bool own_events(pager& to, const kind* k, std::string_view plant, const engine::Record& r,
+                timestamp stamp) {
   if (const auto* p = r.parked()) {
     const auto* command = k != nullptr ? k->model().command(p->command()) : nullptr;
     if (!to.next(r, stamp, "platform.exception.raised.v1", [&](event_view& v) {
@@ -226,7 +224,7 @@ bool append_events(const kind_registry& kinds, std::string_view plant, const log
                 }))
           return false;
       }
-      if (!own_events(to, kinds, plant, *r, view.stamp())) return false;
+      if (!own_events(to, k, plant, *r, view.stamp())) return false;
     }
   }
   if (page.next_index < e.index) {
@@ -243,6 +241,7 @@ result<event_page> read_events(const kind_registry& kinds, std::string_view plan
   const auto limit = std::clamp<std::uint32_t>(q.limit, 1, 1000);
   page.next_index = q.index;
   page.next_ordinal = q.ordinal;
+  if (q.index < applied) page.events.reserve(limit);
   std::size_t looked_at = 0;
   std::size_t kept = 0;
   for (auto at = std::max<journal_index>(q.index, 1);

@@ -56,10 +56,11 @@ bool entry_builder::fits(std::size_t record_bytes) const {
 void entry_builder::add(bytes_view record) {
   check(buffer_->size() + record_head_bytes + padded(record.size()) <= entry_bytes_max);
   const std::size_t at = buffer_->size();
-  buffer_->resize(at + record_head_bytes + padded(record.size()));
   const auto length = static_cast<std::uint32_t>(record.size());
+  buffer_->resize(at + record_head_bytes);
   std::memcpy(buffer_->data() + at, &length, 4);
-  std::memcpy(buffer_->data() + at + record_head_bytes, record.data(), record.size());
+  buffer_->insert(buffer_->end(), record.begin(), record.end());
+  buffer_->resize(padded(buffer_->size()));
   ++count_;
 }
 

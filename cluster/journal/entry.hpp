@@ -33,6 +33,8 @@ class entry_builder {
   entry_builder();
   /// True when a record of that many bytes still fits into shared_entry_bytes_max.
   [[nodiscard]] bool fits(std::size_t record_bytes) const;
+  /// Makes room for an entry of that size, so that it is not copied as it grows.
+  void reserve(std::size_t entry_bytes) { buffer_->reserve(entry_bytes); }
   /// Appends a finished FlatBuffer of engine::Record; it must fit into entry_bytes_max.
   void add(bytes_view record);
   [[nodiscard]] std::uint32_t count() const { return count_; }

@@ -21,7 +21,20 @@ namespace {
 constexpr std::size_t scan_bytes = 4 * 1024 * 1024;
 
 void append_value(std::string& key, std::string_view value, std::size_t bytes_max) {
-  for (const char c : value.substr(0, bytes_max)) key.push_back(c == '\0' ? '\1' : c);
+  const auto start = static_cast<std::ptrdiff_t>(key.size());
+  key.append(value.substr(0, bytes_max));
+  std::replace(key.begin() + start, key.end(), '\0', '\1');
+}
+
+/// With NUL between the parts.
+std::string joined(std::initializer_list<std::string_view> parts) {
+  std::size_t size = parts.size();
+  for (const auto part : parts) size += part.size();
+  std::string out;
+  out.reserve(size);
+  for (const auto part : parts) out.append(part).push_back('\0');
+  out.pop_back();
+  return out;
 }
 
 /// The actor's records in one entry, newest first; answers the smallest `previous` among them.
@@ -150,26 +163,25 @@ std::string plant_prefix(std::string_view plant) {
 }
 
 std::string actor_key(std::string_view plant, std::string_view local) {
-  return plant_prefix(plant).append(local);
+  return joined({plant, local});
 }
 
 std::string child_key(std::string_view plant, std::string_view local, std::string_view table,
                       std::string_view key) {
-  auto out = actor_key(plant, local);
-  out.push_back('\0');
-  out.append(table).push_back('\0');
-  return out.append(key);
+  return joined({plant, local, table, key});
 }
 
 std::string index_key(std::string_view kind, std::uint16_t field, std::string_view value,
                       std::string_view id) {
-  std::string key(kind);
-  key.push_back('\0');
+  std::string key;
+  key.reserve(kind.size() + value.size() + id.size() + 4);
+  key.append(kind).push_back('\0');
   key.push_back(static_cast<char>(field >> 8));
   key.push_back(static_cast<char>(field));
   append_value(key, value, index_value_bytes_max);
   key.push_back('\0');
-  return key.append(id);
+  key.append(id);
+  return key;
 }
 
 std::string correlation_name(std::string_view correlation) {

@@ -128,6 +128,7 @@ result<std::string> envelope_of(const schema_model& model, const attempt& a) {
   if (!verify_table(model, *type, *a.body))
     return error{"mapping.unknown_type", "the body of " + type->wire_name + " is damaged"};
   std::string data;
+  data.reserve(2 * a.body->size());
   table_to_json(model, *type, *a.body, data);
   json_text out;
   out.open('{').pair("id", a.id).pair("type", type->wire_name).pair("plant", a.plant);
@@ -137,7 +138,8 @@ result<std::string> envelope_of(const schema_model& model, const attempt& a) {
 }
 
 std::string short_hash(std::string_view text, std::size_t bytes_wanted) {
-  return sha256_hex(text).substr(0, 2 * bytes_wanted);
+  const auto digest = sha256(text);
+  return to_hex(std::span(digest).first(std::min(bytes_wanted, digest.size())));
 }
 
 result<mapped_request> request_of(const schema_model& model, const attempt& a, const mapping& map) {
