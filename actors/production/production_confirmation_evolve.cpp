@@ -86,6 +86,24 @@ void reopen(pc::StateT& state, evolution& evo, std::uint64_t number) {
   state.open.pop_back();
 }
 
+void count_attempt(pc::TransactionT& t) {
+  t.status = PostingStatus::sent;
+  ++t.attempts;
+}
+
+/// Such a transaction is sent by the decision that accepts it, so accept() writes its row as sent.
+bool is_sent_at_once(const pc::TransactionT& t) {
+  return t.status == PostingStatus::accepted && !t.after_final;
+}
+
+result<void> mark_sent(pc::StateT& state, std::uint64_t number, evolution& evo) {
+  auto* newest = state.open.empty() ? nullptr : &state.open.back();
+  if (newest == nullptr || newest->number != number || !is_sent_at_once(*newest))
+    return change(state, evo, number, count_attempt);
+  count_attempt(*newest);
+  return {};
+}
+
 result<void> accept(pc::StateT& state, const pc::PostingAcceptedT& e, evolution& evo) {
   if (!e.posting) return error{"kind.fault", "PostingAccepted without a posting"};
   pc::TransactionT t;
@@ -104,7 +122,9 @@ result<void> accept(pc::StateT& state, const pc::PostingAcceptedT& e, evolution&
   }
   state.last_number = e.number;
   if (!e.posting->erp_id.empty()) state.erp_id = e.posting->erp_id;
+  const bool listed = state.unlisted == 0 && (!e.indexed || state.open.size() < listed_max);
   auto row = t;
+  if (listed && is_sent_at_once(t)) count_attempt(row);
   row.posting = std::make_unique<pc::PostingT>(*e.posting);
   evo.put_row(table, std::to_string(e.number), row);
   if (e.indexed) {
@@ -112,7 +132,7 @@ result<void> accept(pc::StateT& state, const pc::PostingAcceptedT& e, evolution&
     latest.number = e.number;
     evo.put_row("reports", posting_report_key(t.kind, t.report), latest);
   }
-  if (state.unlisted == 0 && (!e.indexed || state.open.size() < listed_max))
+  if (listed)
     state.open.push_back(std::move(t));
   else if (state.unlisted++ == 0)
     state.unlisted_from = e.number;
@@ -144,10 +164,7 @@ result<void> take(pc::StateT& state, const pc::EventUnion& event, evolution& evo
     case Event::PostingAccepted:
       return accept(state, *event.AsPostingAccepted(), evo);
     case Event::PostingSent:
-      return change(state, evo, event.AsPostingSent()->number, [](auto& t) {
-        t.status = PostingStatus::sent;
-        ++t.attempts;
-      });
+      return mark_sent(state, event.AsPostingSent()->number, evo);
     case Event::PostingPosted: {
       const auto& e = *event.AsPostingPosted();
       return change(state, evo, e.number, [&](auto& t) {
