@@ -47,7 +47,7 @@ inline constexpr std::array features{
     feature_note{feature::invitations, "a new node joins by a token"},
     feature_note{feature::late_lots,
                  "a lot that comes after its consumption is linked to what was made meanwhile"},
-    feature_note{feature::holds_in_transit, "a hold waits for stock that is on its way"},
+    feature_note{feature::holds_in_transit, "a hold waits for stock in transit"},
     feature_note{feature::connectors, "replicated endpoints, inputs and unknown delivery outcomes"},
     feature_note{feature::plant_data, "orders, lots, holds and inspections of any size"},
     feature_note{feature::access, "replicated API clients"},

@@ -189,7 +189,7 @@ class adapted_kind final : public kind {
     out.settles = std::move(from.settles);
     if (out.outcome == engine::Outcome::refused &&
         !(from.events.empty() && out.effects.empty() && out.settles.empty()))
-      return fault("a refusal carries events or effects");
+      return fault("a rejection has events or effects");
     out.events.reserve(from.events.size());
     for (const auto& event : from.events) {
       auto& builder = packing_room();

@@ -42,7 +42,7 @@ class document {
   std::string write() {
     out_.open('{').pair("asyncapi", "3.0.0");
     out_.key("info").raw(
-        R"({"title":"Millrace","version":"1","description":"What happens at the plants, and what is sent to outer systems."})");
+        R"({"title":"Millrace","version":"1","description":"Plant events, and deliveries to external systems."})");
     out_.pair("defaultContentType", "application/json");
     out_.key("channels").open('{');
     write_channel("events", "/v1/events",
@@ -87,7 +87,7 @@ class document {
                      std::vector<table_model> kind_model::*tables, bool events) {
     out_.key(id).open('{').pair("address", address).pair("description", what);
     if (!events)
-      out_.key("parameters").raw(R"({"endpoint":{"description":"URL of the outer system"}})");
+      out_.key("parameters").raw(R"({"endpoint":{"description":"URL of the external system"}})");
     out_.key("messages").open('{');
     for (const auto& kind : model_.kinds())
       for (const auto& t : kind.*tables) {

@@ -133,7 +133,7 @@ class checker {
     if (owner) check_owners(at + "/owner", owner->string_view(), command);
     if (const auto* lane = find_attribute(*command.object, "priority");
         lane && !contains(lanes, lane->string_view()))
-      add(at + "/priority", "unknown lane \"" + lane->str() + "\"");
+      add(at + "/priority", "unknown priority class \"" + lane->str() + "\"");
     check_deprecation(at, command);
     check_table(kind_at, command, "command");
   }

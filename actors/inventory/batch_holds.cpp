@@ -269,8 +269,9 @@ made release_hold(step& s, const lot::ReleaseHoldT& c) {
   const auto by = by_whom(s.ctx);
   if (rule_of(s.ctx, "hold.release_second_person") == "yes" &&
       may_have_acted(s.ctx, c.person, open->placed_by, open->sender))
-    return made::refuse_with("command.not_authorised", "A second person releases hold " + c.hold +
-                                                           ", not " + by + " who placed it.");
+    return made::refuse_with("command.not_authorised", "Four-eyes approval is required: " + by +
+                                                           " placed hold " + c.hold +
+                                                           ", so another person must release it.");
   if (!c.serials.empty()) return free_units(s, *open, c, by);
   drop_hold(s, c.hold, c.reason, by, c.person);
   return s.done();

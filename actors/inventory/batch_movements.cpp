@@ -315,7 +315,7 @@ made set_restriction(step& s, const lot::SetRestrictionT& c) {
   if (s.next.restricted == c.restricted) return s.done();
   if (any_hold(s.next)) return made::refuse(lot::Refusal::held, "Held stock stays where it is.");
   if (!s.next.transits.empty())
-    return made::refuse(lot::Refusal::in_transit, "Stock of the lot is on its way.");
+    return made::refuse(lot::Refusal::in_transit, "Stock of the lot is in transit.");
   const auto from = c.restricted ? unrestricted : restricted;
   lot::RestrictionSetT event;
   event.restricted = c.restricted;

@@ -338,7 +338,7 @@ made ask_back(step& s, const lot::ReverseMovementT& c, const lot::MovementRowT& 
 
 made sending_answered(step& s, const answer& a) {
   const bool back = a.tag.starts_with(back_tag);
-  if (!back && !a.tag.starts_with(take_tag)) return made::fault("an answer to no question");
+  if (!back && !a.tag.starts_with(take_tag)) return made::fault("an unexpected response");
   const auto* found = find_transit(s.next, a.tag.substr(take_tag.size()));
   if (!found || found->back != back) return s.done();  // answered before
   const lot::TransitT transit = *found;

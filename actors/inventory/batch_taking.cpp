@@ -64,7 +64,7 @@ std::optional<made> refusal_of(step& s, const lot::TakeInT& c, const std::string
   if (s.next.expired)
     return made::refuse(lot::Refusal::expired, "It expired at " + s.next.expires.to_string() + '.');
   if (!s.next.transits.empty())
-    return made::refuse(lot::Refusal::in_transit, "Stock of the lot is on its way to another.");
+    return made::refuse(lot::Refusal::in_transit, "Stock of the lot is in transit to another lot.");
   if (!returns && has_live_output(s))
     return made::refuse(lot::Refusal::has_outputs, "The lot has gone into others already.");
   return std::nullopt;

@@ -222,8 +222,7 @@ decision<stock_reconciliation::schema> stock_reconciliation::on_answer(const sch
   reconciliations::step s{ctx, state, {}};
   const auto first = a.tag.find('\x1f');
   const auto second = first == std::string_view::npos ? first : a.tag.find('\x1f', first + 1);
-  if (second == std::string_view::npos)
-    return decision<schema>::fault("an answer to what no reconciliation has asked");
+  if (second == std::string_view::npos) return decision<schema>::fault("an unexpected response");
   const auto what = a.tag.substr(0, first);
   const auto system = system_number(a.tag.substr(first + 1, second - first - 1));
   std::uint32_t number = 0;

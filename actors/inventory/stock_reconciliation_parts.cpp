@@ -320,7 +320,7 @@ void complete_when_done(step& s) {
   if (failed && !s.next.collects_for.empty()) {
     millrace::erp_migration::TakeStockT none;
     none.run = s.next.collect_run;
-    none.failed = reason.empty() ? "it does not answer" : reason;
+    none.failed = reason.empty() ? "it does not respond" : reason;
     s.d.tell<millrace::erp_migration::schema>(erp_migration_id, none, Lane::rest,
                                               s.next.collects_for);
   }

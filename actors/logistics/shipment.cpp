@@ -416,7 +416,7 @@ decision<shipment::schema> shipment::on_answer(const schema::state& state, const
   if (what.what == "allocate") return shipments::allocate_answered(s, what, a);
   if (what.what == "deallocate") return shipments::deallocate_answered(s, what, a);
   if (what.what == "pick" || what.what == "ship") return shipments::operation_answered(s, what, a);
-  return decision<schema>::fault("an answer to nothing that was asked");
+  return decision<schema>::fault("an unexpected response");
 }
 
 }  // namespace millrace::actors

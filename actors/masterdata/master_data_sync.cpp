@@ -329,8 +329,7 @@ decision<master_data_sync::schema> master_data_sync::on_answer(const schema::sta
                                                                const answer& a, context& ctx) {
   syncs::step s{ctx, state, {}};
   const auto cut = a.tag.find('\x1f');
-  if (cut == std::string_view::npos)
-    return decision<schema>::fault("an answer to what no distribution has asked");
+  if (cut == std::string_view::npos) return decision<schema>::fault("an unexpected response");
   const std::string plant(a.tag.substr(0, cut));
   std::uint64_t version = 0;
   std::from_chars(a.tag.data() + cut + 1, a.tag.data() + a.tag.size(), version);

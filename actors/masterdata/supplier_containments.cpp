@@ -316,8 +316,7 @@ made go_on(step& s, const sp::ContinueContainmentT& c) {
 made batch_answered(step& s, const answer& a) {
   const auto first = a.tag.find('\x1f');
   const auto second = first == std::string_view::npos ? first : a.tag.find('\x1f', first + 1);
-  if (second == std::string_view::npos)
-    return made::fault("an answer to what no supplier has asked");
+  if (second == std::string_view::npos) return made::fault("an unexpected response");
   const bool lift = a.tag.substr(0, first) == "lift";
   const std::string containment(a.tag.substr(first + 1, second - first - 1));
   const auto* open = find_containment(s.next, containment);

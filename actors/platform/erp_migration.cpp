@@ -70,7 +70,7 @@ made set_terms(step& s, const em::SetTermsT& c) {
 
 made begin_dual_run(step& s, const em::BeginDualRunT& c) {
   if (s.next.status != Status::planned && s.next.status != Status::rolled_back)
-    return wrong_status(s, "begin a dual run");
+    return wrong_status(s, "start a dual run");
   turn(s, Status::dual_run, Side::legacy, c.reason);
   return s.done();
 }
@@ -87,7 +87,7 @@ made cut_over(step& s, const em::CutOverT& c) {
   if (std::uint64_t{s.next.matched} * 100 < std::uint64_t{terms.match_percent} * s.next.compared)
     return made::refuse(Refusal::not_ready, "Only " + std::to_string(s.next.matched) + " of " +
                                                 std::to_string(s.next.compared) +
-                                                " postings were answered alike.");
+                                                " postings had the same result in both ERPs.");
   turn(s, Status::cut_over, Side::next, c.reason, c.person);
   return s.done();
 }

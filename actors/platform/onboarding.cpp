@@ -79,14 +79,14 @@ void put_check(StateT& state, const CheckT& check) {
 
 made begin(const StateT&, const BeginT& c, context& ctx) {
   if (ctx.sequence() != 0)
-    return made::refuse(Refusal::exists, "The onboarding of this plant has begun already.");
+    return made::refuse(Refusal::exists, "The onboarding of this plant has already started.");
   if (ctx.id() != onboarding::its_id)
     return made::refuse(Refusal::id_invalid, "A plant's onboarding has the id plant.");
   const auto* site = ctx.look_up<plant>(ctx.plant());
   if (site == nullptr || site->life != millrace::plant::Life::commissioned)
     return made::refuse(
         Refusal::plant_not_new,
-        "An onboarding begins between commissioning (activate false) and activation.");
+        "Start the onboarding after commissioning with activate false, and before activation.");
   made d;
   BegunT event;
   event.based_on = c.based_on;

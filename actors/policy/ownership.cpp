@@ -40,7 +40,7 @@ std::string wrong_field(const std::string& name, System owner) {
   const auto known =
       std::ranges::find_if(owned_fields, [&](const auto& f) { return f.name == name; });
   if (known == owned_fields.end())
-    return "No rule says whose the field " + name + " is, as in \"material.routing\".";
+    return "The field " + name + " has no ownership rule. Name one such as \"material.routing\".";
   if (!has_owner(known->rule.choices, owner))
     return name + " cannot belong to " + EnumNameSystem(owner) + '.';
   return {};

@@ -245,7 +245,7 @@ decision<batch_run::schema> batch_run::on_answer(const schema::state& state, con
   for (const auto movement : br::EnumValuesMovement())
     if (cut != std::string_view::npos && a.tag.substr(0, cut) == br::EnumNameMovement(movement))
       return on_material_answer(state, movement, std::string(a.tag.substr(cut + 1)), a, ctx);
-  return made::fault("an answer to no question");
+  return made::fault("an unexpected response");
 }
 
 decision<batch_run::schema> batch_run::on_delivered(const schema::state&, const delivered& in,

@@ -101,7 +101,7 @@ made note_material(const br::StateT& state, const br::NoteMaterialT& c, context&
 made on_material_answer(const br::StateT&, br::Movement movement, const std::string& report,
                         const answer& a, context& ctx) {
   const auto row = ctx.row<br::MaterialRowT>("materials", material_key(movement, report));
-  if (!row) return made::fault("an answer for report " + report + ", which is not known");
+  if (!row) return made::fault("a response for report " + report + ", which is not known");
   made d;
   const bool first = row->status == br::MaterialStatus::reported;
   const bool open = first || row->status == br::MaterialStatus::parked;
@@ -130,7 +130,7 @@ made on_material_answer(const br::StateT&, br::Movement movement, const std::str
       if (a.origin.given()) d.settle_refused(a.origin, a.code, a.detail);
       break;
     case engine::Outcome::pending:
-      return made::fault("an answer that is none");
+      return made::fault("an unexpected response");
   }
   if (open && event.status != row->status) d.emit(std::move(event));
   return d;

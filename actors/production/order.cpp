@@ -284,7 +284,7 @@ decision<order::schema> order::on_answer(const schema::state& state, const answe
   for (const auto kind : po::EnumValuesReportKind())
     if (prefix == po::EnumNameReportKind(kind) && slash != std::string_view::npos)
       return on_movement_answer(state, kind, subject, a, ctx);
-  return made::fault("an answer to no question");
+  return made::fault("an unexpected response");
 }
 
 }  // namespace millrace::actors

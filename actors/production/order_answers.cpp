@@ -255,7 +255,7 @@ made on_movement_answer(const po::StateT& state, po::ReportKind kind, std::strin
                         const answer& a, context& ctx) {
   const auto m = movement_of(ctx, kind, report);
   if (!m)
-    return made::fault("an answer for report " + std::string(report) + ", which is not known");
+    return made::fault("a response for report " + std::string(report) + ", which is not known");
   switch (kind) {
     case po::ReportKind::consumption:
     case po::ReportKind::production:
@@ -267,7 +267,7 @@ made on_movement_answer(const po::StateT& state, po::ReportKind kind, std::strin
     case po::ReportKind::cancel_confirmation:
       break;
   }
-  return made::fault("an answer for a confirmation, which asks nobody");
+  return made::fault("an unexpected response");
 }
 
 made mark_parked(const po::StateT& state, const po::MarkParkedT& c, context& ctx) {

@@ -35,7 +35,7 @@ bool is_searching(const pr::StateT& state) {
 
 made start(const pr::StateT& state, const pr::StartT& c, context& ctx) {
   if (ctx.sequence() != 0 && at_work(state.status))
-    return made::refuse(pr::Refusal::under_way, "A release of this order is at work already.");
+    return made::refuse(pr::Refusal::under_way, "A release of this order is already running.");
   draft work(state, ctx);
   pr::ReleaseStartedT event;
   event.mode = c.mode;
@@ -350,7 +350,7 @@ decision<order_release::schema> order_release::on_answer(const schema::state& st
   std::string_view what;
   std::uint32_t round = 0;
   std::uint32_t need = 0;
-  if (!read_tag(a.tag, what, round, need)) return made::fault("an answer to no question");
+  if (!read_tag(a.tag, what, round, need)) return made::fault("an unexpected response");
   const bool wanted = is_searching(state) && round == state.round && need < state.needs.size();
   if (!wanted) return what == "reserve" ? late_grant(a, ctx) : made();
   if (!awaits(state.needs[need], what, a.from)) return made();  // heard before

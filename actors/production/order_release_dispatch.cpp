@@ -273,7 +273,7 @@ made on_call(const pr::StateT& state, const delivered& in, context& ctx) {
   } else if (in.tag == "cancel") {
     conclude_question<po::ConcludeCancelT>(work, agreed, reason);
   } else if (in.tag == "hold" && !agreed) {
-    block(work, "hold", "The MES was not told of the hold: " + reason);
+    block(work, "hold", "The hold was not delivered to the MES: " + reason);
   }
   return std::move(work).done();
 }

@@ -83,7 +83,7 @@ made take_adjustment(const po::StateT& state, const po::MarkReleasedT& c) {
 made request_release(const po::StateT& state, const po::RequestReleaseT& c, context& ctx) {
   if (state.release_waits)
     return made::refuse(po::Refusal::release_pending,
-                        "A release of this order is at work already.");
+                        "A release of this order is already running.");
   if (state.life != po::Life::created && state.life != po::Life::partially_released)
     return made::refuse(po::Refusal::wrong_life,
                         "The order is " + std::string(po::EnumNameLife(state.life)) + '.');

@@ -128,7 +128,7 @@ made approve(const StateT& state, const ApproveT& c, context& ctx) {
   if (rule_of(ctx, "recipe.approve_second_person") == "yes" &&
       may_have_acted(ctx, {}, found->defined_by, found->sender))
     return made::refuse(Refusal::second_person,
-                        "Someone else than " + by + ", who defined it, approves.");
+                        by + " defined this revision, so another person must approve it.");
   ApprovedT event;
   event.revision = c.revision;
   event.by = by;

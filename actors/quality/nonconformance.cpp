@@ -282,8 +282,7 @@ decision<nonconformance::schema> nonconformance::on_answer(const schema::state& 
                                                            const answer& a, context& ctx) {
   nonconformances::step s{ctx, state, {}};
   const auto cut = a.tag.find('\x1f');
-  if (cut == std::string_view::npos)
-    return decision<schema>::fault("an answer to what no nonconformance has asked");
+  if (cut == std::string_view::npos) return decision<schema>::fault("an unexpected response");
   const auto what = a.tag.substr(0, cut);
   const auto rest = a.tag.substr(cut + 1);
   if (what == "task") return nonconformances::task_answered(s, rest, a);

@@ -55,8 +55,8 @@ std::optional<made> check_lines(step& s, const std::vector<nc::LineT>& lines) {
     if (wanted && sum != wanted->first)
       return made::refuse(nc::Refusal::quantities_mismatch,
                           "Of lot " + affected.batch + ' ' + wanted->first.to_string() + ' ' +
-                              wanted->second + " are concerned, the lines say " + sum.to_string() +
-                              '.');
+                              wanted->second + " are affected, but the lines add up to " +
+                              sum.to_string() + '.');
   }
   return std::nullopt;
 }

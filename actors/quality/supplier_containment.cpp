@@ -389,7 +389,8 @@ made withdraw(step& s, const pr::WithdrawT& c) {
   if (rule_of(s.ctx, "hold.release_second_person") == "yes" &&
       may_have_acted(s.ctx, c.person, s.next.raised_by, s.next.sender))
     return made::refuse_with("command.not_authorised",
-                             "A second person withdraws it, not " + by + " who raised it.");
+                             "Four-eyes approval is required: " + by +
+                                 " raised it, so another person must withdraw it.");
   pr::WithdrawalRequestedT event;
   event.reason = c.reason;
   event.by = by;

@@ -17,7 +17,7 @@ using made = decision<schema>;
 made declare(const StateT& state, const DeclareT& c, const context& ctx) {
   if (ctx.plant() != system_plant)
     return made::refuse(Refusal::not_system, "Failovers are declared to the system group.");
-  const auto known = "Plant " + std::string(ctx.id()) + " has gone on at node " +
+  const auto known = "Plant " + std::string(ctx.id()) + " has already failed over to node " +
                      std::to_string(state.node) + " in generation " +
                      std::to_string(state.generation);
   const bool same = c.generation == state.generation;

@@ -9,7 +9,7 @@ namespace millrace {
 
 std::string too_old(level_number level) {
   const auto program = this_program();
-  return "the cluster works at feature level " + std::to_string(level) + ", this program (" +
+  return "the cluster works at feature level " + std::to_string(level) + ", this binary (" +
          std::string(program.version) + ") reaches level " + std::to_string(program.highest) +
          ": start a newer one";
 }

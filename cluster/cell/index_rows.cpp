@@ -63,7 +63,7 @@ result<std::vector<index_change>> compare_index_rows(store_snapshot& state, std:
                                                      const kind& k, const actor_image& image) {
   const auto id = split_local(image.actor).second;
   const auto after = values_of_row(k, image.row);
-  if (!after) return error{"state.damaged", image.actor + ": the image cannot be read"};
+  if (!after) return error{"state.damaged", image.actor + ": the serialized state cannot be read"};
   std::vector<index_change> stored;
   auto row = read_actor_row(state, plant, image.actor);
   if (!row && row.error().code != "state.damaged") return std::move(row).error();

@@ -254,8 +254,8 @@ void placement_keeper::share_leads() {
   if (led <= share) return;
   elsewhere.resize(std::min({elsewhere.size(), led - share, leads_moved_max}));
   for (const auto& [plant, leader] : elsewhere) {
-    spdlog::info("plant={} is handed over to node {}: this one leads {}, its share is {}", plant,
-                 leader, led, share);
+    spdlog::info("plant={} transfers leadership to node {}: this node leads {}, its share is {}",
+                 plant, leader, led, share);
     local_.transfer(plant, leader);
   }
   shared_at_ = now;

@@ -16,7 +16,7 @@ result<void> journal::begin_generation(write_batch& to, group_number number,
   check(found != groups_.end());
   journal_group& g = found->second;
   const auto& before = seed.begins.before;
-  const error superseded{"plant.superseded", "group " + g.name + " goes on from entry " +
+  const error superseded{"plant.superseded", "group " + g.name + " continues from entry " +
                                                  std::to_string(before.index) + " in generation " +
                                                  std::to_string(seed.generation) +
                                                  ", and this log has others behind it"};
@@ -64,7 +64,7 @@ result<std::optional<generation_seed>> journal::seed_of(group_number number) con
   if (!frame) return frame.error();
   auto content = decode_history(*frame);
   auto* part = content ? std::get_if<history_part>(&*content) : nullptr;
-  if (part == nullptr) return rows::damaged(number, 0, "what its generation began with");
+  if (part == nullptr) return rows::damaged(number, 0, "the first entries of its generation");
   return std::optional(generation_seed{part->generation, std::move(part->chunk)});
 }
 

@@ -105,7 +105,7 @@ std::vector<sealed_branch> sealed_branches::of(std::string_view plant) const {
 result<std::optional<std::pair<history_part, std::uint64_t>>> sealed_branches::read(
     const entry& of, std::uint64_t at) const {
   using next = std::optional<std::pair<history_part, std::uint64_t>>;
-  const error damaged{"state.damaged", "the sealed branch " + name_of(of) + " is damaged"};
+  const error damaged{"state.damaged", "the divergent log suffix " + name_of(of) + " is damaged"};
   const std::scoped_lock lock(mutex_);
   const auto head = files_->get(name_of(of), at, size_bytes);
   if (!head) return head.error();

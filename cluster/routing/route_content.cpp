@@ -168,11 +168,11 @@ bytes encode_content(const route_content& c) {
 result<route_content> decode_content(bytes_view from) {
   flatbuffers::Verifier verifier(from.data(), from.size(), depth_max, tables_max);
   if (!verifier.VerifyBuffer<route::AnswerContent>(nullptr))
-    return error{"request.malformed", "not an answer of a router"};
+    return error{"request.malformed", "not a router's response"};
   route::AnswerContentT t;
   flatbuffers::GetRoot<route::AnswerContent>(from.data())->UnPackTo(&t);
   if (!sound(t.deliveries) || !sound(t.endpoints))
-    return error{"request.malformed", "an answer that names no system"};
+    return error{"request.malformed", "the response names no system"};
   route_content out;
   unpack(t.actors, out.actors);
   out.next = std::move(t.next);

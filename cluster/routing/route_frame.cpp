@@ -249,7 +249,7 @@ result<route_frame> unpack(route::FrameT& t) {
       auto& s = *t.body.AsSubmit();
       route_submit submit{std::move(s.plant), s.term, {}, s.after};
       for (auto& r : s.requests) {
-        if (!r || !sound(*r)) return malformed("a request that cannot be");
+        if (!r || !sound(*r)) return malformed("malformed request");
         submit.batch.push_back(unpack(*r, submit.plant));
       }
       out.body = std::move(submit);
@@ -259,20 +259,20 @@ result<route_frame> unpack(route::FrameT& t) {
       route_replies replies;
       for (auto& r : t.body.AsReplies()->replies) {
         if (!r || r->outcome > static_cast<std::uint8_t>(engine::Outcome::MAX))
-          return malformed("a reply that cannot be");
+          return malformed("malformed reply");
         replies.replies.push_back(unpack(*r));
       }
       out.body = std::move(replies);
       return out;
     }
     case route::Body::Ask:
-      if (!sound(*t.body.AsAsk())) return malformed("a question that cannot be");
+      if (!sound(*t.body.AsAsk())) return malformed("malformed query");
       out.body = unpack(*t.body.AsAsk());
       return out;
     case route::Body::Answer: {
       auto& a = *t.body.AsAnswer();
       if (a.part >= a.parts || a.parts > answer_bytes_max / answer_part_bytes + 1)
-        return malformed("a part of an answer that cannot be");
+        return malformed("malformed response part");
       out.body = route_answer{a.number, std::move(a.code), std::move(a.detail),
                               a.part,   a.parts,           std::move(a.content),
                               a.sum};

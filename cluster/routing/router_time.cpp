@@ -34,7 +34,7 @@ void router::expire(track& t, std::uint64_t order, item& i, router_output& out) 
     const bool changed = i.once && doubtful;
     return finish_ask(t, order,
                       changed ? error{"outcome.unknown", unknown}
-                              : error{"plant.not_leader", "the plant's leader does not answer"},
+                              : error{"plant.not_leader", "the plant's leader does not respond"},
                       out);
   }
   auto r = doubtful ? refusal_of(i.command, "outcome.unknown", unknown)
@@ -64,7 +64,7 @@ void router::on_time(std::int64_t now_us, router_output& out) {
     if (now_us >= a.deadline_us || !reachable(a.node)) {
       out.answers.emplace_back(
           std::move(a.cb),
-          error{"node.not_ready", "node " + std::to_string(a.node) + " does not answer"});
+          error{"node.not_ready", "node " + std::to_string(a.node) + " does not respond"});
       at = node_asks_.erase(at);
       continue;
     }

@@ -101,7 +101,8 @@ result<void> backup_desk::complete(const std::string& id,
     for (const auto& [plant, to] : ahead_) {
       const auto at = cut.find(plant);
       if (at == cut.end()) return not_ready("the consistent cut omits plant " + plant);
-      if (at->second < to) return not_ready("plant " + plant + " was written later than the cut");
+      if (at->second < to)
+        return not_ready("plant " + plant + " was written after the backup's consistent cut");
     }
     cut_ = cut;
     now_.at = phase::finishing;
@@ -187,7 +188,7 @@ result<void> backup_desk::make(item& i) {
     const auto done = i.maker->step(limits_.slice_bytes);
     if (!done) return done.error();
     if (*done) return {};
-    if (!pause(rest_ms)) return not_ready("it was ended");
+    if (!pause(rest_ms)) return not_ready("it was cancelled");
   }
 }
 
@@ -202,7 +203,7 @@ result<void> backup_desk::finish(item& i) {
       return error{"disk.failed", "the disk has no room for the journal of plant " + i.plant +
                                       ": free some space, or use --base or --without-history"};
     if (!pause(static_cast<std::uint32_t>(*size * 1000 / limits_.bytes_per_second)))
-      return not_ready("it was ended");
+      return not_ready("it was cancelled");
   }
   auto part = i.maker->end(i.cut);
   if (!part) return part.error();

@@ -267,7 +267,7 @@ result<founded_part> found_from(const backup_part& part, file_area& files, const
   if (!group) return group.error();
   const auto* g = log.find(*group);
   if (g->last != part.last || to_hex(g->head) != part.chain)
-    return not_whole("the chain does not lead to the cut");
+    return not_whole("the chain does not reach the backup's consistent cut");
   const auto begins = founding_entries(how, {g->last, g->last_term, g->head}, part.stamp);
   if (auto ok = commit_entries(journal_store, log, *group, begins, begins.back().index); !ok)
     return ok.error();

@@ -179,7 +179,7 @@ result<node_identity> parse_identity(const std::string& text) {
     std::from_chars(digits.data(), digits.data() + digits.size(), number);
   }
   if (number > format_newest)
-    return refused("written by a newer program (format " + std::to_string(number) +
+    return refused("written by a newer version (format " + std::to_string(number) +
                    "): start that one");
   in >> keyword[0] >> id.cluster >> keyword[1] >> id.node >> keyword[2] >> id.incarnation >>
       keyword[3] >> id.boots;

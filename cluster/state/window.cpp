@@ -221,7 +221,7 @@ result<void> idempotency_window::load_entry(std::uint64_t index, bytes_view stor
     settles_.push_back(s);
     apply_settle(s);
   }
-  if (!in->ok()) return error{"state.damaged", "window: the row is short"};
+  if (!in->ok()) return error{"state.damaged", "deduplication window: the row is truncated"};
   return {};
 }
 

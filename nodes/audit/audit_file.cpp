@@ -70,7 +70,7 @@ class checker {
   }
   void close() {
     if (number_ == 0) return find("the file is empty");
-    if (!ended_) find("the end is missing: lines were cut off");
+    if (!ended_) find("the file is truncated");
   }
 
  private:
@@ -146,7 +146,7 @@ class checker {
     for (std::size_t i = 0; i < items.size(); ++i) {
       const auto parsed = json_value::parse((*is)[i], line_depth_max);
       if (!parsed || !within(items[i], *parsed))
-        find(name + ": record " + std::to_string(i) + " is not what the entry says");
+        find(name + ": record " + std::to_string(i) + " differs from the journal entry");
     }
   }
 

@@ -189,7 +189,7 @@ result<void> sealed_reader::take_chunk() {
   tag sealed{};
   if (std::fread(chunk_.data(), 1, size, file_.get()) != size ||
       std::fread(sealed.data(), sealed.size(), 1, file_.get()) != 1)
-    return damaged("it is cut off");
+    return damaged("it is truncated");
   if (!unseal(key_, encrypted_, number_, head, chunk_, sealed))
     return encrypted_ && number_ == 0
                ? error{"backup.key",

@@ -63,7 +63,7 @@ std::optional<std::string> gather(const wish& w, bool& truncated) {
     const auto page = page_of(client, w, cursor);
     if (!page) return std::nullopt;
     const auto* entries = page->find("entries");
-    if (entries == nullptr) return say(0, "the node's answer has no entries"), std::nullopt;
+    if (entries == nullptr) return say(0, "the node's response has no entries"), std::nullopt;
     if (out.empty()) {
       if (const auto* kept = page->find("truncated")) {
         truncated = true;

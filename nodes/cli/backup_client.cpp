@@ -252,7 +252,7 @@ result<std::vector<backup_part>> take(const backup_wish& wish, const std::string
     if (!ready) return ready.error();
     for (const auto& p : ready->find("plants")->items()) {
       auto part = backup::part_of(p);
-      if (!part) return error{"backup.damaged", "a node's answer names no plant"};
+      if (!part) return error{"backup.damaged", "a node's response names no plant"};
       if (auto ok = m->fetch(*part, *archive, keep_all_alive); !ok) return ok.error();
       warn_of_broken_chain(*part, plan->base);
       parts.push_back(std::move(*part));

@@ -89,7 +89,7 @@ void print(const load::options& o, const load::hold_options& h, const load::hold
   row("hold -> all three", r.all);
   if (r.bursts.count() == 0) return;
   std::printf(
-      "%llu bursts of %u commands, answered after %s (the longest %s); %llu holds in them\n",
+      "%llu bursts of %u commands, completed after %s (the longest %s); %llu holds in them\n",
       static_cast<unsigned long long>(r.bursts.count()), h.burst, text(r.bursts, 0.5).c_str(),
       text(r.bursts, 1.0).c_str(), static_cast<unsigned long long>(r.placed_in_burst.count()));
   row("in a burst: placed", r.placed_in_burst);
@@ -167,7 +167,7 @@ void add_common(CLI::App& to, flags& f) {
 
 void add_commands(CLI::App& bench, const std::shared_ptr<flags>& f, int& exit_code) {
   auto* to = bench.add_subcommand(
-      "commands", "Closed loop of confirm-operation commands; every answer is checked");
+      "commands", "Closed loop of confirm-operation commands; every response is checked");
   add_common(*to, *f);
   to->add_option("--client", f->load.client, "tcp://HOST:PORT of the node's client port");
   to->add_option("--via", f->via, "native or http")

@@ -130,7 +130,7 @@ int run_client_list(const client_flags& f) {
 }
 
 void add_client_rights(CLI::App& add, client_flags& f) {
-  add.add_option("--systems,--system", f.systems, "systems that it speaks for, such as mes,qms")
+  add.add_option("--systems,--system", f.systems, "systems that it acts for, such as mes,qms")
       ->delimiter(',')
       ->allow_extra_args(false);
   add.add_option("--plants,--plant", f.plants, "plants that it may access; default: all")

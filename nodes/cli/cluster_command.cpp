@@ -173,7 +173,7 @@ void add_cluster_command(CLI::App& app, int& exit_code) {
   auto* lift = cluster->add_subcommand("resume-plant", "Restart a quarantined plant");
   add_asking(*lift, at);
   lift->add_option("plant", at->plant, "name of the plant")->required();
-  lift->add_option("--reason", at->reason, "why")->required();
+  lift->add_option("--reason", at->reason, "for the audit trail")->required();
   lift->callback([at, &exit_code] { exit_code = resume_plant(*at); });
   for (const char* verb : {"drain", "resume"}) {
     const bool drains = std::string_view(verb) == "drain";
@@ -182,7 +182,7 @@ void add_cluster_command(CLI::App& app, int& exit_code) {
                      : "Let a drained node take plants again");
     add_asking(*command, at);
     command->add_option("node", at->node, "number of the node")->required();
-    if (drains) command->add_option("--reason", at->reason, "why")->required();
+    if (drains) command->add_option("--reason", at->reason, "for the audit trail")->required();
     command->callback([at, drains, &exit_code] { exit_code = drain(*at, drains); });
   }
 

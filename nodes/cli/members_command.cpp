@@ -46,7 +46,7 @@ int invite(const options& o) {
   if (!made) return say(made.error());
   std::printf("%s\n", made->text("token").c_str());
   const auto token = joining::parse_token(made->text("token"));
-  std::fprintf(stderr, "this lets one node in, as node %s, within %s s: %s\n",
+  std::fprintf(stderr, "this token admits one node, as node %s, within %s s: %s\n",
                made->text("node").c_str(), made->text("valid_s").c_str(),
                token && !token->ca_certificate.empty()
                    ? "millrace join TOKEN --address HOST"
@@ -162,17 +162,17 @@ void add_member_commands(CLI::App& cluster, int& exit_code) {
   joins->callback([o, &exit_code] { exit_code = invite(*o); });
   auto* leaves = add(cluster, "remove-node", "Move all plants off a node, then remove it", o);
   leaves->add_option("node", o->node, "number of the node")->required();
-  leaves->add_option("--reason", o->reason, "why")->required();
+  leaves->add_option("--reason", o->reason, "for the audit trail")->required();
   leaves->callback([o, &exit_code] { exit_code = remove_node(*o); });
   auto* evens = add(cluster, "rebalance", "Rebalance plants across the nodes", o);
-  evens->add_option("--reason", o->reason, "why")->required();
+  evens->add_option("--reason", o->reason, "for the audit trail")->required();
   evens->callback([o, &exit_code] { exit_code = rebalance(*o); });
   auto* upgrades = add(cluster, "upgrade", "Show the progress of an upgrade, or finish it", o);
   auto finish = std::make_shared<bool>(false);
   auto* ends = upgrades->add_flag(
       "--finish", *finish,
       "enable the new version's features; nodes cannot be downgraded afterwards");
-  auto* why = upgrades->add_option("--reason", o->reason, "why")->needs(ends);
+  auto* why = upgrades->add_option("--reason", o->reason, "for the audit trail")->needs(ends);
   ends->needs(why);
   upgrades->callback([o, finish, &exit_code] { exit_code = upgrade(*o, *finish); });
 }
@@ -180,12 +180,12 @@ void add_member_commands(CLI::App& cluster, int& exit_code) {
 void add_plant_move(CLI::App& plant, int& exit_code) {
   auto o = std::make_shared<options>();
   auto* moves = add(plant, "move", "Set the nodes that host a plant", o);
-  moves->add_option("plant", o->plant)->required();
+  moves->add_option("plant", o->plant, "name of the plant")->required();
   moves->add_option("--to", o->voters, "one, three or five voters: 1,2,4")
       ->required()
       ->delimiter(',');
   moves->add_option("--standby", o->standbys, "nodes that follow without a vote")->delimiter(',');
-  moves->add_option("--reason", o->reason, "why")->required();
+  moves->add_option("--reason", o->reason, "for the audit trail")->required();
   moves->callback([o, &exit_code] { exit_code = move(*o); });
 }
 

@@ -159,7 +159,7 @@ int compare(const options& o) {
 /// The stage, and what is missing until the next one.
 int show(const json_value& process, bool json) {
   const auto* state = process.find("state");
-  if (state == nullptr) return say({"request.not_json", "an answer without a state"});
+  if (state == nullptr) return say({"request.not_json", "the response has no state"});
   const auto* missing = state->find("waits_for");
   const bool ready = missing == nullptr || missing->items().empty();
   if (json) {
@@ -213,30 +213,31 @@ void add_plant_command(CLI::App& app, int& exit_code) {
   same->add_option("file", o->file, "TOML file of the onboarding")->required();
   same->callback([o, &exit_code] { exit_code = within_memory([&] { return compare(*o); }); });
   auto* ready = add(*plant, "readiness", "List the open checks before the next stage", o);
-  ready->add_option("plant", o->plant)->required();
+  ready->add_option("plant", o->plant, "name of the plant")->required();
   ready->callback([o, &exit_code] { exit_code = readiness(*o); });
   auto* orders = add(*plant, "orders", "Set the complete list of pilot orders", o);
-  orders->add_option("plant", o->plant)->required();
-  orders->add_option("orders", o->orders)->required();
+  orders->add_option("plant", o->plant, "name of the plant")->required();
+  orders->add_option("orders", o->orders, "ids of all pilot orders")->required();
   orders->callback([o, &exit_code] {
     auto all = json_value::make_array();
     for (const auto& one : o->orders) all.push(one);
     exit_code = command(*o, "choose-orders", json_value::make_object({{"orders", std::move(all)}}));
   });
   auto* waive = add(*plant, "waive", "Waive a failed check for this stage", o);
-  waive->add_option("plant", o->plant)->required();
-  waive->add_option("check", o->check)->required();
-  waive->add_option("--reason", o->reason)->required();
+  waive->add_option("plant", o->plant, "name of the plant")->required();
+  waive->add_option("check", o->check, "name of the check, as `plant readiness` lists it")
+      ->required();
+  waive->add_option("--reason", o->reason, "for the audit trail")->required();
   waive->callback([o, &exit_code] {
     exit_code = command(*o, "waive-check",
                         json_value::make_object({{"check", o->check}, {"reason", o->reason}}));
   });
   auto* stage = add(*plant, "stage", "Move to the next stage once its checks pass, or go back", o);
-  stage->add_option("plant", o->plant)->required();
-  stage->add_option("stage", o->stage)
+  stage->add_option("plant", o->plant, "name of the plant")->required();
+  stage->add_option("stage", o->stage, "shadow, pilot or live")
       ->required()
       ->check(CLI::IsMember({"shadow", "pilot", "live"}));
-  stage->add_option("--reason", o->reason)->required();
+  stage->add_option("--reason", o->reason, "for the audit trail")->required();
   stage->callback([o, &exit_code] {
     exit_code = command(*o, "enter-stage",
                         json_value::make_object({{"stage", o->stage}, {"reason", o->reason}}));

@@ -29,10 +29,10 @@ inline constexpr std::array program_errors{
     program_error{708, "demo.not_started", exit_unavailable, "A process of the demo did not start"},
     program_error{709, "process.failed", exit_unavailable, "No process or port could be made"},
     program_error{710, "onboarding.invalid", exit_usage, "The plant's description is not valid"},
-    program_error{711, "onboarding.too_much", exit_failed, "The plant is too large to look at"},
+    program_error{711, "onboarding.too_much", exit_failed, "The plant is too large to check"},
     program_error{712, "simulator.no_platform", exit_unavailable, "No platform to report to"},
     program_error{713, "backup.key", exit_usage, "The backup's key cannot be used"},
-    program_error{714, "backup.damaged", exit_failed, "The backup is not whole"},
+    program_error{714, "backup.damaged", exit_failed, "The backup is incomplete or damaged"},
 };
 
 /// How the program ends on that error; a code of the platform is an answer that says no.

@@ -71,7 +71,8 @@ void add_simulator_command(CLI::App& app, int& exit_code) {
   command->add_option("--platform", options->platform, "URL of the platform that it reports to");
   command->add_option("--token", options->token,
                       "bearer token at the platform (default: the dev token of the system)");
-  command->add_option("--plant", options->plant, "plant that it speaks for")->capture_default_str();
+  command->add_option("--plant", options->plant, "plant that it reports for")
+      ->capture_default_str();
   command->add_option("--secret", options->secrets,
                       "whsec_... : refuse messages that are not signed by it; repeatable");
   command->add_flag("--auto", options->automatic, "mes: execute dispatched orders automatically");

@@ -52,7 +52,7 @@ void wait_for_end(world& w, timeline& t, bool live) {
   const auto signals = stop_signals();
   const timespec pause{2, 0};
   for (std::uint64_t step = 0; sigtimedwait(&signals, nullptr, &pause) < 0; ++step) {
-    if (!w.node_runs()) return t.note("The node has ended:\n" + w.log_end("node"));
+    if (!w.node_runs()) return t.note("The node has exited:\n" + w.log_end("node"));
     if (live) advance_production(w, step);
   }
 }

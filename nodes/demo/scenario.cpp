@@ -185,7 +185,7 @@ struct parser {
     s.path = take_word(text);
     s.body = text;
     if (s.path.find('/') != std::string::npos || text.empty())
-      return fail("people write a line into a file of the story");
+      return fail("expected 'people write FILE LINE'");
     return plain(s, step::kind::write);
   }
 

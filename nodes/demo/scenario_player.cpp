@@ -149,7 +149,7 @@ class player {
 
   void finish(const step& s) {
     const auto run = runs_.find(s.who);
-    if (run == runs_.end()) return t_.expectation(s.who + " has begun something", false);
+    if (run == runs_.end()) return t_.expectation(s.who + " has started a background step", false);
     const auto answer = run->second.get();
     runs_.erase(run);
     t_.expectation(s.who + " got every report through", answer && answer->status == 200,

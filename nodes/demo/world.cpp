@@ -163,7 +163,7 @@ result<void> world::wait_ready(process& p, const std::string& name, const std::s
   while (std::chrono::steady_clock::now() < end) {
     const auto answer = client_.send({"GET", url, {}, {}, 1'000});
     if (answer && answer->status == 200) return {};
-    if (!p.running()) return not_started(name + " has ended:\n" + log_end(name));
+    if (!p.running()) return not_started(name + " has exited:\n" + log_end(name));
     std::this_thread::sleep_for(std::chrono::milliseconds(5));
   }
   return not_started(name + " is not ready:\n" + log_end(name));
@@ -204,7 +204,7 @@ std::string world::kill_node() {
   if (nodes_.size() == 1) return "kill -9";
   if (at_ == dead_) at_ = (dead_ + 1) % nodes_.size();
   return "kill -9 of node " + std::to_string(dead_ + 1) +
-         ", which leads; the story goes on at node " + std::to_string(at_ + 1);
+         ", the leader; the scenario continues at node " + std::to_string(at_ + 1);
 }
 
 result<double> world::restart_node() {

@@ -147,7 +147,7 @@ void find_in_voters(const json_value& p, const json_value& cluster, std::vector<
     return;
   }
   if (p.text("leader").empty())
-    out.push_back(name + " has no leader that answers, though enough of " +
+    out.push_back(name + " has no reachable leader, though enough of " +
                   nodes_named(joined(voters)) +
                   " are up: they elect one within seconds; when they do not, their logs say why");
   else if (const auto* move = p.find("move");
@@ -180,7 +180,7 @@ std::string needed(const json_value& cluster, const std::string& node) {
   for (const auto& p : items(cluster, "plants")) {
     const auto name = p.text("plant");
     if (p.text("leader").empty() && (name == system_plant || names(carriers(p), node)))
-      return name + " has no leader that could let it go";
+      return name + " has no leader that could remove it";
     auto& one = plants[name];
     one.region = p.text("region");
     for (const auto& v : items(p, "voters"))
@@ -255,7 +255,7 @@ void find_in_regions(const json_value& cluster, std::vector<std::string>& out) {
                   ": start " + nodes_named(listed(nodes)) +
                   " again. When the region is lost for good, `millrace region failover " + region +
                   urls +
-                  " --reason 'region lost' --dry-run` says what the others have, and without "
+                  " --reason 'region lost' --dry-run` shows what the surviving nodes have; without "
                   "--dry-run they take over");
   }
 }

@@ -59,7 +59,7 @@ void add_plants(const std::vector<plant_status>& plants, std::vector<MetricFamil
         [](const auto& p) { return p.checkpoint; });
   gauge("millrace_plant_resident_actors", "Actors in memory",
         [](const auto& p) { return p.resident; });
-  gauge("millrace_plant_commands_in_flight", "Commands not yet answered",
+  gauge("millrace_plant_commands_in_flight", "Commands without a response yet",
         [](const auto& p) { return p.in_flight; });
   gauge("millrace_plant_open_exceptions", "Facts that wait as exceptions",
         [](const auto& p) { return p.parked; });
@@ -221,7 +221,7 @@ std::string metrics::text(const std::vector<plant_status>& plants,
             static_cast<double>(n));
   out.push_back(std::move(requests));
 
-  auto latency = family("millrace_command_seconds", "Time from a command's arrival to its answer",
+  auto latency = family("millrace_command_seconds", "Time from a command's arrival to its response",
                         MetricType::Histogram);
   auto m = labelled({});
   std::uint64_t total = 0;

@@ -87,7 +87,7 @@ result<join_token> parse_token(std::string_view text) {
   text.remove_prefix(head.size());
   if (text.size() <= crc_digits + 1 || text[crc_digits] != '-' ||
       checksum(text.substr(crc_digits + 1)) != text.substr(0, crc_digits))
-    return no_token("it was not copied whole");
+    return no_token("it is incomplete; copy it again");
   const auto content = audit::from_base64(text.substr(crc_digits + 1));
   if (!content) return no_token("it is not base64");
   const auto all = json_value::parse(

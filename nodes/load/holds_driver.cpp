@@ -103,7 +103,7 @@ class holds_loop {
         }
       if (open_ > open_max)
         return fail("too many commands in flight; read replies before sending more");
-      if (now > heard_us + idle_us_max) return fail("no answer for 10 s");
+      if (now > heard_us + idle_us_max) return fail("no response for 10 s");
     }
   }
 
@@ -202,7 +202,7 @@ class holds_loop {
 
   void take(const engine::Reply& reply, std::int64_t now) {
     const auto tag = reply.token_tag();
-    if (tag >= slots_.size() || !slots_[tag].open) return fail("an answer that nobody asked for");
+    if (tag >= slots_.size() || !slots_[tag].open) return fail("an unexpected response");
     auto& s = slots_[tag];
     s.open = false;
     --open_;

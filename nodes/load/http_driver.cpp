@@ -62,7 +62,7 @@ class http_loop {
     std::array<epoll_event, 64> ready{};
     while (unanswered_ > 0) {
       const int n = ::epoll_wait(poll, ready.data(), static_cast<int>(ready.size()), 10'000);
-      if (n <= 0) return fail("no answer for 10 s");
+      if (n <= 0) return fail("no response for 10 s");
       for (int i = 0; i < n; ++i) {
         auto& l = lanes_[ready[static_cast<std::size_t>(i)].data.u32];
         if (!l.connection.receive()) return fail("the connection was closed");
@@ -73,7 +73,7 @@ class http_loop {
   }
 
   void take(lane& l, const http_answer& answer) {
-    if (l.sent.empty()) return fail("an answer that nobody asked for");
+    if (l.sent.empty()) return fail("an unexpected response");
     const auto sent = l.sent.front();
     l.sent.pop_front();
     --unanswered_;

@@ -58,7 +58,7 @@ class native_loop {
     zmq::message_t frame;
     while (unanswered_ > 0) {
       zmq::pollitem_t item{socket.handle(), 0, ZMQ_POLLIN, 0};
-      if (zmq::poll(&item, 1, std::chrono::seconds(10)) == 0) return fail("no answer for 10 s");
+      if (zmq::poll(&item, 1, std::chrono::seconds(10)) == 0) return fail("no response for 10 s");
       while (socket.recv(frame, zmq::recv_flags::dontwait)) take_frame(frame);
       if (clock::now() < stop_at_) send_free(socket);
     }
@@ -74,7 +74,7 @@ class native_loop {
 
   void take(const engine::Reply& reply, clock::time_point now) {
     const auto tag = reply.token_tag();
-    if (tag >= slots_.size() || !slots_[tag].open) return fail("an answer that nobody asked for");
+    if (tag >= slots_.size() || !slots_[tag].open) return fail("an unexpected response");
     auto& s = slots_[tag];
     s.open = false;
     --unanswered_;

@@ -88,7 +88,7 @@ class setup_round {
   result<void> receive() {
     zmq::pollitem_t item{socket_.handle(), 0, ZMQ_POLLIN, 0};
     if (zmq::poll(&item, 1, std::chrono::seconds(60)) == 0)
-      return error{"request.malformed", "set-up failed: no answer for 60 s"};
+      return error{"request.malformed", "set-up failed: no response for 60 s"};
     zmq::message_t frame;
     while (socket_.recv(frame, zmq::recv_flags::dontwait)) {
       const auto* verified = verified_frame({frame.data<std::uint8_t>(), frame.size()});

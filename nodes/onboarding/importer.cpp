@@ -205,7 +205,7 @@ class sender {
     if (!answer) return answer.error();
     const auto* results = answer->find("results");
     if (results == nullptr || results->items().size() != all.size())
-      return error{"request.not_json", "the node did not answer every command"};
+      return error{"request.not_json", "the node did not respond to every command"};
     std::set<std::string> stopped;  // actors with a command that goes again: the later ones as well
     std::vector<sending> again;
     bool decided = false;
@@ -274,7 +274,7 @@ class sender {
     for (const auto& at : c.lines)
       if (at != own.at)
         out_.rejected.push_back(
-            {at, {}, "not taken with " + file.path + ':' + std::to_string(own.at.line)});
+            {at, {}, "not imported with " + file.path + ':' + std::to_string(own.at.line)});
     out_.rejected.push_back(own);
     return {};
   }

@@ -66,7 +66,7 @@ line_command hold(const record& r) {
 /// The field for which the node would reject a hold, found before its lot's stock is sent.
 std::optional<finding> hold_fault(const record& r, const records& stock) {
   if (std::ranges::all_of(stock, is_empty_stock))
-    return finding{"batch", r.at("batch") + " has no stock that was taken"};
+    return finding{"batch", r.at("batch") + " has no imported stock"};
   const auto location = r.at("location");
   const auto is_there = [&](const record& s) {
     return s.at("location") == location && !is_empty_stock(s);
@@ -161,7 +161,8 @@ class builder {
     });
     for (const auto* left : {&routings, &components})
       for (const auto& [id, lines] : *left)
-        for (const auto& r : lines) reject(r, "material", id + " is not among the materials taken");
+        for (const auto& r : lines)
+          reject(r, "material", id + " is not among the imported materials");
   }
 
   void lots() {
@@ -171,7 +172,7 @@ class builder {
     read_all("stock", [&](const record& r) {
       const auto id = r.at("batch");
       const auto found = lots_.find(id);
-      if (found == lots_.end()) return reject(r, "batch", id + " is not among the lots taken");
+      if (found == lots_.end()) return reject(r, "batch", id + " is not among the imported lots");
       if (!places.insert(id + '\x1f' + place_of(r)).second)
         return reject(r, "location", "the lot's stock of that place and type is there twice");
       if (r.at("quantity").starts_with('-'))
@@ -180,7 +181,7 @@ class builder {
       found->second.stock.push_back(r);
     });
     for (const auto& [id, one] : lots_)
-      if (one.stock.empty()) reject(one.lot, "batch", id + " has no stock that was taken");
+      if (one.stock.empty()) reject(one.lot, "batch", id + " has no imported stock");
     const auto holds = read_holds();
     for (const auto* one : order) {
       if (one->withheld_by) reject_withheld(one->lot, *one);

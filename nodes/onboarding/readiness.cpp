@@ -114,7 +114,7 @@ result<json_value> look(node_client& node, const std::string& plant) {
   const auto* state = process->find("state");
   const auto* plant_state = site->find("state");
   if (state == nullptr || plant_state == nullptr)
-    return error{"request.not_json", "an answer without a state"};
+    return error{"request.not_json", "the response has no state"};
   std::vector<check_result> all{imports(*state), systems(*plant_state, *endpoints, plant), *dead,
                                 *open};
   if (state->text("stage") == "pilot") {

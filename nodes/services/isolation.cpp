@@ -74,7 +74,7 @@ void isolation_keeper::look_at(std::string plant, bool alone) {
         std::vector<request> batch;
         if (alone && !told) {
           millrace::plant::ReportCutOffT c;
-          c.reason = "no other region has been heard for 30 s";
+          c.reason = "no contact with another region for 30 s";
           batch.push_back(order_to(plant, c));
         } else if (!alone && told && known.cut_off_by == its_name) {
           batch.push_back(order_to(plant, millrace::plant::ReportReconnectedT()));

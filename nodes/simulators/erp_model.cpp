@@ -327,7 +327,7 @@ class erp final : public model {
                      "erp-close-" + order + '-' + std::to_string(++last_act_)});
       return {};
     }
-    return refused(404, "this ERP cannot be told to do that");
+    return refused(404, "the ERP simulator has no such action");
   }
 
   std::string plant_;

@@ -233,7 +233,7 @@ BOOST_FIXTURE_TEST_CASE(a_changed_byte_is_found_where_it_is, fixture) {
   // In what people read, which the chain does not cover.
   BOOST_TEST(
       only_finding(changed(joined(lines), "\"on_behalf_of\":\"ann\"", "\"on_behalf_of\":\"eve\""))
-          .find("entry 2: record 0 is not what the entry says") != std::string::npos);
+          .find("entry 2: record 0 differs from the journal entry") != std::string::npos);
   BOOST_TEST(
       only_finding(changed(joined(lines), "customer waits", "nobody knows")).find("entry 2") !=
       std::string::npos);
@@ -258,9 +258,9 @@ BOOST_FIXTURE_TEST_CASE(what_is_missing_doubled_or_added_is_found, fixture) {
   BOOST_TEST(!check(joined(text)).findings.empty());
   text = lines;
   text.pop_back();
-  BOOST_TEST(only_finding(joined(text)).find("the end is missing") != std::string::npos);
+  BOOST_TEST(only_finding(joined(text)).find("the file is truncated") != std::string::npos);
   text.pop_back();  // the last entry as well, with an end that says so: only the signature shows it
-  BOOST_TEST(only_finding(joined(text)).find("the end is missing") != std::string::npos);
+  BOOST_TEST(only_finding(joined(text)).find("the file is truncated") != std::string::npos);
   text = lines;
   text.push_back(text[2]);
   BOOST_TEST(only_finding(joined(text)).find("stands after the end") != std::string::npos);
@@ -336,7 +336,7 @@ BOOST_FIXTURE_TEST_CASE(a_plants_audit_is_exported_signed_and_verified, with_dir
   // The verdict does not need the node, and one byte is enough.
   write_text(out, changed(text, "request-release", "request-releasE"));
   BOOST_TEST(verified(ours.open) == 1);
-  BOOST_TEST(content_of(log).find("record 0 is not what the entry says") != std::string::npos);
+  BOOST_TEST(content_of(log).find("record 0 differs from the journal entry") != std::string::npos);
   auto lines = lines_of(text);
   lines.erase(lines.begin() + 2);
   write_text(out, joined(lines));

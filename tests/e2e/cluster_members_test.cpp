@@ -153,7 +153,7 @@ BOOST_AUTO_TEST_CASE(a_token_lets_one_node_in_whoever_else_has_it) {
     BOOST_TEST(said.first == code, said.second);
     BOOST_TEST(said.second.find(why) != std::string::npos, said.second);
   };
-  ends(token.substr(0, token.size() - 9), 2, "it was not copied whole");
+  ends(token.substr(0, token.size() - 9), 2, "it is incomplete; copy it again");
   const auto given = c.must(2, "/v1/cluster/invitations", "ops",
                             R"({"urls":[")" + c.url(2) + R"("],"valid_s":60})");
   millrace_says("cluster remove-node " + given.at("/node") + " --reason mistake --url " + c.url(3));

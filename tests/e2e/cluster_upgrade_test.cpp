@@ -60,7 +60,7 @@ void check_refused(cluster& c, std::size_t n) {
   c.install(MILLRACE_PREVIOUS);
   c.start(n);
   BOOST_TEST(c.wait_end(n) == exit_unavailable);
-  BOOST_TEST(c.log(n).find("works at feature level 3, this program (0.1.0-previous) reaches "
+  BOOST_TEST(c.log(n).find("works at feature level 3, this binary (0.1.0-previous) reaches "
                            "level 1") != std::string::npos,
              c.log(n));
 }

@@ -61,7 +61,7 @@ BOOST_FIXTURE_TEST_CASE(what_does_not_start_is_said_with_its_reason, scratch) {
   const auto open = demo::world::open({"/bin/false", 1, {}, 1});
   BOOST_REQUIRE(!open);
   BOOST_TEST(open.error().code == "demo.not_started");
-  BOOST_TEST(open.error().detail.find("has ended") != std::string::npos);
+  BOOST_TEST(open.error().detail.find("has exited") != std::string::npos);
   BOOST_TEST(std::filesystem::is_empty(path));
   const auto made = process::start("/bin/true", {}, path + "/no/such/place.log");
   BOOST_REQUIRE(!made);

@@ -180,7 +180,7 @@ class Mistakes(Machines):
                 "init --address 10.1.0.5 --name 'two words'": "--name",
                 "init --address 10.1.0.5 --region 'two words'": "--region",
                 "init --address 10.1.0.5 --tls-name a,b": "not a DNS name",
-                "join millrace1-0123 --address 10.1.0.5": "not copied whole",
+                "join millrace1-0123 --address 10.1.0.5": "incomplete; copy it again",
                 "certificate renew": "node.pem",
                 "certificate renew --config-dir elsewhere": "elsewhere/node.pem",
                 "init --address 10.1.0.5 --data-dir ''": "--data-dir",

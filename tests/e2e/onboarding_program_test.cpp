@@ -193,7 +193,7 @@ BOOST_FIXTURE_TEST_CASE(every_rejected_line_is_named_and_a_corrected_file_goes_i
   for (const auto* line :
        {"stock.csv:3: MENGE: \"4x\" is no decimal", "stock.csv:4: INSMK: ",
         "stock.csv:5: MEINS: \"GRAIN\" is in no table of units and no UN/ECE code",
-        "stock.csv:6: CHARG: NOBODY is not among the lots taken",
+        "stock.csv:6: CHARG: NOBODY is not among the imported lots",
         "stock.csv:7: 3 fields where the header has 5", "lots.csv:4: CHARG: "})
     BOOST_TEST(done.out.find(line) != std::string::npos, line << " in\n" << done.out);
   plant p("lodz");

@@ -75,7 +75,7 @@ BOOST_AUTO_TEST_CASE(findings_say_what_is_not_well) {
            {"plant":"munich","voters":[2],"replicas":[]}]})");
   const std::vector<std::string> expected{
       "node 2 is down: start it again (when it does not start, its log says why); it cannot be "
-      "given up yet: munich has no leader that could let it go",
+      "given up yet: munich has no leader that could remove it",
       "node 3 is refused: Wiped.",
       "node 3 is drained (disk): `millrace cluster resume 3` lets it take plants again",
       "hamburg: 1 of 3 voters work, it cannot commit before 1 of nodes 2,3 is back",
@@ -147,11 +147,12 @@ BOOST_AUTO_TEST_CASE(a_lost_region_is_named_with_its_failover_and_then_who_carri
         plant + R"("replicas":[{"node":5,"applied":9}]}]})"));
   };
   const auto lost = with("");
-  BOOST_TEST(lost.front() ==
-             "region east is down, and with it the majority of hamburg: start nodes 1,2,3 again. "
-             "When the region is lost for good, `millrace region failover east --url URL_OF_NODE_4 "
-             "--url URL_OF_NODE_5 --reason 'region lost' --dry-run` says what the others have, and "
-             "without --dry-run they take over");
+  BOOST_TEST(
+      lost.front() ==
+      "region east is down, and with it the majority of hamburg: start nodes 1,2,3 again. "
+      "When the region is lost for good, `millrace region failover east --url URL_OF_NODE_4 "
+      "--url URL_OF_NODE_5 --reason 'region lost' --dry-run` shows what the surviving nodes have; "
+      "without --dry-run they take over");
   BOOST_TEST(lost[1].find("remove-node") == std::string::npos, lost[1]);
   const auto after = with(R"("leader":5,"carried_by":[5],)");
   BOOST_TEST(after.front().find("region") == std::string::npos, after.front());

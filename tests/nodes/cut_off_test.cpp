@@ -117,7 +117,7 @@ BOOST_AUTO_TEST_CASE(provisional_decisions_are_confirmed_by_somebody_else) {
   note.by = "ann";
   note.sender = "ann (dev-qms)";
   plant::ReportCutOffT off;
-  off.reason = "no other region has been heard for 30 s";
+  off.reason = "no contact with another region for 30 s";
   plant::ConfirmProvisionalT confirm;
   confirm.number = 1;
   confirm.reason = "seen with the customer";

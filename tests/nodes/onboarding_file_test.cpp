@@ -121,7 +121,7 @@ BOOST_AUTO_TEST_CASE(a_material_takes_its_routing_along) {
   BOOST_TEST(text_of(p, made) ==
              "materials.csv:3 base_unit: \"PCS\" is in no table of units and no UN/ECE code\n"
              "materials.csv:4 material: M is there twice\n"
-             "routings.csv:4 material: X is not among the materials taken\n");
+             "routings.csv:4 material: X is not among the imported materials\n");
   BOOST_REQUIRE(made.commands.size() == 1);
   BOOST_TEST(made.commands[0].address == "materials/M");
   BOOST_TEST(
@@ -143,8 +143,8 @@ BOOST_AUTO_TEST_CASE(stock_comes_lot_by_lot_and_then_its_holds) {
              "batches/A receive; batches/A receive; batches/B receive; batches/A place-hold; ");
   BOOST_TEST(text_of(p, made) ==
              "stock.csv:5 location: the lot's stock of that place and type is there twice\n"
-             "lots.csv:4 batch: C has no stock that was taken\n"
-             "holds.csv:3 batch: C has no stock that was taken\n");
+             "lots.csv:4 batch: C has no imported stock\n"
+             "holds.csv:3 batch: C has no imported stock\n");
 }
 
 BOOST_AUTO_TEST_CASE(values_read_as_they_are_here) {

@@ -117,7 +117,7 @@ BOOST_FIXTURE_TEST_CASE(a_refused_batch_says_nothing_of_its_messages_nor_of_the_
     const auto r = result.get();
     BOOST_TEST(r.what == verdict::retry);
     BOOST_TEST(!r.tried);
-    BOOST_TEST(r.detail == "HTTP 404: no answer to a batch");
+    BOOST_TEST(r.detail == "HTTP 404: not a batch response");
   }
 }
 

@@ -41,7 +41,7 @@ std::vector<connectors::setting> drop_folder_settings() {
       {.name = "incomplete_ms",
        .type = integer,
        .default_value = "60000",
-       .help = "With `stable`: the same for a file that looks cut off."},
+       .help = "With `stable`: the same for a file that looks truncated."},
       {.name = "poll_interval_ms",
        .type = integer,
        .default_value = "1000",

@@ -26,7 +26,7 @@ rest_answer answer_of(const json_value& part) {
   out.status = static_cast<long>(json_value(part.text("status")).integer());
   if (out.status < 100 || out.status > 599) {
     out.status = 0;
-    out.failure = "the answer to the batch gives no status for this message";
+    out.failure = "the batch response has no status for this message";
     return out;
   }
   if (const auto* body = part.find("body"))
@@ -69,7 +69,7 @@ batch_answer read_batch(const rest_answer& whole, const std::vector<std::string_
   const auto* list = fine && parsed ? parsed->find("responses") : nullptr;
   if (list == nullptr || !list->is_array()) return {batch_end::refused, {}};
   rest_answer none;
-  none.failure = "the answer to the batch does not name this message";
+  none.failure = "the batch response does not name this message";
   batch_answer out{batch_end::heard, std::vector<rest_answer>(ids.size(), none)};
   out.next_link = parsed->text(parsed->has("@nextLink") ? "@nextLink" : "@odata.nextLink");
   for (std::size_t at = 0; const auto& part : list->items()) {

@@ -208,7 +208,7 @@ batch_end rest_transfer::finish() {
       r = verdict_of(answer.parts[i], messages_[i].request, messages_[i].what);
       r.tried &= answer.parts[i].status != 0;  // not named by a system that answers: it is well
     } else if (answer.how == batch_end::refused) {
-      r.detail = "HTTP " + std::to_string(answer_.status) + ": no answer to a batch";
+      r.detail = "HTTP " + std::to_string(answer_.status) + ": not a batch response";
       r.unknown = answer_.status < 300;
       r.tried = false;
     } else {

@@ -133,7 +133,7 @@ class recall : public std::enable_shared_from_this<recall> {
     for (const auto& n : traced_.nodes) {
       if (n.serial.empty()) whole_lots_.insert({n.plant, n.batch});
       if (!lots_read_.insert({n.plant, n.batch}).second) continue;
-      if (n.in_transit) gaps_.insert("stock of lot " + n.batch + " is on its way to another lot");
+      if (n.in_transit) gaps_.insert("stock of lot " + n.batch + " is in transit to another lot");
       if (!n.consumed) continue;
       reads->rows({n.plant, "batch", n.batch}, "movements", "consume\x1f",
                   [this, &group = *reads, &n](const row_view& r) {
