@@ -2,7 +2,9 @@
 # Hot code is on the path of commands, deliveries or bulk input. Cold code gets -Og in optimised builds,
 # which halves its compile time.
 option(MILLRACE_UNITY "Compile sources in unity groups with a precompiled header" ON)
-set(MILLRACE_OPTIONS_hot "")
+# GCC stops inlining once a unit has grown by 40 %. A unity unit reaches that before it has inlined
+# even the moves of strings.
+set(MILLRACE_OPTIONS_hot $<$<COMPILE_LANG_AND_ID:CXX,GNU>:--param=inline-unit-growth=120>)
 set(MILLRACE_OPTIONS_cold $<$<NOT:$<CONFIG:Debug>>:-Og>)
 # Kinds that see few commands, as paths below actors/ and schemas/.
 string(JOIN "|" MILLRACE_COLD_KINDS system/ platform/ maintenance/ masterdata/ logistics/ inventory/stock_reconciliation
