@@ -392,10 +392,8 @@ class decision {
 
  private:
   template <class E>
-  decision& effect(E e) {
-    engine::EffectUnion u;
-    u.Set(std::move(e));
-    effects.push_back(std::move(u));
+  decision& effect(E&& e) {
+    effects.emplace_back().Set(std::forward<E>(e));
     return *this;
   }
   template <class TargetSchema, class CommandT>
