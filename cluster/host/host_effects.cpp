@@ -348,7 +348,7 @@ void plant_host::replay_endpoint(System system, journal_index from, std::string 
         r.source = engine::Source::host;
         r.system = system;
         r.code = "endpoint.replay";
-        r.detail = std::to_string(filed) + " deliveries filed anew";
+        r.detail = std::to_string(filed) + " deliveries enqueued again";
         r.principal = by;
         return r;
       }(),

@@ -320,7 +320,7 @@ void outbox::verdict(std::uint64_t number, std::uint32_t attempt, const attempt_
       return;
     case attempt_result::verdict::gone:
       e.gate.pause(timestamp::from_micros(now.micros() + limits_.outage_us_max),
-                   "the endpoint answered that it is gone");
+                   "the endpoint returned 410 Gone");
       fail(e, number, r, now, ended);
       return;
     case attempt_result::verdict::retry:
@@ -401,7 +401,7 @@ void outbox::expire(timestamp now, std::vector<delivery_end>& ended) {
       if (until > now) e.overdue_from = std::min(e.overdue_from, until);
     }
     attempt_result silence;
-    silence.detail = "the adapter did not answer in time";
+    silence.detail = "the connector did not respond in time";
     silence.unknown = true;
     for (const auto number : overdue)
       verdict(number, e.items.find(number)->second.attempts, silence, now, ended);
