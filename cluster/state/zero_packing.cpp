@@ -1,16 +1,33 @@
 // The last word is padded with zeros, which `tail` removes again.
 #include "cluster/state/zero_packing.hpp"
 
-#include <algorithm>
-#include <array>
 #include <bit>
 #include <cstring>
 
 namespace millrace {
 
 namespace {
+
 constexpr std::size_t word_bytes = 8;
 constexpr std::uint8_t verbatim = 0xFF;
+static_assert(std::endian::native == std::endian::little);
+
+std::uint64_t word_at(bytes_view plain, std::size_t at) {
+  std::uint64_t word = 0;
+  if (plain.size() - at >= word_bytes)
+    std::memcpy(&word, plain.data() + at, word_bytes);  // a constant size makes it one load
+  else
+    std::memcpy(&word, plain.data() + at, plain.size() - at);
+  return word;
+}
+
+/// Bit n is set if byte n is not zero. The product gathers the bytes' top bits in its last byte.
+std::uint8_t nonzero_bytes(std::uint64_t word) {
+  constexpr std::uint64_t low_bits = 0x7F7F'7F7F'7F7F'7F7F;
+  const auto top_bits = (((word & low_bits) + low_bits) | word) & ~low_bits;
+  return static_cast<std::uint8_t>((top_bits >> 7) * 0x0102'0408'1020'4080 >> 56);
+}
+
 }  // namespace
 
 void pack_zeros(bytes_view plain, bytes& out) {
@@ -19,29 +36,24 @@ void pack_zeros(bytes_view plain, bytes& out) {
   *to++ = static_cast<std::uint8_t>(plain.size() % word_bytes);
   std::uint8_t* count = nullptr;  // of the verbatim words that end at `to`
   for (std::size_t at = 0; at < plain.size(); at += word_bytes) {
-    std::array<std::uint8_t, word_bytes> word{};
-    std::memcpy(word.data(), plain.data() + at, std::min(word_bytes, plain.size() - at));
-    if (std::ranges::find(word, 0) == word.end()) {
-      if (count != nullptr && *count < UINT8_MAX) {
-        ++*count;
-      } else {
-        *to++ = verbatim;
-        count = to;
-        *to++ = 0;
-      }
-      to = std::ranges::copy(word, to).out;
+    const auto word = word_at(plain, at);
+    const auto mask = nonzero_bytes(word);
+    if (mask != verbatim) {
+      count = nullptr;
+      *to++ = mask;
+      for (unsigned bits = mask; bits != 0; bits &= bits - 1)
+        *to++ = static_cast<std::uint8_t>(word >> 8 * std::countr_zero(bits));
       continue;
     }
-    count = nullptr;
-    auto* mask = to++;
-    unsigned bits = 0;
-    for (std::size_t n = 0; n < word_bytes; ++n) {
-      const unsigned kept = word[n] != 0 ? 1 : 0;
-      *to = word[n];
-      to += kept;
-      bits |= kept << n;
+    if (count != nullptr && *count < UINT8_MAX) {
+      ++*count;
+    } else {
+      *to++ = verbatim;
+      count = to;
+      *to++ = 0;
     }
-    *mask = static_cast<std::uint8_t>(bits);
+    std::memcpy(to, &word, word_bytes);
+    to += word_bytes;
   }
   out.resize(static_cast<std::size_t>(to - out.data()));
 }
