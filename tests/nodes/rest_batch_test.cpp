@@ -55,6 +55,21 @@ std::vector<std::string> ids_of(const http::request& r) {
 
 }  // namespace
 
+BOOST_AUTO_TEST_CASE(one_plant_may_fill_a_batch_unless_concurrency_is_set) {
+  rest_endpoint erp;
+  erp.system = System::erp;
+  erp.url = "http://127.0.0.1:9/unused";
+  erp.batch = 100;
+  auto mes = erp;
+  mes.system = System::mes;
+  mes.limits.concurrency = 4;
+  const auto made =
+      rest_adapter::start(schema_model::built_in(), {erp, mes}, {.allow_loopback = true});
+  BOOST_REQUIRE(made);
+  BOOST_TEST((*made)->limits("hamburg", System::erp).concurrency == 100u);
+  BOOST_TEST((*made)->limits("hamburg", System::mes).concurrency == 4u);
+}
+
 BOOST_FIXTURE_TEST_CASE(what_waits_goes_together_and_each_has_its_own_answer, batching) {
   system->then(http::response{200, {}, R"({"responses":[
       {"id":"b","status":422,"body":{"detail":"order is closed"}},

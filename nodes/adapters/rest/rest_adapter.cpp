@@ -10,6 +10,7 @@
 #include <thread>
 #include <unordered_map>
 
+#include "cluster/state/endpoint_gate.hpp"
 #include "nodes/adapters/rest/rest_transfer.hpp"
 #include "nodes/http/curl_loop.hpp"
 #include "schemas/time_zone.hpp"
@@ -63,7 +64,7 @@ class curl_rest_adapter final : public rest_adapter {
       return cb(to_try_again("the node is stopping"));
     }
     arrived_.push_back({std::move(a), std::move(cb), clock::now()});
-    const bool wakes = !(batched && gathering_) && !std::exchange(woken_, true);
+    const bool wakes = (!batched || arrived_.size() >= missing_) && !std::exchange(woken_, true);
     lock.unlock();
     if (wakes) loop_.wake();
   }
@@ -80,7 +81,12 @@ class curl_rest_adapter final : public rest_adapter {
 
   delivery_limits limits(std::string_view plant, System system) const override {
     const auto* at = find(plant, system);
-    return at != nullptr ? at->settings.limits : delivery_limits{};
+    if (at == nullptr) return {};
+    auto out = at->settings.limits;
+    // Otherwise one plant could never fill a batch.
+    if (out.concurrency == 0 && at->settings.batch > endpoint_limits().under_way_max)
+      out.concurrency = static_cast<std::uint32_t>(at->settings.batch);
+    return out;
   }
 
   void stop() override {
@@ -165,13 +171,19 @@ class curl_rest_adapter final : public rest_adapter {
       if (stopping) return end_all();
       auto wait = wait_max;
       for (auto& h : hosts_) wait = std::min(wait, begin_some(h));
-      {
-        const std::lock_guard lock(mutex_);
-        gathering_ = wait <= options_.batch_quiet;
-        if (!gathering_ && !arrived_.empty()) wait = {};
-      }
-      loop_.turn(wait);
+      loop_.turn(may_sleep(wait) ? wait : std::chrono::milliseconds(0));
     }
+  }
+
+  /// Tells attempt_delivery when to wake the thread. False if that is already the case.
+  bool may_sleep(std::chrono::milliseconds wait) {
+    std::size_t missing = SIZE_MAX;
+    for (const auto& h : hosts_)
+      if (!h.others.empty() && h.others.size() < company_of(h.others.front()))
+        missing = std::min(missing, company_of(h.others.front()) - h.others.size());
+    const std::lock_guard lock(mutex_);
+    missing_ = missing == SIZE_MAX || wait > options_.batch_quiet ? 0 : missing;
+    return arrived_.empty() || arrived_.size() < missing_;
   }
 
   void take(outgoing m) {
@@ -345,8 +357,9 @@ class curl_rest_adapter final : public rest_adapter {
   std::map<std::string, std::string> time_zones_;
   std::deque<outgoing> arrived_;
   bool stopping_ = false;
-  bool woken_ = false;       // since the thread last took what had arrived
-  bool gathering_ = false;   // the thread is filling a batch and will look again within batch_quiet
+  bool woken_ = false;  // since the thread last took what had arrived
+  /// What a batch lacks, while the thread waits for more. It looks again within batch_quiet.
+  std::size_t missing_ = 0;
   std::vector<host> hosts_;  // by endpoint::host; the thread's own, as is what follows
   std::unordered_map<const checked_endpoint*, batch_size> together_;
   std::unordered_map<CURL*, running_transfer> under_way_;
