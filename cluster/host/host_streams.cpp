@@ -133,8 +133,8 @@ void plant_host::stream_continued(const stream_table::in_key& key, std::uint64_t
   watermarks_due_.insert(key);
   if (lost > 0)
     port_->alarm("stream.branched", std::to_string(lost) + " messages of " + key.plant +
-                                        " were taken that its generation " +
-                                        std::to_string(key.generation) + " does not have, lane " +
+                                        " were received that its generation " +
+                                        std::to_string(key.generation) + " lacks, priority class " +
                                         EnumNameLane(key.lane) + " above " +
                                         std::to_string(common));
 }
