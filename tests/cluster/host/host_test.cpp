@@ -893,3 +893,43 @@ BOOST_AUTO_TEST_CASE(a_large_edit_of_a_dead_letter_is_journaled_or_refused) {
   }
   BOOST_TEST(outcomes == "entry.too_large done");
 }
+
+BOOST_AUTO_TEST_CASE(a_delivery_of_an_interrupted_checkpoint_does_not_come_back_after_its_end) {
+  auto w = host_harness::make();
+  w->send("1", command::add, 1);
+  w->send("1", command::send, 1, "A");
+  w->write_budget = 1;  // the delivery's row, but not the last transaction
+  w->host->checkpoint(w->now);
+  w->run();
+  BOOST_REQUIRE(w->disk->visible()[state_table::outbox].size() == 1u);
+  w->write_budget = -1;
+  w->restart();
+  w->host->on_attempt(1, 1, acknowledged(), w->now);
+  w->run();
+  BOOST_REQUIRE(w->host->status().outbox == 0u);
+  w->host->checkpoint(w->now);
+  w->run();
+  w->restart();
+  BOOST_TEST(w->host->status().outbox == 0u);
+}
+
+BOOST_AUTO_TEST_CASE(rows_are_packed_from_level_3_and_both_forms_are_read) {
+  auto w = host_harness::make();
+  const auto is_plain = [&](std::string_view mark) {
+    const auto snapshot = w->state->snapshot();
+    const auto key = child_key("hamburg", "counter/1", "marks", mark);
+    return bool(checked_body(**(*snapshot)->get(state_table::children, as_bytes_view(key)), {}));
+  };
+  w->send("1", command::add, 1);
+  for (const level_number level : {2, 3}) {
+    w->level = level;
+    w->send("1", command::once, 1, std::to_string(level));
+    w->host->checkpoint(w->now);
+    w->run();
+  }
+  BOOST_TEST(is_plain("2"));
+  BOOST_TEST(!is_plain("3"));
+  w->restart();
+  for (const auto* mark : {"2", "3"})
+    BOOST_TEST(w->send("1", command::once, 1, mark).code == "counter.twice");
+}

@@ -53,3 +53,29 @@ BOOST_FIXTURE_TEST_CASE(a_reader_waits_for_the_commit, replica_rig) {
   commit();
   BOOST_TEST(seen == 1u);
 }
+
+BOOST_FIXTURE_TEST_CASE(a_commit_that_nothing_waits_for_goes_with_the_next_message, replica_rig) {
+  submit("a");
+  commit();
+  submit("b");
+  run();
+  const auto before = messages;
+  commit();
+  BOOST_TEST(replies.at("b").sequence == 2u);
+  BOOST_TEST(messages == before);
+  journal_index seen = 0;
+  entities().visit(0, [&](cell& c) { seen = c.last_index(); });
+  run();
+  BOOST_TEST(seen == log.size());
+}
+
+BOOST_FIXTURE_TEST_CASE(an_input_still_in_the_mailbox_does_not_miss_the_commit, replica_rig) {
+  submit("a");
+  run();
+  submit("b");  // sent, but not taken yet
+  const auto entry = log[delivered++];
+  replica.on_committed({{entry}, status()});
+  BOOST_REQUIRE(replica.feed(now()));
+  commit();
+  BOOST_TEST(replies.at("b").sequence == 2u);
+}

@@ -22,6 +22,7 @@ struct replica_rig : supervised_port, entity_runtime, journal_reader {
   std::map<std::string, reply> replies;  // by key
   std::vector<std::string> restarts;
   std::uint64_t random = 0;
+  std::size_t messages = 0;  // to entities
   plant_replica replica{[this] { return make_host(); }, *this, *this, *this};
 
   replica_rig() {
@@ -62,6 +63,7 @@ struct replica_rig : supervised_port, entity_runtime, journal_reader {
     running = std::make_shared<entity_core>(slot, epoch, std::move(loaded), reports);
   }
   void tell(slot_number, entity_mail&& mail) override {
+    ++messages;
     tasks.emplace_back([this, to = running, sent = std::make_shared<entity_mail>(std::move(mail))] {
       to->take(*sent);
       for (auto& report : std::exchange(reports, {})) entities().on_report(std::move(report));

@@ -10,6 +10,7 @@
 #include "cluster/base/crc32c.hpp"
 #include "cluster/raft/group.hpp"
 #include "cluster/raft/membership.hpp"
+#include "cluster/raft/payload_compression.hpp"
 #include "schemas/engine/peer_generated.h"
 
 using namespace millrace;
@@ -192,4 +193,38 @@ BOOST_AUTO_TEST_CASE(configurations_are_the_bytes_of_libraft) {
   many[1] = 0xFF;
   BOOST_TEST(!membership::decode(many));
   BOOST_TEST(!membership::decode(membership().with(4, member_role::standby).encode()));
+}
+
+namespace {
+
+shared_bytes encoded_with_frames(const shared_bytes& payload, const shared_bytes& frame,
+                                 journal_index count) {
+  append_entries append{7, 0, 0, 0, {}, 0};
+  for (journal_index i = 1; i <= count; ++i)
+    append.entries.push_back({i, 7, entry_type::command, payload, frame});
+  return encode_envelope(with(append));
+}
+
+}  // namespace
+
+BOOST_AUTO_TEST_CASE(a_compressed_entry_travels_as_its_frame_and_arrives_in_both_forms) {
+  const auto payload = text(std::string(10'000, 'x'));
+  const auto frame = compress_payload(*payload);
+  const auto sent = encoded_with_frames(payload, frame, 1);
+  BOOST_TEST(sent->size() < 1'000u);
+  const auto got = decode_envelope(*sent);
+  BOOST_REQUIRE(got);
+  const auto& entry = std::get<append_entries>(got->frames.at(0).what).entries.at(0);
+  BOOST_TEST(*entry.payload == *payload);
+  BOOST_TEST(*entry.compressed == *frame);
+}
+
+BOOST_AUTO_TEST_CASE(frames_that_are_invalid_or_expand_beyond_an_envelope_are_refused) {
+  const auto payload = text(std::string(envelope_bytes_max / 2, 'x'));
+  const auto frame = compress_payload(*payload);
+  BOOST_TEST(bool(decode_envelope(*encoded_with_frames(payload, frame, 2))));
+  BOOST_TEST(!decode_envelope(*encoded_with_frames(payload, frame, 3)));
+  BOOST_TEST(!decode_envelope(*encoded_with_frames(payload, text("not zstd"), 1)));
+  const auto cut = std::make_shared<const bytes>(frame->begin(), frame->end() - 1);
+  BOOST_TEST(!decode_envelope(*encoded_with_frames(payload, cut, 1)));
 }
