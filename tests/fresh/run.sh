@@ -67,8 +67,9 @@ if [ "$check" = git ]; then
   exit
 fi
 workdir=/root/millrace
-echo "fresh: ./mill demo --once" >&2
-inside "./mill demo --once"
-echo "fresh: ./mill test" >&2
-inside "./mill test"
+for command in "./mill demo --once" "./mill test"; do
+  echo "fresh: $command" >&2
+  TIMEFORMAT="fresh: $command took %0R s, with %0U s of user and %0S s of system CPU time"
+  time inside "$command"
+done
 echo "fresh: both commands pass on an empty $suite" >&2
