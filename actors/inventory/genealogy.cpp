@@ -221,11 +221,11 @@ std::vector<std::string> gaps_of(const genealogy_result& result) {
   for (const auto& one : result.missing)
     out.push_back("plant " + one.plant +
                   (one.denied          ? " is outside this client's rights"
-                   : one.since.given() ? " last reached " + one.since.to_string()
-                                       : " never reached"));
+                   : one.since.given() ? " last heard " + one.since.to_string()
+                                       : " never heard"));
   for (const auto& one : result.unknown) out.push_back("lot " + one + " is known to no plant");
-  if (result.cut_by_depth) out.emplace_back("truncated by depth");
-  if (result.cut_by_size) out.emplace_back("truncated by size");
+  if (result.cut_by_depth) out.emplace_back("cut off by depth");
+  if (result.cut_by_size) out.emplace_back("cut off by size");
   return out;
 }
 

@@ -193,7 +193,7 @@ void rule_rehearsal::take_batch(const past_event& e) {
     if (found == placed_by_.end()) return;
     if (is_same_person(found->second, released.by))
       differ("hold.release_second_person", e, "released by " + released.by + ", who had placed it",
-             "rejected: another person must release it");
+             "refused: a second person releases");
     placed_by_.erase(found);
   }
 }
@@ -226,7 +226,7 @@ void rule_rehearsal::take_recipe(const past_event& e) {
     const auto found = defined_by_.find(std::string(e.id) + '/' + approved.revision);
     if (found != defined_by_.end() && is_same_person(found->second, approved.by))
       differ("recipe.approve_second_person", e, "approved by " + approved.by + ", who defined it",
-             "rejected: another person must approve it");
+             "refused: a second person approves");
   }
 }
 
@@ -253,10 +253,9 @@ void rule_rehearsal::take_batch_release(const past_event& e) {
   const auto* signature = value("batch_release.signature");
   const bool final = after == rel::Decision::release || after == rel::Decision::reject;
   if (signature && final && decided.decision->signature_needed != (*signature == "yes"))
-    differ(
-        "batch_release.signature", e,
-        decided.decision->signature_needed ? "waited for a signature" : "continued automatically",
-        *signature == "yes" ? "waits for a signature" : "continues automatically");
+    differ("batch_release.signature", e,
+           decided.decision->signature_needed ? "waited for a signature" : "went on by itself",
+           *signature == "yes" ? "waits for a signature" : "goes on by itself");
 }
 
 }  // namespace millrace::actors

@@ -587,7 +587,7 @@ BOOST_FIXTURE_TEST_CASE(genealogy_names_plants_that_are_away_and_speaks_epcis, f
   BOOST_TEST(a.at("/complete") == "false");
   BOOST_TEST(a.at("/missing/0/plant") == "lyon");
   BOOST_TEST(a.at("/missing/0/since") == "1970-01-01T00:00:01Z");
-  BOOST_TEST(a.at("/incomplete/0") == "plant lyon last reached 1970-01-01T00:00:01Z");
+  BOOST_TEST(a.at("/incomplete/0") == "plant lyon last heard 1970-01-01T00:00:01Z");
   BOOST_TEST(a.at("/nodes/1/carried") == "10");
 
   a = get("/v1/plants/hamburg/batches/PMP%201/genealogy?format=epcis");

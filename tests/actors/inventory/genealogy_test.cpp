@@ -156,7 +156,7 @@ BOOST_AUTO_TEST_CASE(other_plants_are_walked_into_and_named_when_away) {
   // Nobody says when lyon was heard last: the youngest link that leads there does.
   BOOST_REQUIRE_EQUAL(actors::gaps_of(cut.result()).size(), 1u);
   BOOST_CHECK_EQUAL(actors::gaps_of(cut.result())[0],
-                    "plant lyon last reached 1970-01-01T00:00:00.0001Z");
+                    "plant lyon last heard 1970-01-01T00:00:00.0001Z");
   BOOST_CHECK(!cut.result().complete);
 }
 
@@ -283,10 +283,10 @@ BOOST_AUTO_TEST_CASE(a_walk_may_start_from_many_lots) {
 
 BOOST_AUTO_TEST_CASE(what_is_cut_off_is_said_in_words) {
   const auto by_depth = walked(factory(), here("SYS"), walk_direction::up, 1);
-  BOOST_CHECK_EQUAL(actors::gaps_of(by_depth.result()).at(0), "truncated by depth");
+  BOOST_CHECK_EQUAL(actors::gaps_of(by_depth.result()).at(0), "cut off by depth");
   genealogy_walk small(here("SYS"), walk_direction::up, 0, {}, 2);
   factory().serve(small);
-  BOOST_CHECK_EQUAL(actors::gaps_of(small.result()).at(0), "truncated by size");
+  BOOST_CHECK_EQUAL(actors::gaps_of(small.result()).at(0), "cut off by size");
 }
 
 BOOST_AUTO_TEST_CASE(as_json) {
