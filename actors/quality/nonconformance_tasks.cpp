@@ -145,9 +145,7 @@ void mark_ended(step& s, std::uint32_t task, const std::string& reference, const
 /// Task numbers start at 1 again after a reopening, so the tag also counts the reopenings. Earlier
 /// versions read only the task number.
 std::string tag_of(const step& s, std::uint32_t task) {
-  auto tag = "task\x1f" + std::to_string(task);
-  if (s.next.reopened != 0) tag += '\x1f' + std::to_string(s.next.reopened);
-  return tag;
+  return "task\x1f" + std::to_string(task) + '\x1f' + std::to_string(s.next.reopened);
 }
 
 /// The rework order carries the nonconformance's id, so that both find each other.
@@ -304,8 +302,8 @@ made retry_task(step& s, const nc::RetryTaskT& c) {
 made task_answered(step& s, std::string_view number, const answer& a) {
   std::uint32_t n = 0;
   std::from_chars(number.data(), number.data() + number.size(), n);
-  // Below feature level 3, a leader with an earlier version may have asked without the count.
-  if (a.tag != tag_of(s, n) && in_force(s.ctx, feature::plant_data)) return s.done();
+  const bool counted = number.find('\x1f') != std::string_view::npos;  // not by release 0.1
+  if (counted && a.tag != tag_of(s, n)) return s.done();
   const auto* task = find_task(s.next, n);
   if (task == nullptr || task->status != TaskStatus::asked) return s.done();
   if (task->kind == TaskKind::rework && a.granted())

@@ -78,7 +78,9 @@ std::string hold_tag(std::string batch = "PMP-1", std::string hold = "NC-1") {
 std::string release_tag(std::string batch = "PMP-1", std::string hold = "NC-1") {
   return "release\x1f" + hold + '\x1f' + batch;
 }
-std::string task_tag(int task) { return "task\x1f" + std::to_string(task); }
+std::string task_tag(int task, int reopened = 0) {
+  return "task\x1f" + std::to_string(task) + '\x1f' + std::to_string(reopened);
+}
 auto status(Status wanted) {
   return [wanted](const nc::StateT& s) {
     BOOST_CHECK_MESSAGE(s.status == wanted, "status is " << nc::EnumNameStatus(s.status));
@@ -502,7 +504,7 @@ BOOST_AUTO_TEST_CASE(reopened_before_anything_was_released_the_hold_stays) {
 }
 
 BOOST_AUTO_TEST_CASE(a_response_from_before_a_reopening_does_not_end_a_new_task) {
-  const auto new_tag = task_tag(1) + '\x1f' + '1';
+  const auto new_tag = task_tag(1, 1);
   auto g = executing({line(Disposition::rework, 10)});
   g.when(reopen(), System::qms)
       .when(dispose({line(Disposition::scrap, 10)}), System::qms)
@@ -511,6 +513,15 @@ BOOST_AUTO_TEST_CASE(a_response_from_before_a_reopening_does_not_end_a_new_task)
       .when_granted<actors::order>("order/NC-1-1", task_tag(1))
       .then_nothing()
       .when_granted<actors::batch>("batch/PMP-1", new_tag)
+      .then_effects({"ask batch/PMP-1 " + release_tag()});
+}
+
+BOOST_AUTO_TEST_CASE(a_response_to_the_previous_release_ends_its_task_after_a_reopening) {
+  executing({line(Disposition::rework, 10)})
+      .when(reopen(), System::qms)
+      .when(dispose({line(Disposition::scrap, 10)}), System::qms)
+      .when(nc::ExecuteT(), System::qms)
+      .when_granted<actors::batch>("batch/PMP-1", std::string("task\x1f") + '1')
       .then_effects({"ask batch/PMP-1 " + release_tag()});
 }
 
