@@ -156,6 +156,17 @@ void settle(draft& work, bool done, std::string_view code = {}, std::string_view
     work.d.settle_refused(work.state.command, code, detail);
 }
 
+/// A failed task ends a decision while its other tasks are under way, and the next decision uses
+/// the same tags. Only a signed decision has a command to compare with.
+bool is_for_earlier_decision(const rel::StateT& state, const answer& a) {
+  if (state.command.given() && a.origin.given() && a.origin != state.command) return true;
+  if (!a.tag.starts_with(usage)) return false;
+  const auto usage_decided = a.event<lots::schema, lots::UsageDecidedT>();
+  if (!usage_decided) return false;
+  return (usage_decided->decision == lot::Decision::accept) !=
+         (state.decision->decision == rel::Decision::release);
+}
+
 /// Nothing is under way any more.
 void finish(draft& work) {
   settle(work, true);
@@ -214,12 +225,14 @@ void give_up(draft& work) {
 void on_task(draft& work, const std::string& tag, const answer& a) {
   const bool ours =
       std::ranges::any_of(work.state.tasks, [&](const auto& t) { return t.tag == tag; });
-  if (!ours) return;
-  // A failed task ends a decision while its other tasks are under way. Their responses must not
-  // count for a decision that was signed since.
-  if (work.state.command.given() && a.origin.given() && a.origin != work.state.command) return;
   // Somebody else has let the hold go: that is what was wanted.
-  const bool gone = tag == unhold_task && a.code == "batch.hold_unknown";
+  const bool gone = tag == unhold_task && (a.granted() || a.code == "batch.hold_unknown");
+  if (!ours && gone) {  // another task failed first; the next decision must hold the lot again
+    rel::TaskDoneT event;
+    event.tag = tag;
+    work.emit(std::move(event));
+  }
+  if (!ours || (!gone && is_for_earlier_decision(work.state, a))) return;
   if (!a.granted() && !gone) {
     rel::TaskFailedT event;
     event.tag = tag;

@@ -350,6 +350,36 @@ BOOST_AUTO_TEST_CASE(a_late_acceptance_does_not_count_as_the_rejection_that_foll
   BOOST_CHECK(g.state().status == Status::quarantined);
 }
 
+BOOST_AUTO_TEST_CASE(a_late_acceptance_does_not_start_a_retest) {
+  auto g = ready(lots::Verdict::fail);
+  look(g).then_effects({"ask inspection/IL-1 usage~IL-1", "timer recheck"});
+  lots::UsageDecidedT accepted;
+  accepted.decision = lot::Decision::accept;
+  g.when_granted<actors::inspection>("inspection/IL-1", "usage~IL-1", accepted).then_nothing();
+}
+
+BOOST_AUTO_TEST_CASE(a_hold_that_went_after_another_task_failed_is_forgotten) {
+  auto g = ready();
+  g.rule("batch_release.signature", "no");
+  auto released = syrup(lot::Quality::released);
+  auto run = finished();
+  run.deviations_open = 1;
+  g.reference<actors::batch>("SYR-1", released).reference<actors::batch_run>("BR-1", run);
+  look(g);
+  g.when_granted<actors::batch>("batch/SYR-1", "hold");
+  released.holds.emplace_back().hold = "release~SYR-1~1";
+  g.reference<actors::batch>("SYR-1", released).reference<actors::batch_run>("BR-1", finished());
+  look_again(g).then_effects(
+      {"ask inspection/IL-1 usage~IL-1", "ask batch/SYR-1 unhold", "timer recheck"});
+  g.when_refused("inspection/IL-1", "usage~IL-1", "inspection.busy");
+  g.when_granted<actors::batch>("batch/SYR-1", "unhold").then_event_names({"TaskDone"});
+  BOOST_CHECK(g.state().status == Status::quarantined);
+  BOOST_CHECK(g.state().hold.empty());
+  g.reference<actors::batch>("SYR-1", syrup(lot::Quality::released))
+      .reference<actors::batch_run>("BR-1", run);
+  look_again(g).then_effects({"ask batch/SYR-1 hold", "timer recheck"});
+}
+
 BOOST_AUTO_TEST_CASE(quality_rejects_whatever_the_rules_say) {
   RejectT c;
   c.reason = "recall";
