@@ -193,12 +193,18 @@ void warn_of_broken_chain(const backup_part& part, const std::vector<backup_part
   std::fprintf(stderr, "backup: warning: %s\n", text.c_str());
 }
 
-result<backup_plan> plan_backup(const backup_wish& wish, source& any) {
-  const auto cluster = any.ask("GET", "/v1/cluster");
+/// Raises the backup's feature level to the node's.
+result<void> take_level(source& node, backup::archive_origin& origin) {
+  const auto cluster = node.ask("GET", "/v1/cluster");
   if (!cluster) return cluster.error();
-  backup_plan out;
   if (const auto* level = cluster->find("level"))
-    out.origin.level = static_cast<level_number>(level->integer());
+    origin.level = std::max(origin.level, static_cast<level_number>(level->integer()));
+  return {};
+}
+
+result<backup_plan> plan_backup(const backup_wish& wish, source& any) {
+  backup_plan out;
+  if (auto ok = take_level(any, out.origin); !ok) return ok.error();
   if (wish.without_history) out.request.set("without_history", true);
   if (wish.base.empty()) return out;
   if (!out.origin.compressed())
@@ -225,7 +231,7 @@ result<std::vector<backup_part>> take(const backup_wish& wish, const std::string
   for (const auto& url : wish.urls) from.push_back(std::make_unique<source>(url, wish.token));
   const auto shares = share(wish, from);
   if (!shares) return shares.error();
-  const auto plan = plan_backup(wish, *from.front());
+  auto plan = plan_backup(wish, *from.front());
   if (!plan) return plan.error();
   sources makers;
   for (std::size_t i = 0; i < from.size(); ++i) {
@@ -240,6 +246,8 @@ result<std::vector<backup_part>> take(const backup_wish& wish, const std::string
   for (auto& m : makers)
     if (const auto made = m->until("made", keep_all_alive); !made) return made.error();
   if (auto ok = cut_all(makers); !ok) return ok.error();
+  for (auto& m : makers)  // an upgrade may have finished while the parts were made
+    if (auto ok = take_level(*m, plan->origin); !ok) return ok.error();
 
   const auto now = timestamp::from_micros(std::chrono::duration_cast<std::chrono::microseconds>(
                                               std::chrono::system_clock::now().time_since_epoch())
