@@ -210,7 +210,7 @@ made post(const pc::StateT& state, const pc::PostT& c, context& ctx) {
   event.posting->after_final |= before && waits_for_final(*before);
   const bool waits = event.posting->after_final;
   d.emit(std::move(event));
-  if (!waits) send_first(d, *c.posting, number, ctx);
+  if (!waits) send_first(d, *c.posting, number, ctx);  // evolve relies on this being one decision
   return d;
 }
 
