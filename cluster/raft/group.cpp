@@ -133,7 +133,7 @@ void group::engine::note(const log_entry& e) {
     members = *membership::decode(*e.payload);
   }
   cache.push_back(e);
-  cache_bytes += e.payload ? e.payload->size() : 0;
+  cache_bytes += memory_of(e);
 }
 
 /// Lets go what was handed out and is on the disk, unless a peer that lags will want it.
@@ -146,7 +146,7 @@ void group::engine::drop_cache() {
       if (raft_match_index(&r, m.node, &match) == 0) until = std::min<journal_index>(until, match);
     }
   while (!cache.empty() && cache.front().index <= until) {
-    cache_bytes -= cache.front().payload ? cache.front().payload->size() : 0;
+    cache_bytes -= memory_of(cache.front());
     cache.pop_front();
   }
 }

@@ -61,6 +61,9 @@ struct group::engine {
   result<void> start_raft(const group_image& image);
   void note(const log_entry& e);
   void drop_cache();
+  [[nodiscard]] static std::size_t memory_of(const log_entry& e) {
+    return (e.payload ? e.payload->size() : 0) + (e.compressed ? e.compressed->size() : 0);
+  }
   result<void> take_checkpoint();
 
   // group_step.cpp: one event through libraft, and what comes of it

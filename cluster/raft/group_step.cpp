@@ -98,7 +98,7 @@ result<void> group::engine::truncate(journal_index from) {
   if (from <= delivered)
     return error{"group.unsafe", "truncation of what was applied, at " + std::to_string(from)};
   while (!cache.empty() && cache.back().index >= from) {
-    cache_bytes -= cache.back().payload ? cache.back().payload->size() : 0;
+    cache_bytes -= memory_of(cache.back());
     cache.pop_back();
   }
   while (!runs.empty() && runs.back().first >= from) runs.pop_back();
