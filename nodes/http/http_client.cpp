@@ -71,10 +71,6 @@ void apply_client_tls(CURL* easy, const http_client_tls& settings) {
   if (set(CURLOPT_CAINFO, tls.ca_file)) curl_easy_setopt(easy, CURLOPT_CAPATH, nullptr);
   set(CURLOPT_SSLCERT, tls.certificate_file);
   set(CURLOPT_SSLKEY, tls.key_file);
-  if (set(CURLOPT_PINNEDPUBLICKEY, tls.pinned_key)) {
-    curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, 0L);
-    curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, 0L);
-  }
 }
 
 http_client::http_client() {

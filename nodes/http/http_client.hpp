@@ -17,8 +17,6 @@ struct http_client_tls {
   std::string ca_file = {};           // MILLRACE_CA_FILE; without either, the system's CAs
   std::string certificate_file = {};  // MILLRACE_CERT_FILE
   std::string key_file = {};          // MILLRACE_KEY_FILE
-  /// "sha256//BASE64" of the server's public key. Replaces the CA and host name checks.
-  std::string pinned_key = {};
   bool use_environment = true;
 
   [[nodiscard]] http_client_tls resolved() const;

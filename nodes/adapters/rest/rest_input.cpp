@@ -22,11 +22,6 @@ std::string_view pushed_header(const pushed_message& message, std::string_view n
   return found != message.headers.end() ? found->second : std::string_view();
 }
 
-result<json_value> parse_with_bom(std::string_view text) {
-  if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);
-  return json_value::parse(text);
-}
-
 class rest_input final : public input {
  public:
   rest_input(endpoint_context context, std::shared_ptr<const inbound_mapping> rules,
@@ -89,7 +84,7 @@ class rest_input final : public input {
   }
 
   result<std::vector<input_record>> split(const pushed_message& message) override {
-    const auto body = parse_with_bom(message.body);
+    const auto body = json_value::parse(message.body);
     if (!body) return body.error();
     const auto listed = mapping_->records(*body);
     // A webhook may carry one record where polling gets a list.
@@ -113,7 +108,7 @@ class rest_input final : public input {
   }
 
   result<mapped_record> map(const input_record& record) override {
-    const auto value = parse_with_bom(record.content);
+    const auto value = json_value::parse(record.content);
     if (!value)
       return mapped_record{mapped_record::action::reject,
                            {},
@@ -139,7 +134,7 @@ class rest_input final : public input {
     if (response.truncated)
       return error{"mapping.too_large", "The page exceeds 16 MiB. Ask for smaller pages."};
     const auto body =
-        parse_with_bom(response.status == 204 ? "[]" : std::string_view(response.body));
+        json_value::parse(response.status == 204 ? "[]" : std::string_view(response.body));
     if (!body)
       return error{body.error().code, "The page is not valid JSON: " + body.error().detail};
     const auto records = mapping_->records(*body);
