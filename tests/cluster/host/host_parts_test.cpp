@@ -107,7 +107,7 @@ BOOST_AUTO_TEST_CASE(plant_tables_load_what_they_saved) {
   f.commit_delivery();
   f.commit_delivery();
   write_batch rows;
-  f.tables.save([&]() -> write_batch& { return rows; }, rows);
+  f.tables.save([&]() -> write_batch& { return rows; }, rows, true);
   BOOST_REQUIRE(f.state.commit(rows.writes()));
   auto loaded = f.new_tables();
   BOOST_TEST(loaded.hash() != f.tables.hash());
