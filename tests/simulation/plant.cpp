@@ -234,8 +234,11 @@ void sim_plant::tell(slot_number slot, entity_mail&& mail) {
 void sim_plant::deliver(slot_number slot, running_entity& to, entity_mail& mail) {
   services_.where->say(services_.number, name_, to->local(), "takes", static_cast<int>(mail.what),
                        mail.index);
-  if (mail.what == entity_order::image && chance(services_.faults->image_fails))
-    return reports_.push_back({slot, to->epoch(), entity_report::imaged{nullptr, 0}});
+  if (mail.what == entity_order::image && chance(services_.faults->image_fails)) {
+    reports_.push_back({slot, to->epoch(), entity_report::imaged{nullptr, 0}});
+    mail.what = entity_order::visit;  // the entity still needs the commit that the mail may carry
+    mail.load = std::function<void(cell&)>([](cell&) {});
+  }
   try {
     if (chance(services_.faults->cell_lost)) throw std::runtime_error("injected by the simulation");
     to->take(mail);
