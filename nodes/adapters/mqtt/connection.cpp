@@ -5,6 +5,8 @@
 #include <mosquitto.h>
 #include <poll.h>
 
+#include <algorithm>
+
 #include "nodes/adapters/connector_support.hpp"
 
 namespace millrace::connectors::mqtt {
@@ -16,6 +18,16 @@ constexpr std::size_t inbox_messages_max = 1000, inbox_bytes_max = 8 << 20;
 
 const char* null_if_empty(const std::string& text) { return text.empty() ? nullptr : text.c_str(); }
 connection& owner_of(void* data) { return *static_cast<connection*>(data); }
+
+/// libmosquitto tries only a host's first address, such as ::1 for localhost. Binding the socket
+/// selects the address family, so a host with both is tried with each, in the resolver's order.
+std::vector<const char*> local_addresses(const std::vector<std::string>& remote) {
+  const auto is_ipv6 = [](const std::string& a) { return a.find(':') != std::string::npos; };
+  if (std::ranges::all_of(remote, is_ipv6) || std::ranges::none_of(remote, is_ipv6))
+    return {nullptr};
+  if (is_ipv6(remote.front())) return {"::", "0.0.0.0"};
+  return {"0.0.0.0", "::"};
+}
 
 }  // namespace
 
@@ -52,23 +64,35 @@ std::string client_id_of(const endpoint_context& context) {
 result<std::unique_ptr<connection>> connection::open(const endpoint_context& context,
                                                      const session_options& options) {
   [[maybe_unused]] static const int initialized = mosquitto_lib_init();
-  if (const auto addresses = permitted_addresses(context); !addresses) return addresses.error();
-  auto c = std::make_unique<connection>();
-  c->client_ = {mosquitto_new(null_if_empty(options.client_id), !options.persistent, c.get()),
-                mosquitto_destroy};
-  if (!c->client_) return error{"config.invalid", "The MQTT client id is not valid."};
-  c->set_callbacks();
-  c->subscribed_ = options.topics.empty();
-  const auto deadline = std::chrono::steady_clock::now() +
-                        std::chrono::milliseconds(context.settings.integer("timeout_ms"));
-  auto status = c->start(context.settings, options);
-  while (status && !(c->connected_ && c->subscribed_) && c->inbox_.empty()) {
+  const auto addresses = permitted_addresses(context);
+  if (!addresses) return addresses.error();
+  error failure;
+  for (const auto* local : local_addresses(*addresses)) {
+    auto c = std::make_unique<connection>();
+    const auto status = c->establish(context.settings, options, local);
+    if (status) return c;
+    failure = status.error();
+    if (!c->refusal_.empty() || !c->logged_error_.empty()) break;  // the broker was reached
+  }
+  return failure;
+}
+
+result<void> connection::establish(const setting_values& given, const session_options& options,
+                                   const char* local_address) {
+  client_ = {mosquitto_new(null_if_empty(options.client_id), !options.persistent, this),
+             mosquitto_destroy};
+  if (!client_) return error{"config.invalid", "The MQTT client id is not valid."};
+  set_callbacks();
+  subscribed_ = options.topics.empty();
+  const auto deadline =
+      std::chrono::steady_clock::now() + std::chrono::milliseconds(given.integer("timeout_ms"));
+  auto status = start(given, options, local_address);
+  while (status && !(connected_ && subscribed_) && inbox_.empty()) {
     if (std::chrono::steady_clock::now() > deadline)
       return error{"client.timeout", "The MQTT broker did not accept the connection in time."};
-    status = c->exchange(std::chrono::milliseconds(50));
+    status = exchange(std::chrono::milliseconds(50));
   }
-  if (!status) return status.error();
-  return c;
+  return status;
 }
 
 void connection::set_callbacks() {
@@ -97,7 +121,8 @@ void connection::set_callbacks() {
   });
 }
 
-result<void> connection::start(const setting_values& given, const session_options& options) {
+result<void> connection::start(const setting_values& given, const session_options& options,
+                               const char* local_address) {
   auto* client = client_.get();
   mosquitto_threaded_set(client, true);
   mosquitto_int_option(client, MOSQ_OPT_TCP_NODELAY, 1);
@@ -113,8 +138,9 @@ result<void> connection::start(const setting_values& given, const session_option
     code = mosquitto_will_set(client, will->topic.c_str(), static_cast<int>(will->payload.size()),
                               will->payload.data(), will->qos, will->retained);
   if (code == 0)
-    code = mosquitto_connect_async(client, given.text("host").c_str(),
-                                   static_cast<int>(given.integer("port")), keep_alive_s);
+    code = mosquitto_connect_bind_async(client, given.text("host").c_str(),
+                                        static_cast<int>(given.integer("port")), keep_alive_s,
+                                        local_address);
   auto topics = options.topics;
   std::vector<char*> filters(topics.size());
   std::ranges::transform(topics, filters.begin(), [](auto& topic) { return topic.data(); });
@@ -127,6 +153,8 @@ result<void> connection::start(const setting_values& given, const session_option
 result<void> connection::status_of(int code) const {
   if (!refusal_.empty()) return error{"client.connection", "MQTT broker: " + refusal_};
   if (code == MOSQ_ERR_SUCCESS) return {};
+  if (code == MOSQ_ERR_UNKNOWN && !connected_ && logged_error_.empty())
+    return error{"client.connection", "Cannot connect to the MQTT broker. Check host and port."};
   return error{
       "client.connection",
       "MQTT broker: " + (logged_error_.empty() ? mosquitto_strerror(code) : logged_error_)};

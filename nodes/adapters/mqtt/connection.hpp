@@ -55,7 +55,10 @@ class connection {
 
  private:
   void set_callbacks();
-  result<void> start(const setting_values& given, const session_options& options);
+  result<void> establish(const setting_values& given, const session_options& options,
+                         const char* local_address);
+  result<void> start(const setting_values& given, const session_options& options,
+                     const char* local_address);
   result<void> exchange(std::chrono::milliseconds wait);
   [[nodiscard]] result<void> status_of(int code) const;
 
