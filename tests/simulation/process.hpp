@@ -335,6 +335,9 @@ class process : public std::enable_shared_from_this<process> {
       if (!order) continue;
       for (auto* n : node_.fleet_.nodes())
         if (n->up()) order->up.insert(n->number());
+      // As placement_keeper: without a lease, the lost region could remove the standby that fences
+      // it.
+      if (node_.fleet_.failover().generation != 0 && !failovers_.leased(name)) continue;
       const auto done = loop_.regroup(number, *order, node_.world_.ms());
       if (!done) return fail("regroup failed: " + done.error().detail);
       if (done->leads)
