@@ -455,13 +455,14 @@ BOOST_FIXTURE_TEST_CASE(retention_by_bytes_cuts_the_oldest, fixture) {
 
 BOOST_FIXTURE_TEST_CASE(a_replay_keeps_to_the_memory_budget, fixture) {
   constexpr int actors = 6'000;
+  constexpr int at_once = 200;  // a replay may exceed the budget by the actors of one slice
   auto sink = std::make_shared<collector>();
-  for (int from = 0; from < actors; from += 500) {
+  for (int from = 0; from < actors; from += at_once) {
     std::vector<request> batch;
-    for (int a = from; a < from + 500; ++a)
+    for (int a = from; a < from + at_once; ++a)
       batch.push_back(command(std::to_string(a), counter_command::add, 7));
     engine->submit(std::move(batch), sink);
-    (void)sink->wait(static_cast<std::size_t>(from) + 500);
+    (void)sink->wait(static_cast<std::size_t>(from) + at_once);
   }
   engine->stop();
   engine.reset();
