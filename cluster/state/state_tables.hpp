@@ -22,7 +22,7 @@
 // Numbers in keys are big-endian. sealed: row.hpp. checked := crc32c:u32 bytes.
 // packed := ~crc32c:u32 bytes, with the bytes as in zero_packing.hpp. Rows may be ahead
 // of the cut: actors, children and their indexes carry their stamp in the actor's row; of window,
-// outbox and correlations what lies above the cut is ignored and overwritten by the replay.
+// outbox and correlations what lies above the cut is ignored, then overwritten or erased.
 #pragma once
 
 #include <memory>
