@@ -23,6 +23,8 @@ class reader : public json_walker {
 
   /// Offset of the root table in the builder, or the error that stands for the whole document.
   result<flatbuffers::uoffset_t> read(const table_plan& plan, std::string_view json) {
+    if (json.starts_with("\xef\xbb\xbf"))  // only newer versions of simdjson would skip it
+      return error{"request.not_json", "the text starts with a byte order mark"};
     simdjson::ondemand::document document;
     const auto padded = pad(json);
     if (!ok(s_.parser.iterate(padded).get(document))) return fatal();
