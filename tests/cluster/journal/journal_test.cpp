@@ -6,6 +6,9 @@
 
 #include <stdlib.h>
 
+#include <sys/wait.h>
+#include <unistd.h>
+
 #include <boost/test/unit_test.hpp>
 #include <filesystem>
 #include <fstream>
@@ -278,10 +281,15 @@ BOOST_AUTO_TEST_CASE(damage_in_the_data_file_of_lmdb_is_found) {
       core.propose(*g, entry_of(i == 25 ? needle : std::string(2000, 'x')));
       BOOST_REQUIRE(core.turn(i + 2));
     }
-    auto live = verify_journal(dir);  // beside the running node
-    BOOST_REQUIRE(live);
-    BOOST_TEST(live->intact());
-    BOOST_TEST(live->groups.at(0).entries > 50u);  // also those that are in the log only
+    const auto tool = ::fork();  // LMDB must not open an environment twice in one process
+    if (tool == 0) {
+      const auto live = verify_journal(dir);  // beside the running node
+      const bool with_log = live && live->groups.size() == 1 && live->groups[0].entries > 50;
+      std::_Exit(with_log && live->intact() ? 0 : 1);
+    }
+    int status = -1;
+    BOOST_REQUIRE(::waitpid(tool, &status, 0) == tool);
+    BOOST_TEST(status == 0);
     // As a kill leaves it, and then somebody tidies up.
     const auto copy = dir / "copy" / "journal";
     std::filesystem::create_directories(copy);
