@@ -67,7 +67,8 @@ result<std::vector<index_change>> compare_index_rows(store_snapshot& state, std:
   std::vector<index_change> stored;
   auto row = read_actor_row(state, plant, image.actor);
   if (!row && row.error().code != "state.damaged") return std::move(row).error();
-  const auto before = row && *row ? values_of_row(k, **row) : std::nullopt;
+  std::optional<std::vector<std::string>> before;
+  if (row && *row) before = values_of_row(k, **row);
   const bool damaged = !row || (*row && !before);
   for (std::size_t f = 0; f < after->size(); ++f) {
     const auto field = static_cast<std::uint16_t>(f);
