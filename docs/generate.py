@@ -58,7 +58,7 @@ def help_sections(*command: str) -> Iterator[str]:
     subcommands = re.findall(r"^  ([a-z][\w-]*)", text.partition("\nSubcommands:")[2], re.M)
     if not subcommands:
         description = text.partition("Usage:")[0].strip()
-        options = re.findall(r"^  (?!-h,)(\S+).*?(?:  +|\n {8,})(\S.*)$|^(  (?!-h,)\S.*)", text, re.M)
+        options = re.findall(r"^  (?!-h,)(\S+)(?:.*\n {8,}|.*?  +)(\S.*)$|^(  (?!-h,)\S.*)", text, re.M)
         # `line` is an option that leaves only one space before its text, or has no text.
         named = [(re.split("[{=]", name or line.split()[0])[0], meaning or line[HELP_COLUMN:]) for name, meaning, line in options]
         rows = [(f"`{name}`", meaning) for name, meaning in named if (name, meaning) not in COMMON_OPTIONS]
