@@ -66,7 +66,7 @@ class Topics(PlantSteps, OutputContract, InputContract, unittest.TestCase):
 
     def send(self, name, version):
         self.released(name)
-        self.broker.publish("acme/lyon/mes/version", {"id": f"{name}-{version}", "lot": name, "unit": str(version)})
+        self.assertTrue(self.broker.publish("acme/lyon/mes/version", {"id": f"{name}-{version}", "lot": name, "unit": str(version)}))
 
     def confirm(self, numbers, site="lyon"):
         lines = (json.dumps({"id": f"{self.name}-{n}", "order": self.name, "operation": "0010", "quantity": 1}) for n in numbers)
@@ -83,6 +83,16 @@ class Topics(PlantSteps, OutputContract, InputContract, unittest.TestCase):
         leader.kill()
         self.cluster.start()
         self.wait_for(f"orders/{self.name}", **{"yield": "200"})
+
+    def test_messages_wait_at_the_broker_while_all_nodes_are_down(self):
+        self.released(self.name)
+        eventually("the status is complete", lambda: self.broker.retained("acme/lyon/status/online"))
+        for node in self.cluster.nodes:
+            node.kill()
+        eventually("the broker has noticed", lambda: self.broker.retained("acme/lyon/status/online") is False)
+        self.confirm(range(20))
+        self.cluster.start()
+        self.wait_for(f"orders/{self.name}", **{"yield": "20"})
 
     def relay(self, listener, on_acknowledgement):
         """Terminates TLS for one connection. Unlike Mosquitto, it puts many packets into one TLS record."""

@@ -23,7 +23,7 @@ class Broker:
         self.address = ["-h", "127.0.0.1", "-p", str(self.port), "-q", "1"]
         self.settings = {"host": "127.0.0.1", "port": str(self.port), "tls": "false"}
         (self.directory / "conf").write_text(
-            f"per_listener_settings true\nuser {getpass.getuser()}\nlog_dest none\nset_tcp_nodelay true\n"
+            f"user {getpass.getuser()}\nlog_dest none\nset_tcp_nodelay true\n"
             f"persistence {str(durable).lower()}\npersistence_location {self.directory}/\nautosave_on_changes true\nautosave_interval 1\n"
             f"max_queued_messages 1000000\nmax_inflight_messages 1000\nlistener {self.port} 127.0.0.1\nallow_anonymous true\n{extra}")
         self.start()
