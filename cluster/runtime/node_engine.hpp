@@ -278,6 +278,7 @@ class node_engine final : public local_node, public entry_source {
   plant_queries queries_{plants_};
   peer_quarantines quarantines_;
   std::mutex opening_mutex_;             // one plant is created at a time
+  std::mutex peers_mutex_;               // for known_peers_, and the key and peers in options_
   std::vector<peer_entry> known_peers_;  // as last given to the link
   std::atomic<bool> stopping_{false};
   std::mutex house_mutex_;

@@ -180,7 +180,11 @@ std::vector<peer_status> node_engine::peers() const {
 
 result<void> node_engine::set_peers(curve_key own, std::vector<peer_entry> peers) {
   if (!link_) return error{"config.invalid", "This node is not part of a cluster."};
-  return link_->reload(std::move(own), std::move(peers));
+  const std::scoped_lock lock(peers_mutex_);
+  if (auto reloaded = link_->reload(own, peers); !reloaded) return reloaded;
+  options_.peers->key = std::move(own);
+  options_.peers->peers = known_peers_ = std::move(peers);
+  return {};
 }
 
 std::string node_engine::consensus_address() const {

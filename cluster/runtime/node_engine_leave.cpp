@@ -102,6 +102,7 @@ regroup_report node_engine::regroup(std::string_view plant, const wanted_members
 void node_engine::know_peers(const std::vector<peer_entry>& more,
                              const std::set<node_number>& gone) {
   if (!link_) return;
+  const std::scoped_lock lock(peers_mutex_);
   auto all = options_.peers->peers;
   for (const auto& p : more)
     if (p.node != self() && std::ranges::find(all, p.node, &peer_entry::node) == all.end())
@@ -110,7 +111,7 @@ void node_engine::know_peers(const std::vector<peer_entry>& more,
   if (known_peers_.empty()) known_peers_ = options_.peers->peers;
   if (all == known_peers_) return;
   known_peers_ = all;
-  if (auto done = set_peers(options_.peers->key, std::move(all)); !done)
+  if (auto done = link_->reload(options_.peers->key, std::move(all)); !done)
     spdlog::error("peers of the cluster: {}: {}", done.error().code, done.error().detail);
   else
     spdlog::info("this node has {} peers now", known_peers_.size());
