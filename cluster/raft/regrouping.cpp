@@ -47,10 +47,13 @@ class chooser {
 
   /// A standby comes back at the end: meanwhile it would stand in the way.
   std::optional<regroup_step> lose_dead() const {
-    for (const auto& m : group_.members.members())
-      if (!up(m.node) && !has(wanted_.voters, m.node) &&
-          viable(group_.members.with(m.node, std::nullopt)))
-        return regroup_step{regroup_do::remove, m.node};
+    for (const auto& m : group_.members.members()) {
+      if (up(m.node) || has(wanted_.voters, m.node)) continue;
+      const auto next = group_.members.with(m.node, std::nullopt);
+      // A standby that seems down may be in another region, and about to take over.
+      const bool unfences = stays_fenced(group_.members, wanted_) && !stays_fenced(next, wanted_);
+      if (viable(next) && !unfences) return regroup_step{regroup_do::remove, m.node};
+    }
     return std::nullopt;
   }
 
@@ -148,6 +151,13 @@ std::string describe(const regroup_step& step) {
       return node + " takes the lead from one that leaves";
   }
   return {};
+}
+
+bool stays_fenced(const membership& members, const wanted_members& wanted) {
+  const auto votes = [&](node_number n) { return members.is_voter(n); };
+  const auto follows = [&](node_number n) { return members.role_of(n) == member_role::standby; };
+  return members.voters() > 1 && members.voters() == wanted.voters.size() &&
+         std::ranges::all_of(wanted.voters, votes) && std::ranges::any_of(wanted.standbys, follows);
 }
 
 regroup_step next_step(const group_view& group, const wanted_members& wanted) {

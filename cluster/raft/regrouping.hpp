@@ -48,6 +48,10 @@ struct regroup_step {
 /// For people: "node 4 becomes a voter".
 [[nodiscard]] std::string describe(const regroup_step& step);
 
+/// True if the group has several voters and a standby after every further step towards `wanted`.
+/// Its leaders then always need a lease, which a failover relies on.
+[[nodiscard]] bool stays_fenced(const membership& members, const wanted_members& wanted);
+
 /// Members that are down and not wanted go first: Raft makes no change before all that stay have
 /// the last one. Then a member more before one less, so that as many may fail as before; never a
 /// change that leaves no majority of those that are up, nor one that leaves a sole voter that is to

@@ -87,7 +87,9 @@ result<void> node_engine::wipe_left() {
 regroup_report node_engine::regroup(std::string_view plant, const wanted_members& to,
                                     std::uint64_t move) {
   const auto shell = find(plant);
-  if (!shell || !shell->leading()) return {};
+  // Without this check, a leader that a failover replaced could remove its last standby, and would
+  // then need no lease.
+  if (!shell || !shell->leading() || shell->silent()) return {};
   regroup_order order{to, move, {}};
   for (const auto& p : peers())
     if (p.up) order.up.insert(p.node);

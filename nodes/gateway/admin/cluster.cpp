@@ -143,8 +143,8 @@ void append_node(const cluster_node_view& n, const std::vector<cluster_plant>& p
 /// leads it alone for a while, whatever is placed.
 bool led_with_leases(const cluster_plant& p) {
   const auto& placed = p.placed;
-  const bool alone = p.carried_by.size() == 1;
-  return !alone && placed.serving && !placed.moving && placed.voters.size() > 1 &&
+  const bool restoring = !p.carried_by.empty() && p.carried_by != placed.voters;
+  return !restoring && placed.serving && !placed.moving && placed.voters.size() > 1 &&
          !placed.standbys.empty();
 }
 

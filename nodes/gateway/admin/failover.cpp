@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "cluster/api/each_reply.hpp"
+#include "cluster/raft/regrouping.hpp"
 #include "nodes/common/json_text.hpp"
 #include "nodes/gateway/operator_request.hpp"
 #include "nodes/ingress/named_person.hpp"
@@ -93,10 +94,12 @@ void declare(const takeover_ptr& t) {
 }
 
 /// By the members that it is certain to have: its leaders know of them as well.
-bool is_fenced(const actor_view& placed) {
+bool is_fenced(const actor_view& placed, const log_end& log) {
   const auto* s = flatbuffers::GetRoot<placement::State>(placed.state.data());
   return s->life() == placement::Life::serving && s->voters() != nullptr &&
-         s->voters()->size() > 1 && s->standbys() != nullptr && s->standbys()->size() > 0;
+         s->standbys() != nullptr &&
+         stays_fenced(log.members, {{s->voters()->begin(), s->voters()->end()},
+                                    {s->standbys()->begin(), s->standbys()->end()}});
 }
 
 /// It may lack some of them since it was taken over the last time.
@@ -114,9 +117,9 @@ error statement_needed(const std::string& plant) {
 void check_members(const takeover_ptr& t, const log_end& log) {
   if (!is_fenced(log)) return t->c->fail(statement_needed(t->plant));
   t->g.engine.read({std::string(system_plant), "placement", t->plant}, consistency::linearizable,
-                   on_thread_of<actor_view>(t->c, [t](const result<actor_view>& placed) {
+                   on_thread_of<actor_view>(t->c, [t, log](const result<actor_view>& placed) {
                      if (!placed) return t->c->fail(placed.error());
-                     is_fenced(*placed) ? declare(t) : t->c->fail(statement_needed(t->plant));
+                     is_fenced(*placed, log) ? declare(t) : t->c->fail(statement_needed(t->plant));
                    }));
 }
 

@@ -88,6 +88,18 @@ BOOST_AUTO_TEST_CASE(standbys_follow_at_the_end_and_a_dead_one_is_in_nobodys_way
              "add 4, promote 4, demote 3, ");
 }
 
+BOOST_AUTO_TEST_CASE(a_partition_does_not_remove_the_standby_that_fences_the_leader) {
+  const auto group = voters({1, 2, 3}).with(4, member_role::standby);
+  BOOST_TEST(path({1, group, {2, 3}}, {{1, 2, 3}, {4, 5}}) == "wait: node 5 is down");
+  BOOST_TEST(path({1, group, {2, 3, 5}}, {{1, 2, 3}, {5}}) == "remove 4, add 5, ");
+}
+
+BOOST_AUTO_TEST_CASE(a_standby_that_will_be_promoted_does_not_fence_for_good) {
+  const auto group = voters({1, 2}).with(3, member_role::standby);
+  BOOST_TEST(!stays_fenced(group, {{1, 2, 3}, {4}}));
+  BOOST_TEST(stays_fenced(group, {{1, 2}, {3, 4}}));
+}
+
 BOOST_AUTO_TEST_CASE(a_group_shrinks_and_grows) {
   BOOST_TEST(path({2, voters({1, 2, 3}), {1, 3}}, {{1}, {}}) == "remove 3, hand to 1, remove 2, ");
   BOOST_TEST(path({1, voters({1, 2, 3}), {2, 3, 4, 5}}, {{1, 2, 3, 4, 5}, {}}) ==
@@ -153,7 +165,9 @@ BOOST_AUTO_TEST_CASE(whatever_dies_and_whoever_leads_it_gets_there) {
           }
       const auto step = next_step(g, to);
       if (step.what == go::nothing && !faults) break;
+      const bool fenced = stays_fenced(g.members, to);
       carry_out(g, step);
+      BOOST_REQUIRE(!fenced || stays_fenced(g.members, to));
       BOOST_REQUIRE(g.members.is_voter(g.self));
       BOOST_REQUIRE(alive(g) > g.members.voters() / 2);
       BOOST_REQUIRE(g.members.voters() >= 2);

@@ -389,6 +389,33 @@ BOOST_FIXTURE_TEST_CASE(a_follower_that_was_cut_off_catches_up, fixture) {
   agree();
 }
 
+BOOST_FIXTURE_TEST_CASE(peers_from_the_system_group_add_to_those_that_were_set, fixture) {
+  nodes[1]->know_peers({entries[2]}, {});
+  BOOST_TEST(nodes[1]->peers().size() == 2u);
+  nodes[1]->know_peers({entries[2]}, {3});
+  BOOST_TEST(nodes[1]->peers().size() == 1u);
+}
+
+BOOST_FIXTURE_TEST_CASE(a_leader_without_a_lease_cannot_remove_its_standby, fixture) {
+  host("hamburg");
+  const auto at = leader("hamburg"), other = at % 3 + 1, standby = other % 3 + 1;
+  const std::vector voters{std::min(at, other), std::max(at, other)};
+  const auto regroup = [&](const wanted_members& to) {
+    return nodes[leader("hamburg")]->regroup("hamburg", to, 1);
+  };
+  BOOST_REQUIRE(until([&] {
+    (void)regroup({voters, {standby}});
+    std::promise<result<actor_view>> read;
+    nodes[leader("hamburg")]->read({"hamburg", "counter", "1"}, consistency::leader,
+                                   [&](result<actor_view> r) { read.set_value(std::move(r)); });
+    const auto view = read.get_future().get();
+    return !view && view.error().code == "plant.fenced";
+  }));
+  BOOST_TEST(!regroup({voters, {}}).leads);
+  for (const auto n : all) nodes[n]->lease("hamburg", 1, timestamp::from_micros(INT64_MAX));
+  BOOST_TEST(until([&] { return regroup({voters, {}}).settled.has_value(); }));
+}
+
 BOOST_FIXTURE_TEST_CASE(leadership_moves_by_order_and_work_goes_on, fixture) {
   host("hamburg");
   for (int round = 0; round < 6; ++round) {
