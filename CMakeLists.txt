@@ -45,8 +45,8 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   endif()
   # Fewer garbage collections inside the compiler.
   add_compile_options(--param=ggc-min-heapsize=1048576)
-  # False positives: GCC 14 on a look-up in the compiled schema, GCC 12 on a comparison of vectors and on inlined strings.
-  target_compile_options(millrace_options INTERFACE -Wno-stringop-overread -Wno-stringop-overflow -Wno-array-bounds -Wno-restrict)
+  # False positives: GCC 14 on a look-up in the compiled schema, GCC 12 on a comparison of vectors.
+  target_compile_options(millrace_options INTERFACE -Wno-stringop-overread)
 endif()
 # Clang warns inside libstdc++ 12's stable_sort, and about the macro that makes raft.h readable as C++.
 target_compile_options(millrace_options INTERFACE "$<$<CXX_COMPILER_ID:Clang>:-Wno-deprecated-declarations;-Wno-keyword-macro>")

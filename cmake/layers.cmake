@@ -3,8 +3,9 @@
 # which halves its compile time.
 option(MILLRACE_UNITY "Compile sources in unity groups with a precompiled header" ON)
 # GCC stops inlining once a unit has grown by 40 %. A unity unit reaches that before it has inlined
-# even the moves of strings.
-set(MILLRACE_OPTIONS_hot $<$<COMPILE_LANG_AND_ID:CXX,GNU>:--param=inline-unit-growth=120>)
+# even the moves of strings. With the higher limit, GCC 12 gives false warnings about inlined strings.
+set(MILLRACE_OPTIONS_hot
+    "$<$<COMPILE_LANG_AND_ID:CXX,GNU>:--param=inline-unit-growth=120;-Wno-stringop-overflow;-Wno-array-bounds;-Wno-restrict>")
 set(MILLRACE_OPTIONS_cold $<$<NOT:$<CONFIG:Debug>>:-Og>)
 # Kinds that see few commands, as paths below actors/ and schemas/.
 string(JOIN "|" MILLRACE_COLD_KINDS system/ platform/ maintenance/ masterdata/ logistics/ inventory/stock_reconciliation
