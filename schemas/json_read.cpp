@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "schemas/byte_order_mark.hpp"
 #include "schemas/json.hpp"
 #include "schemas/json_scalar.hpp"
 #include "schemas/json_slot.hpp"
@@ -23,7 +24,7 @@ class reader : public json_walker {
 
   /// Offset of the root table in the builder, or the error that stands for the whole document.
   result<flatbuffers::uoffset_t> read(const table_plan& plan, std::string_view json) {
-    if (json.starts_with("\xef\xbb\xbf"))  // only newer versions of simdjson would skip it
+    if (json.starts_with(utf8_byte_order_mark))  // only newer versions of simdjson would skip it
       return error{"request.not_json", "the text starts with a byte order mark"};
     simdjson::ondemand::document document;
     const auto padded = pad(json);

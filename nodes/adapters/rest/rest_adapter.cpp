@@ -179,8 +179,9 @@ class curl_rest_adapter final : public rest_adapter {
   bool may_sleep(std::chrono::milliseconds wait) {
     std::size_t missing = SIZE_MAX;
     for (const auto& h : hosts_)
-      if (!h.others.empty() && h.others.size() < company_of(h.others.front()))
-        missing = std::min(missing, company_of(h.others.front()) - h.others.size());
+      if (const auto full = h.others.empty() ? 0 : company_of(h.others.front());
+          h.others.size() < full)
+        missing = std::min(missing, full - h.others.size());
     const std::lock_guard lock(mutex_);
     missing_ = missing == SIZE_MAX || wait > options_.batch_quiet ? 0 : missing;
     return arrived_.empty() || arrived_.size() < missing_;
