@@ -153,9 +153,9 @@ void add_client_command(CLI::App& app, int& exit_code) {
   group->require_subcommand(1);
   const auto verb = [&](const char* name, const char* help, int (*run)(const client_flags&)) {
     auto* command = group->add_subcommand(name, help);
-    command->add_option("--url", f->common.url, "URL of any node")->capture_default_str();
+    command->add_option("--url", f->common.url, "HTTP API of any node")->capture_default_str();
     add_token_option(*command, f->common.tokens);
-    command->add_option("-o,--output", f->common.output, "table or json")
+    command->add_option("-o,--output", f->common.output, "output format")
         ->check(CLI::IsMember({"table", "json"}));
     command->callback([f, run, &exit_code] { exit_code = run(*f); });
     return command;
@@ -167,7 +167,7 @@ void add_client_command(CLI::App& app, int& exit_code) {
   auto* revoke = verb("revoke", "Remove a client and end its streams", run_client_revoke);
   for (auto* command : {add, rotate, revoke}) {
     command->add_option("name", f->name, "the client's name, as events show it")->required();
-    command->add_option("--reason", f->reason, "for the audit trail");
+    add_reason_option(*command, f->reason);
   }
   for (auto* command : {add, rotate})
     command

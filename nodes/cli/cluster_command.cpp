@@ -163,17 +163,17 @@ void add_cluster_command(CLI::App& app, int& exit_code) {
   auto at = std::make_shared<asked_node>();
   auto* look = cluster->add_subcommand("status", "Nodes, plants, leaders and replicas");
   add_asking(*look, at);
-  look->add_option("-o", at->output, "table or json")->check(CLI::IsMember({"table", "json"}));
+  look->add_option("-o", at->output, "output format")->check(CLI::IsMember({"table", "json"}));
   look->callback([at, &exit_code] { exit_code = status(*at); });
   auto* well =
       cluster->add_subcommand("doctor", "Check cluster health; exit with 1 if a problem is found");
   add_asking(*well, at);
   well->callback([at, &exit_code] { exit_code = doctor(*at); });
-  well->add_option("-o", at->output, "table or json")->check(CLI::IsMember({"table", "json"}));
+  well->add_option("-o", at->output, "output format")->check(CLI::IsMember({"table", "json"}));
   auto* lift = cluster->add_subcommand("resume-plant", "Restart a quarantined plant");
   add_asking(*lift, at);
-  lift->add_option("plant", at->plant, "name of the plant")->required();
-  lift->add_option("--reason", at->reason, "for the audit trail")->required();
+  add_plant_argument(*lift, at->plant);
+  add_reason_option(*lift, at->reason)->required();
   lift->callback([at, &exit_code] { exit_code = resume_plant(*at); });
   for (const char* verb : {"drain", "resume"}) {
     const bool drains = std::string_view(verb) == "drain";
@@ -182,7 +182,7 @@ void add_cluster_command(CLI::App& app, int& exit_code) {
                      : "Let a drained node take plants again");
     add_asking(*command, at);
     command->add_option("node", at->node, "number of the node")->required();
-    if (drains) command->add_option("--reason", at->reason, "for the audit trail")->required();
+    if (drains) add_reason_option(*command, at->reason)->required();
     command->callback([at, drains, &exit_code] { exit_code = drain(*at, drains); });
   }
 

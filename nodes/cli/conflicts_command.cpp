@@ -60,7 +60,7 @@ void add_conflicts_command(CLI::App& plant, int& exit_code) {
       plant, "conflicts",
       "List commands that a lost site had acknowledged and the plant does not know, or resolve one",
       *o, {"table", "json"});
-  command->add_option("plant", o->plant, "name of the plant")->required();
+  add_plant_argument(*command, o->plant);
   command->add_flag("--all", o->all, "also those that are resolved");
   auto* reason = command->add_option("--reason", o->reason, "why it is sent again or given up");
   auto* again = command->add_option("--resend", o->resend, "id of the command to send again");

@@ -238,7 +238,7 @@ void add_definition_options(CLI::App& verb, endpoint_flags& f, bool is_new) {
       });
   verb.add_option("--direction", f.direction, "Default: what the settings enable")
       ->check(CLI::IsMember({"in", "out", "both"}));
-  verb.add_option("--reason", f.reason, "Recorded in the audit trail");
+  add_reason_option(verb, f.reason);
 }
 
 }  // namespace
@@ -270,7 +270,7 @@ void add_endpoint_command(CLI::App& app, int& exit_code) {
       ->allow_extra_args(false);
   v->add_flag("--reset-cursor", f->reset_cursor, "Read the source from the start again");
   v = verb("remove", "Remove an endpoint", endpoint_remove);
-  v->add_option("--reason", f->reason, "Recorded in the audit trail");
+  add_reason_option(*v, f->reason);
   v = verb("test", "Check an endpoint; exit with 1 if a check fails", endpoint_test);
   auto* writes = v->add_flag("--allow-writes", f->allow_writes,
                              "Also hold and release a test lot in the external system");
@@ -287,7 +287,7 @@ void add_endpoint_command(CLI::App& app, int& exit_code) {
   v->add_option("file", f->file, "The corrected record")->required();
   v = verb("discard", "Give up a rejected record", endpoint_discard);
   record(v)->required();
-  v->add_option("--reason", f->reason, "Recorded in the audit trail")->required();
+  add_reason_option(*v, f->reason)->required();
 }
 
 void add_connector_command(CLI::App& app, int& exit_code) {
@@ -296,7 +296,7 @@ void add_connector_command(CLI::App& app, int& exit_code) {
   const auto f = std::make_shared<endpoint_flags>();
   const auto verb = [&](const char* name, const char* help, int (*action)(const endpoint_flags&)) {
     auto* made = group->add_subcommand(name, help);
-    made->add_option("-o", f->output, "Output format")
+    made->add_option("-o", f->output, "output format")
         ->check(CLI::IsMember({"table", "json", "markdown"}));
     return made->callback([f, action, &exit_code] { exit_code = action(*f); });
   };

@@ -78,12 +78,12 @@ void add_fallback_commands(CLI::App& plant, int& exit_code) {
   auto* list = add_plant_verb(plant, "fallback-list",
                               "Print holds, open orders and usable stock for work during an outage",
                               *o, {"table", "csv"});
-  list->add_option("plant", o->plant, "name of the plant")->required();
+  add_plant_argument(*list, o->plant);
   list->callback([o, &exit_code] { exit_code = print_list(*o); });
   auto* catching =
       add_plant_verb(plant, "catch-up", "Import the records kept during an outage; safe to repeat",
                      *o, {"table", "json"});
-  catching->add_option("plant", o->plant, "name of the plant")->required();
+  add_plant_argument(*catching, o->plant);
   catching->add_option("file", o->file, "CSV file (docs/operations/manual-fallback.md)")
       ->required();
   catching->add_option("--separator", o->separator, "Column separator; detected by default")

@@ -121,6 +121,14 @@ result<std::vector<std::string>> open_of_upgrade(onboarding_file::node_client& n
   }
 }
 
+void print_enabled_kinds(onboarding_file::node_client& node) {
+  const auto kinds = node.must("ops", "GET", "/v1/cluster/kinds");
+  if (const auto* all = kinds ? kinds->find("items") : nullptr)
+    for (const auto& one : all->items())
+      if (one.text("enabled") == "true")
+        std::printf("kind %s is enabled\n", one.text("kind").c_str());
+}
+
 int upgrade(const options& o, bool finish) {
   auto node = node_of(o);
   if (finish) {
@@ -129,6 +137,7 @@ int upgrade(const options& o, bool finish) {
   }
   const auto open = open_of_upgrade(node, finish);
   if (!open) return say(open.error());
+  print_enabled_kinds(node);
   for (const auto& line : *open) std::printf("%s\n", line.c_str());
   if (open->empty()) std::printf("no upgrade is under way\n");
   return exit_fine;
@@ -162,17 +171,17 @@ void add_member_commands(CLI::App& cluster, int& exit_code) {
   joins->callback([o, &exit_code] { exit_code = invite(*o); });
   auto* leaves = add(cluster, "remove-node", "Move all plants off a node, then remove it", o);
   leaves->add_option("node", o->node, "number of the node")->required();
-  leaves->add_option("--reason", o->reason, "for the audit trail")->required();
+  add_reason_option(*leaves, o->reason)->required();
   leaves->callback([o, &exit_code] { exit_code = remove_node(*o); });
   auto* evens = add(cluster, "rebalance", "Rebalance plants across the nodes", o);
-  evens->add_option("--reason", o->reason, "for the audit trail")->required();
+  add_reason_option(*evens, o->reason)->required();
   evens->callback([o, &exit_code] { exit_code = rebalance(*o); });
   auto* upgrades = add(cluster, "upgrade", "Show the progress of an upgrade, or finish it", o);
   auto finish = std::make_shared<bool>(false);
   auto* ends = upgrades->add_flag(
       "--finish", *finish,
       "enable the new version's features; nodes cannot be downgraded afterwards");
-  auto* why = upgrades->add_option("--reason", o->reason, "for the audit trail")->needs(ends);
+  auto* why = add_reason_option(*upgrades, o->reason)->needs(ends);
   ends->needs(why);
   upgrades->callback([o, finish, &exit_code] { exit_code = upgrade(*o, *finish); });
 }
@@ -180,12 +189,12 @@ void add_member_commands(CLI::App& cluster, int& exit_code) {
 void add_plant_move(CLI::App& plant, int& exit_code) {
   auto o = std::make_shared<options>();
   auto* moves = add(plant, "move", "Set the nodes that host a plant", o);
-  moves->add_option("plant", o->plant, "name of the plant")->required();
+  add_plant_argument(*moves, o->plant);
   moves->add_option("--to", o->voters, "one, three or five voters: 1,2,4")
       ->required()
       ->delimiter(',');
   moves->add_option("--standby", o->standbys, "nodes that follow without a vote")->delimiter(',');
-  moves->add_option("--reason", o->reason, "for the audit trail")->required();
+  add_reason_option(*moves, o->reason)->required();
   moves->callback([o, &exit_code] { exit_code = move(*o); });
 }
 

@@ -213,10 +213,10 @@ void add_plant_command(CLI::App& app, int& exit_code) {
   same->add_option("file", o->file, "TOML file of the onboarding")->required();
   same->callback([o, &exit_code] { exit_code = within_memory([&] { return compare(*o); }); });
   auto* ready = add(*plant, "readiness", "List the open checks before the next stage", o);
-  ready->add_option("plant", o->plant, "name of the plant")->required();
+  add_plant_argument(*ready, o->plant);
   ready->callback([o, &exit_code] { exit_code = readiness(*o); });
   auto* orders = add(*plant, "orders", "Set the complete list of pilot orders", o);
-  orders->add_option("plant", o->plant, "name of the plant")->required();
+  add_plant_argument(*orders, o->plant);
   orders->add_option("orders", o->orders, "ids of all pilot orders")->required();
   orders->callback([o, &exit_code] {
     auto all = json_value::make_array();
@@ -224,20 +224,20 @@ void add_plant_command(CLI::App& app, int& exit_code) {
     exit_code = command(*o, "choose-orders", json_value::make_object({{"orders", std::move(all)}}));
   });
   auto* waive = add(*plant, "waive", "Waive a failed check for this stage", o);
-  waive->add_option("plant", o->plant, "name of the plant")->required();
+  add_plant_argument(*waive, o->plant);
   waive->add_option("check", o->check, "name of the check, as `plant readiness` lists it")
       ->required();
-  waive->add_option("--reason", o->reason, "for the audit trail")->required();
+  add_reason_option(*waive, o->reason)->required();
   waive->callback([o, &exit_code] {
     exit_code = command(*o, "waive-check",
                         json_value::make_object({{"check", o->check}, {"reason", o->reason}}));
   });
   auto* stage = add(*plant, "stage", "Move to the next stage once its checks pass, or go back", o);
-  stage->add_option("plant", o->plant, "name of the plant")->required();
+  add_plant_argument(*stage, o->plant);
   stage->add_option("stage", o->stage, "shadow, pilot or live")
       ->required()
       ->check(CLI::IsMember({"shadow", "pilot", "live"}));
-  stage->add_option("--reason", o->reason, "for the audit trail")->required();
+  add_reason_option(*stage, o->reason)->required();
   stage->callback([o, &exit_code] {
     exit_code = command(*o, "enter-stage",
                         json_value::make_object({{"stage", o->stage}, {"reason", o->reason}}));

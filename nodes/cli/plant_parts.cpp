@@ -40,6 +40,14 @@ std::optional<system_token> read_token(const std::string& text) {
 
 }  // namespace
 
+void add_plant_argument(CLI::App& command, std::string& to) {
+  command.add_option("plant", to, "name of the plant")->required();
+}
+
+CLI::Option* add_reason_option(CLI::App& command, std::string& to) {
+  return command.add_option("--reason", to, "recorded in the audit trail");
+}
+
 void add_token_option(CLI::App& command, std::vector<std::string>& to) {
   command.add_option("--token", to, "TOKEN or SYSTEM=TOKEN (repeatable); else MILLRACE_TOKEN")
       ->take_all()

@@ -23,6 +23,8 @@ struct plant_options {
 /// `--token`, the same for every command: SYSTEM=TOKEN, or TOKEN alone for platform operations;
 /// repeatable. Anything else is refused before the command runs. `to` must outlive it.
 void add_token_option(CLI::App& command, std::vector<std::string>& to);
+void add_plant_argument(CLI::App& command, std::string& to);
+CLI::Option* add_reason_option(CLI::App& command, std::string& to);
 /// What was given last for the system, else MILLRACE_TOKEN, else dev-SYSTEM.
 [[nodiscard]] std::string token_of(const std::vector<std::string>& given, std::string_view system);
 

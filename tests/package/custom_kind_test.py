@@ -115,6 +115,7 @@ class Installed(Workspace):
             self.assert_stock_binary_is_refused(last)  # no tool exists yet
             last.stop()
             eventually("the kind is enabled", lambda: register().status == 200)
+            eventually("the command line says so", lambda: "kind tool is enabled" in run(*upgrade).stdout)
             self.assert_stock_binary_is_refused(last)  # it missed the first tool
             local = "/v1/plants/hamburg/tools/T-1?consistency=local"
             eventually("its replica has the tool", lambda: b"Drill" in last.request("GET", local).body)

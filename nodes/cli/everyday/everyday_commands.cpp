@@ -51,7 +51,7 @@ struct everyday_builder {
     add_token_option(command, s.tokens);
     command.add_option("-p,--plant", s.plant, "only this plant; ids then have no PLANT/")
         ->check(check_not_empty);
-    command.add_option("-o,--output", s.output, "table or json")
+    command.add_option("-o,--output", s.output, "output format")
         ->check(CLI::IsMember({"table", "json"}));
     command.add_option("--timeout", s.timeout_s, "seconds to keep trying a request")
         ->check(CLI::Range(1, 86'400))
