@@ -133,6 +133,24 @@ std::vector<check_result> writing_checks(const connector& protocol, const endpoi
   return checks;
 }
 
+bool is_delivery_type(std::string_view type) {
+  return std::ranges::any_of(schema_model::built_in().kinds(), [type](const kind_model& kind) {
+    return std::ranges::count(kind.deliveries, type, &table_model::wire_name) > 0;
+  });
+}
+
+/// Loading a mapping accepts any type, because a kind may be rolled out after its rule.
+void check_delivery_types(const endpoint_context& context, std::vector<check_result>& checks) {
+  const auto file = json_value::parse(context.settings.text("mapping"));
+  const auto* rules = file ? file->find("deliveries") : nullptr;
+  if (rules == nullptr) return;
+  for (const auto& [type, rule] : rules->members())
+    if (type != "*" && !is_delivery_type(type))
+      checks.push_back(
+          {"mapping", check_result::verdict::failed,
+           "There is no delivery type " + type + ". docs/reference/mappings.md lists the types."});
+}
+
 }  // namespace
 
 attempt test_hold(const endpoint_context& context, const test_lot& lot) {
@@ -159,6 +177,7 @@ std::vector<check_result> run_contract_checks(const connector& protocol,
   auto checks = protocol.check ? protocol.check(context) : std::vector<check_result>();
   if (!protocol.open_output || (protocol.enabled && !protocol.enabled(context.settings).out))
     return checks;
+  check_delivery_types(context, checks);
   if (!allow_writes) {
     checks.push_back({"delivery", skipped,
                       "Nothing was written. Use --allow-writes to place and release a test hold."});

@@ -107,7 +107,8 @@ result<mapped_request> mapping::apply(const json_value& envelope, mapping_contex
   for (const auto& rule : rules_)
     if (rule.type == type || (rule.type == "*" && chosen == nullptr)) chosen = &rule;
   if (chosen == nullptr)
-    return error{"mapping.no_delivery", "the mapping \"" + name_ + "\" does not know " + type};
+    return error{"mapping.no_delivery", "the mapping \"" + name_ + "\" has no rule for " + type +
+                                            ". Add one to \"deliveries\", then retry the delivery"};
   template_renderer render(file_, envelope, std::move(context));
   auto path = render.text(chosen->path, nullptr, template_renderer::escaping::url);
   if (!path) return std::move(path).error();

@@ -41,6 +41,13 @@ class Rest(OutputContract, InputContract, unittest.TestCase):
         self.assertEqual(result.returncode, 0, result.stdout + result.stderr)
         self.assertEqual([p["action"] for p in self.erp.postings if p["object"] == "MILLRACE-TEST"], ["block", "unblock"])
 
+    def test_endpoint_test_finds_a_misspelt_delivery_type(self):
+        self.update(mapping=EXAMPLE.replace("quality.hold.place.v1", "quality.hold.placed.v1"))
+        self.addCleanup(self.update, mapping=EXAMPLE)
+        result = self.endpoint_test()
+        self.assertEqual(result.returncode, 1)
+        self.assertIn("There is no delivery type quality.hold.placed.v1", result.stdout)
+
 
 if __name__ == "__main__":
     unittest.main()

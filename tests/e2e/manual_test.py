@@ -8,7 +8,7 @@ import sys
 import tempfile
 import unittest
 
-from millrace_cluster import PROGRAM, ROOT, free_port
+from millrace_cluster import PROGRAM, ROOT, free_port, run
 
 
 class Manual(unittest.TestCase):
@@ -31,6 +31,11 @@ class Manual(unittest.TestCase):
 
     def test_generated_pages_are_current(self):
         self.assertEqual(subprocess.run([sys.executable, ROOT / "docs/generate.py", "--check"]).returncode, 0)
+
+    def test_delivery_types_are_listed(self):
+        api = json.loads(run("api", "asyncapi").stdout)
+        types = {message["x-delivery"] for message in api["components"]["messages"].values() if "x-delivery" in message}
+        self.assertEqual(set(re.findall(r"`([\w.]+\.v\d)`", (ROOT / "docs/reference/mappings.md").read_text())), types)
 
     def test_links(self):
         broken = []

@@ -187,7 +187,8 @@ std::vector<check_result> check_rest_endpoint(const endpoint_context& context) {
     out.push_back({"credentials", passed});
   else if (!path.empty() || response.status == 401 || response.status == 403 ||
            response.status == 407)
-    out.push_back({"credentials", failed, status});
+    out.push_back(
+        {"credentials", failed, status + " Check the endpoint's secrets and check_path."});
   else
     out.push_back({"credentials", skipped, "Set check_path to a path that can be read."});
   if (rest_directions(context.settings).out) out.push_back(check_rest_lookup(context, *at));
