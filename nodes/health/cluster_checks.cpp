@@ -117,6 +117,17 @@ bool find_too_few(const json_value& p, const json_value& cluster, std::vector<st
   return true;
 }
 
+/// A move to three voters or more has not made the plant redundant yet. The leader counts new
+/// voters first; they know of it once they are in its term.
+bool lacks_new_voters(const json_value& plant) {
+  const auto& voters = carriers(plant);
+  const auto unaware = [&](const json_value& r) {
+    return names(voters, r.text("node")) && integer(r, "term") < integer(plant, "term");
+  };
+  return items(plant, "voters").size() > 2 &&
+         (voters.size() < 3 || std::ranges::any_of(items(plant, "replicas"), unaware));
+}
+
 /// A node that is up has applied part of the plant's log.
 bool has_copy(const json_value& plant) {
   return std::ranges::any_of(items(plant, "replicas"),
@@ -155,6 +166,10 @@ void find_in_voters(const json_value& p, const json_value& cluster, std::vector<
     const auto other = full_move(cluster, p, "node lost");
     out.push_back(name + " cannot finish its move, it " + move->text("next") + ": start that node" +
                   (other.empty() ? "" : ", or name others with " + other));
+  } else if (move != nullptr && lacks_new_voters(p)) {
+    out.push_back(name + " is not redundant until its move to " +
+                  nodes_named(joined(items(p, "voters"))) + " has finished. Wait, and check again");
+    return;
   }
   if (find_too_few(p, cluster, out) || alive != majority || voters.size() == 1) return;
   if (missing.empty()) {

@@ -137,6 +137,22 @@ BOOST_AUTO_TEST_CASE(who_has_the_log_of_a_plant_that_moves_is_named) {
              "has its log");
 }
 
+BOOST_AUTO_TEST_CASE(a_plant_is_not_redundant_while_it_gains_its_voters) {
+  const auto findings = [](const std::string& carried_by, const std::string& third_term) {
+    return cli::cluster_findings(parsed(
+        R"({"nodes":[{"node":1,"up":true},{"node":2,"up":true},{"node":3,"up":true}],
+            "plants":[{"plant":"hamburg","voters":[1,2,3],"leader":1,"term":3,"carried_by":)" +
+        carried_by + R"(,"move":{"next":"node 3 catches up to become a voter"},
+            "replicas":[{"node":1,"term":3},{"node":2,"term":3},{"node":3,"term":)" +
+        third_term + "}]}]}"));
+  };
+  const std::vector<std::string> wait{
+      "hamburg is not redundant until its move to nodes 1,2,3 has finished. Wait, and check again"};
+  BOOST_TEST(findings("[1]", "3") == wait, boost::test_tools::per_element());
+  BOOST_TEST(findings("[1,2,3]", "2") == wait, boost::test_tools::per_element());
+  BOOST_TEST(findings("[1,2,3]", "3").empty());
+}
+
 BOOST_AUTO_TEST_CASE(a_lost_region_is_named_with_its_failover_and_then_who_carries_on) {
   const auto with = [](const std::string& plant) {
     return cli::cluster_findings(parsed(
