@@ -3,6 +3,7 @@
 
 #include <random>
 
+#include "nodes/adapters/kit/machines/machine_input.hpp"
 #include "nodes/adapters/mqtt/connection.hpp"
 
 namespace millrace::connectors {
@@ -32,10 +33,7 @@ std::vector<setting> mqtt_settings() {
         .help = "Its edge nodes; + is all"},
        {.name = "host_id", .help = "Sparkplug host id under which STATE is published"},
        {.name = "counters", .type = list, .help = "Metrics that are running totals"},
-       {.name = "counter_step_max",
-        .type = setting_type::integer,
-        .help = "Largest plausible increase of a counter between two readings",
-        .min = 1},
+       machines::counter_step_setting(),
        {.name = "states", .type = list, .help = "Metrics whose changes matter, such as the order"},
        {.name = "values", .type = list, .help = "Metrics whose every sample is a record"}});
   std::ranges::move(inbound_mapping_settings(), std::back_inserter(all));

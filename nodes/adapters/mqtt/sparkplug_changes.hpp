@@ -1,23 +1,12 @@
-// Turns readings into the records that a mapping sees: increments of counters, changes of states
-// and samples of process values. No input or output.
+// The released names of what Sparkplug now shares with OPC UA.
 #pragma once
 
+#include "nodes/adapters/kit/machines/metric_changes.hpp"
 #include "nodes/adapters/mqtt/sparkplug_sessions.hpp"
 
 namespace millrace::connectors::sparkplug {
 
-struct watched_metrics {
-  std::vector<std::string> counters, states, values;
-  std::optional<decimal> counter_step_max = {};
-};
-
-struct metric_changes {
-  /// By "node/device": the last value of each counter and state.
-  json_value last = json_value::make_object();
-  json_value::array differences = {};  // records that depend on `last`
-  json_value::array samples = {};      // all others
-
-  void add(const edge_report& report, const watched_metrics& watched);
-};
+using machines::metric_changes;
+using machines::watched_metrics;
 
 }  // namespace millrace::connectors::sparkplug

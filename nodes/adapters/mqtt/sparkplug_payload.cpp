@@ -4,8 +4,6 @@
 #include <zlib.h>
 
 #include <array>
-#include <charconv>
-#include <cmath>
 #include <protozero/pbf_reader.hpp>
 #include <protozero/pbf_writer.hpp>
 
@@ -130,20 +128,6 @@ wire_metric decode_metric(protozero::pbf_reader in) {
   return out;
 }
 
-/// The shortest text that names the float, so that 72.3f does not become 72.300003.
-template <class Float>
-json_value float_value(Float value) {
-  if (!std::isfinite(value)) return {};
-  std::array<char, 400> buffer{};
-  const auto format = [&](auto... precision) {
-    return std::string(buffer.data(), std::to_chars(buffer.data(), &buffer.back(), value,
-                                                    std::chars_format::fixed, precision...)
-                                          .ptr);
-  };
-  const auto shortest = format();
-  return json_value::number{decimal::parse(shortest) ? shortest : format(6)};
-}
-
 std::optional<wire_payload> decode_layer(std::string_view data, bool may_be_compressed) try {
   wire_payload out;
   out.fingerprint = std::hash<std::string_view>()(data);
@@ -191,8 +175,8 @@ std::optional<wire_payload> decode_payload(std::string_view data) {
 json_value metric_value(const wire_metric& metric, std::uint32_t datatype) {
   if (const auto* text = std::get_if<std::string>(&metric.value)) return *text;
   if (const auto* flag = std::get_if<bool>(&metric.value)) return *flag;
-  if (const auto* narrow = std::get_if<float>(&metric.value)) return float_value(*narrow);
-  if (const auto* wide = std::get_if<double>(&metric.value)) return float_value(*wide);
+  if (const auto* narrow = std::get_if<float>(&metric.value)) return machines::float_value(*narrow);
+  if (const auto* wide = std::get_if<double>(&metric.value)) return machines::float_value(*wide);
   const auto* bits = std::get_if<std::uint64_t>(&metric.value);
   if (bits == nullptr) return {};
   switch (datatype) {

@@ -4,13 +4,11 @@
 #include <optional>
 #include <variant>
 
-#include "nodes/common/json_value.hpp"
-#include "schemas/native.hpp"
+#include "nodes/adapters/kit/machines/readings.hpp"
 
 namespace millrace::connectors::sparkplug {
 
-/// Sparkplug 3.0, 6.4.9.1. It also defines 0 as bad and 500 as stale.
-inline constexpr std::uint64_t good_quality = 192;
+using machines::good_quality;
 
 struct wire_metric {
   std::string name;

@@ -13,21 +13,8 @@ struct edge_message {
   wire_payload payload;
 };
 
-struct reading {
-  std::string metric;
-  json_value value;
-  timestamp at;
-  bool historical = false;
-  std::uint64_t quality = good_quality;
-};
-
-struct edge_report {
-  enum class event : std::uint8_t { birth, data, death, gap };
-  event what;
-  std::string node, device;
-  timestamp at;
-  std::vector<reading> readings = {};
-};
+using machines::edge_report;
+using machines::reading;
 
 class edge_sessions {
  public:

@@ -1,13 +1,13 @@
 // docs/connectors/mqtt.md lists the members of a record.
-#include "nodes/adapters/mqtt/sparkplug_changes.hpp"
+#include "nodes/adapters/kit/machines/metric_changes.hpp"
 
 #include <algorithm>
 #include <set>
 
 #include "cluster/base/sha256.hpp"
-#include "nodes/adapters/mqtt/sparkplug_counter.hpp"
+#include "nodes/adapters/kit/machines/counter.hpp"
 
-namespace millrace::connectors::sparkplug {
+namespace millrace::connectors::machines {
 namespace {
 
 json_value member_or_null(const json_value& object, std::string_view name) {
@@ -18,6 +18,7 @@ json_value identified(json_value record) {
   std::string identity;
   for (const auto* name : {"event", "node", "device", "metric", "at", "value", "previous"})
     identity += record.text(name) + '\n';
+  identity += record.text("detail");
   record.set("id", sha256_hex(identity).substr(0, 24));
   return record;
 }
@@ -101,9 +102,10 @@ class device_tracker {
                is_state = is_listed(watched_.states, one);
     const bool is_sampled = is_listed(watched_.values, one);
     if (!is_good(one)) {
-      if (counts || is_state || is_sampled)
-        out_.samples.push_back(identified(record_of(one, "quality").set("quality", one.quality)));
-      return;
+      if (!counts && !is_state && !is_sampled) return;
+      auto record = record_of(one, "quality").set("quality", one.quality);
+      if (!one.status.empty()) record.set("status", one.status);
+      return out_.samples.push_back(identified(std::move(record)));
     }
     if (is_sampled && !one.value.is_null())
       out_.samples.push_back(identified(record_of(one, "value").set("historical", one.historical)));
@@ -167,8 +169,9 @@ class device_tracker {
 }  // namespace
 
 void metric_changes::add(const edge_report& report, const watched_metrics& watched) {
-  const auto origin = json_value::make_object(
+  auto origin = json_value::make_object(
       {{"node", report.node}, {"device", report.device}, {"at", report.at.to_string()}});
+  if (!report.detail.empty()) origin.set("detail", report.detail);
   if (report.what == edge_report::event::death || report.what == edge_report::event::gap)
     return samples.push_back(identified(
         json_value(origin).set("event", report.what == edge_report::event::gap ? "gap" : "death")));
@@ -178,4 +181,4 @@ void metric_changes::add(const edge_report& report, const watched_metrics& watch
   if (auto stored = device.stored(); !stored.is_null()) last.set(path, std::move(stored));
 }
 
-}  // namespace millrace::connectors::sparkplug
+}  // namespace millrace::connectors::machines

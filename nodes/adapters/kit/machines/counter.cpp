@@ -1,11 +1,11 @@
 // An implausible reading may be a glitch or the counter's new level. The next reading shows which:
 // counting continues from the old total or from the doubtful one.
-#include "nodes/adapters/mqtt/sparkplug_counter.hpp"
+#include "nodes/adapters/kit/machines/counter.hpp"
 
 #include <algorithm>
 #include <utility>
 
-namespace millrace::connectors::sparkplug {
+namespace millrace::connectors::machines {
 namespace {
 
 constexpr auto usual_step_max = decimal::from_units(1'000'000);
@@ -47,4 +47,4 @@ counter_step advance_counter(counter_memory& memory, decimal reading,
   return {total, std::nullopt};
 }
 
-}  // namespace millrace::connectors::sparkplug
+}  // namespace millrace::connectors::machines

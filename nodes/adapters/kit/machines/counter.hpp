@@ -5,7 +5,7 @@
 
 #include "schemas/native.hpp"
 
-namespace millrace::connectors::sparkplug {
+namespace millrace::connectors::machines {
 
 struct counter_memory {
   decimal total;                             // counted so far
@@ -23,4 +23,4 @@ struct counter_step {
 [[nodiscard]] counter_step advance_counter(counter_memory& memory, decimal reading,
                                            std::optional<decimal> step_max);
 
-}  // namespace millrace::connectors::sparkplug
+}  // namespace millrace::connectors::machines
