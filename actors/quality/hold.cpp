@@ -349,24 +349,25 @@ std::optional<made> unfit_report(step& s, const std::string& batch) {
   return std::nullopt;
 }
 
-/// The ERP counts as failed until it acknowledges again, here and in the plants of the origins.
+/// The system counts as failed until it acknowledges again, here and in the plants of the origins.
 made report_lapse(step& s, const process::ReportLapseT& c) {
   if (auto no = unfit_report(s, c.batch)) return std::move(*no);
   const auto lot = find_lot(s.lots, {}, c.batch);
-  const auto* erp = find_system(*lot, System::erp);
-  if (erp == nullptr || erp->status != AckStatus::acknowledged || erp->by_platform ||
-      erp->round != c.round || lot->member->lifted)
+  const auto system = s.ctx.from().speaks_for(System::erp) ? System::erp : System::mes;
+  const auto* known = find_system(*lot, system);
+  if (known == nullptr || known->status != AckStatus::acknowledged || known->by_platform ||
+      known->round != c.round || lot->member->lifted)
     return made::refuse(process::Refusal::not_acknowledged,
-                        "The ERP's acknowledgement of that round is not in force.");
+                        "The acknowledgement of that round is not in force.");
   process::LapsedT event;
   event.batch = c.batch;
-  event.system = System::erp;
+  event.system = system;
   event.reason = c.reason;
   s.emit(std::move(event));
-  place_again(s, c.batch);
+  place_again(s, c.batch, system);
   process::HeedT word;
   word.batch = c.batch;
-  word.system = System::erp;
+  word.system = system;
   word.status = AckStatus::failed;
   word.reason = c.reason;
   take_word(s, word, {});

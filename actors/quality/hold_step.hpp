@@ -95,8 +95,8 @@ void ask_part_release(step& s, const process::FreeUnitsT& c);
 /// delivery with that tag prefix ends then. False if the lot has been released meanwhile.
 inline constexpr std::string_view awaited_postings = "await";
 [[nodiscard]] bool await_postings(step& s, const std::string& batch);
-/// Sends the hold to the ERP again, as the lot has it now.
-void place_again(step& s, const std::string& batch);
+/// Sends the hold to the system again, as the lot has it now.
+void place_again(step& s, const std::string& batch, System system = System::erp);
 /// Sends every system that has the hold its total in the lot; the ERP after the open postings.
 void place_total(step& s, const std::string& batch);
 void send_again(step& s, const process::SendAgainT& c);

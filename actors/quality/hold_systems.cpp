@@ -260,8 +260,9 @@ bool await_postings(step& s, const std::string& batch) {
   return true;
 }
 
-void place_again(step& s, const std::string& batch) {
-  if (const auto lot = held_in_erp(s, batch)) send_total(s, System::erp, batch, *lot);
+void place_again(step& s, const std::string& batch, System system) {
+  const auto lot = system == System::erp ? held_in_erp(s, batch) : find_lot(s.lots, {}, batch);
+  if (lot) send_total(s, system, batch, *lot);
 }
 
 void place_total(step& s, const std::string& batch) {

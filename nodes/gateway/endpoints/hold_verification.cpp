@@ -37,7 +37,9 @@ struct hold_proofs {
   }
 
   [[nodiscard]] json_value describe(System system, const system_acknowledgements& all) const {
-    const auto read = system == System::erp && !all.not_notified ? from_leader : json_value();
+    const auto* answer =
+        system == System::erp ? &from_leader : from_leader.find(EnumNameSystem(system));
+    const auto read = answer != nullptr && !all.not_notified ? *answer : json_value();
     const auto verified_at = timestamp::parse(read.text("verified_at"));
     const bool verified = verified_at && *verified_at >= all.latest && read.text("problem").empty();
     auto out = json_value::make_object({{"system", EnumNameSystem(system)},
@@ -114,7 +116,7 @@ void add_hold_verification_routes(route_table& routes) {
               .tag = "quality"},
              [](core& g, const call_ptr& c) { ask_for_proofs(g, c, false); });
   routes.add({.route = "POST /v1/plants/{plant}/holds/{id}/verify",
-              .summary = "Read a hold back from the ERP now",
+              .summary = "Read a hold back from the ERP and the machines now",
               .needs = api::access::write,
               .plants = api::scope::path,
               .request = "{}",

@@ -39,19 +39,24 @@ leader_answer describe_hold_proof(endpoints::endpoint_service& service, const js
   const auto hold = question.text("hold");
   const bool verify = question.text("verify") == "true";
   leader_answer out;
-  out.body.set("problem", "No running endpoint can read this system's holds back.");
+  const auto unverifiable =
+      out.body.set("problem", "No running endpoint can read this system's holds back.");
+  auto mes = unverifiable;
   service.for_each_poller(question.text("plant"), [&](const std::string&, auto& poller) {
     auto* verifier = poller.verifier();
     if (verifier == nullptr) return;
     if (verify && verifier->request(hold, asked_at)) poller.task().wake();
     const auto proof = verifier->proof_of(hold);
     const bool failing = poller.progress().now().failing;
-    out.is_final = !verify || failing || proof.checked >= asked_at;
-    out.body.set("problem", failing        ? "The endpoint's input fails."
-                            : out.is_final ? proof.problem
-                                           : "The verification has not finished yet.");
-    if (proof.verified_at.given()) out.body.set("verified_at", proof.verified_at.to_string());
+    const bool is_final = !verify || failing || proof.checked >= asked_at;
+    out.is_final &= is_final;
+    auto& body = verifier->system() == System::mes ? mes : out.body;
+    body.set("problem", failing    ? "The endpoint's input fails."
+                        : is_final ? proof.problem
+                                   : "The verification has not finished yet.");
+    if (proof.verified_at.given()) body.set("verified_at", proof.verified_at.to_string());
   });
+  if (mes != unverifiable) out.body.set("mes", std::move(mes));
   return out;
 }
 

@@ -26,7 +26,7 @@ constexpr std::size_t lapse_reason_bytes_max = 900;
 bool hold_verifier::applies_to(const definition& endpoint) {
   const auto* protocol = connectors::find_connector(endpoint.connector);
   return protocol != nullptr && endpoint.input && endpoint.output &&
-         endpoint.system == System::erp &&
+         (endpoint.system == System::erp || endpoint.system == System::mes) &&
          std::ranges::count(protocol->settings, "verify_interval_s", &connectors::setting::name) >
              0;
 }
@@ -127,11 +127,12 @@ result<void> hold_verifier::load(const actor_view& hold, claims& into) {
   }
   using millrace::hold::AckStatus;
   for (const auto& one : state.acknowledgers) {
-    if (one.system != System::erp || !one.plant.empty() || one.status >= AckStatus::release_asked)
+    if (one.system != system_ || !one.plant.empty() || one.status >= AckStatus::release_asked)
       continue;
     // An acknowledgement without a document is that of a delivery that was not sent.
     if (one.status != AckStatus::acknowledged || one.by_platform || one.document.empty()) {
-      run->problem = "The ERP has not acknowledged the hold for lot " + one.batch + '.';
+      run->problem = std::string(system_ == System::erp ? "The ERP" : "The MES") +
+                     " has not acknowledged the hold for lot " + one.batch + '.';
       continue;
     }
     into.push_back({one.batch, one.round, run});

@@ -1,4 +1,4 @@
-// Reads a plant's open holds back from its ERP, in batches between the polls of the ERP's input.
+// Reads a plant's open holds back from its ERP or MES, in batches between the polls of its input.
 // Only a missing block is journaled; the time of a verification stays in the leader's memory.
 #pragma once
 
@@ -28,10 +28,16 @@ class hold_verifier {
   };
 
   /// `on_lapse` is called for each lapse that is reported to a hold.
-  hold_verifier(blocking_engine& target, std::string plant, std::function<void()> on_lapse)
-      : engine_(target), plant_(std::move(plant)), on_lapse_(std::move(on_lapse)) {}
+  hold_verifier(blocking_engine& target, std::string plant, System system,
+                std::function<void()> on_lapse)
+      : engine_(target),
+        plant_(std::move(plant)),
+        system_(system),
+        on_lapse_(std::move(on_lapse)) {}
 
-  /// Whether the endpoint both sends holds to an ERP and can read them back.
+  [[nodiscard]] System system() const { return system_; }
+
+  /// Whether the endpoint both sends holds to an ERP or MES and can read them back.
   [[nodiscard]] static bool applies_to(const definition& endpoint);
 
   /// Asks for a verification that starts after `since`. True if that is news. Thread-safe.
@@ -55,7 +61,7 @@ class hold_verifier {
     std::size_t open = 0;
     std::string problem = {};
   };
-  /// The ERP's acknowledgement of one hold for one lot.
+  /// The system's acknowledgement of one hold for one lot.
   struct lot_claim {
     std::string lot;
     std::uint32_t round = 0;
@@ -83,6 +89,7 @@ class hold_verifier {
 
   blocking_engine& engine_;
   std::string plant_;
+  System system_;
   std::function<void()> on_lapse_;
   claims scheduled_, requested_, suspects_;
   steady::time_point next_pass_, next_batch_, suspected_at_;

@@ -54,7 +54,8 @@ input_poller::input_poller(input_environment& shared, std::string plant,
       leading_(std::move(leading)),
       ledger_(shared.engine, plant_, endpoint_.definition->name) {
   if (hold_verifier::applies_to(*endpoint_.definition))
-    verifier_ = std::make_unique<hold_verifier>(shared.engine, plant_, std::move(on_lapse));
+    verifier_ = std::make_unique<hold_verifier>(shared.engine, plant_, endpoint_.definition->system,
+                                                std::move(on_lapse));
   task_.start([this] { return step(); });
 }
 
