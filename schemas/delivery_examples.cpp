@@ -46,6 +46,9 @@ std::string_view example_text(std::string_view name) {
       {" inspection ", "IL-2"},
       {" nonconformance ", "NC-12"},
       {" run batch_run ", "BR-5"},
+      {" tag ", "TI-101"},
+      {" parameter ", "temperature"},
+      {" phase ", "COOK"},
       {" plant plants to_plant ", "hamburg"},
       {" person people raised_by ", "anna"}};
   for (const auto& [names, text] : texts)

@@ -177,6 +177,10 @@ made close(const br::StateT& state, const br::CloseT& c, context& ctx) {
   if (state.materials_open != 0)
     return made::refuse(br::Refusal::materials_open,
                         std::to_string(state.materials_open) + " reports are not posted yet.");
+  if (const auto* parameter = awaiting_window(state))
+    return made::refuse(br::Refusal::window_awaited,
+                        "The historian has not given the values of " + parameter->parameter +
+                            " yet. Close the record later, or check the historian's deliveries.");
   made d;
   br::ClosedT event;
   event.reason = c.reason;
@@ -248,8 +252,9 @@ decision<batch_run::schema> batch_run::on_answer(const schema::state& state, con
   return made::fault("an unexpected response");
 }
 
-decision<batch_run::schema> batch_run::on_delivered(const schema::state&, const delivered& in,
-                                                    context&) {
+decision<batch_run::schema> batch_run::on_delivered(const schema::state& state, const delivered& in,
+                                                    context& ctx) {
+  if (auto ended = run_parts::on_window_delivered(state, in, ctx)) return std::move(*ended);
   run_parts::made d;
   millrace::batch_run::CopyEndedT event;
   event.system = in.system;

@@ -115,6 +115,7 @@ void parameter_reported(br::StateT& state, const br::ParameterReportedT& e, evol
 void deviated(br::StateT& state, const br::DeviationT& deviation, evolution& evo) {
   ++state.deviations;
   ++state.deviations_open;
+  if (deviation.deviation.starts_with(run_parts::gap_prefix)) ++state.gaps_open;
   for (auto& one : state.parameters)
     if (!deviation.parameter.empty() && one.parameter == deviation.parameter &&
         one.phase == deviation.phase)
@@ -132,6 +133,7 @@ void deviated(br::StateT& state, const br::DeviationT& deviation, evolution& evo
 
 void assessed(br::StateT& state, const br::DeviationAssessedT& e, evolution& evo) {
   if (state.deviations_open > 0) --state.deviations_open;
+  if (e.deviation.starts_with(run_parts::gap_prefix) && state.gaps_open > 0) --state.gaps_open;
   if (!e.accepted) ++state.deviations_rejected;
   if (auto row = evo.row<br::DeviationRowT>("deviations", e.deviation); row && row->deviation) {
     row->deviation->status =
@@ -155,6 +157,25 @@ void milestone_reached(br::StateT& state, const br::MilestoneReachedT& e, evolut
          entry.text("report", e.report).text("milestone", e.milestone).time("at", e.at));
 }
 
+void window_requested(br::StateT& state, const br::WindowRequestedT& e) {
+  for (auto& one : state.parameters) {
+    if (one.parameter != e.parameter || one.phase != e.phase) continue;
+    one.history = br::History::awaited;
+    one.awaited_window = e.report;
+    one.window_from = e.from;
+    one.window_to = e.to;
+  }
+}
+
+void record_periods(br::StateT& state, std::string_view what, const std::string& report,
+                    const std::vector<br::PeriodT>& periods, evolution& evo) {
+  for (const auto& one : periods) {
+    record_entry entry(what, evo.stamp());
+    entry.text("report", report).time("from", one.from).time("to", one.to);
+    record(state, evo, entry.number("peak", one.peak).text("reason", one.reason));
+  }
+}
+
 void window_recorded(br::StateT& state, const br::WindowRecordedT& e, evolution& evo) {
   ++state.windows;
   remember(evo, "window", e.report, e.print);
@@ -163,7 +184,16 @@ void window_recorded(br::StateT& state, const br::WindowRecordedT& e, evolution&
   entry.time("from", e.from).time("to", e.to).text("samples", std::to_string(e.samples));
   entry.number("minimum", e.minimum).number("maximum", e.maximum).number("mean", e.mean);
   entry.number("spread", e.spread).text("unit", e.unit).text("sha256", e.sha256);
-  record(state, evo, entry.text("source", e.source));
+  if (e.excursion_count > 0) entry.text("excursions", std::to_string(e.excursion_count));
+  if (e.gap_count > 0) entry.text("gaps", std::to_string(e.gap_count));
+  record(state, evo, entry.text("source", e.source).text("phase", e.phase));
+  record_periods(state, "excursion", e.report, e.excursions, evo);
+  record_periods(state, "gap", e.report, e.gaps, evo);
+  for (auto& one : state.parameters) {
+    if (one.history != br::History::awaited || one.awaited_window != e.report) continue;
+    one.history = e.minimum && e.maximum ? br::History::recorded : br::History::empty;
+    one.awaited_window.clear();
+  }
 }
 
 void add_to_lot(std::vector<br::LotT>& lots, const br::MaterialNotedT& e, decimal quantity) {
@@ -272,6 +302,8 @@ result<void> batch_run::evolve(schema::state& state, const schema::event& event,
       return milestone_reached(state, *event.AsMilestoneReached(), evo), result<void>();
     case Event::WindowRecorded:
       return window_recorded(state, *event.AsWindowRecorded(), evo), result<void>();
+    case Event::WindowRequested:
+      return window_requested(state, *event.AsWindowRequested()), result<void>();
     case Event::MaterialReported:
       return material_reported(state, *event.AsMaterialReported(), evo), result<void>();
     case Event::MaterialNoted:

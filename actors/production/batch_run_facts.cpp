@@ -3,6 +3,7 @@
 // closing waits until quality opens the record.
 #include <algorithm>
 
+#include "actors/production/batch_run.hpp"
 #include "actors/production/batch_run_parts.hpp"
 
 namespace millrace::actors::run_parts {
@@ -66,8 +67,10 @@ made report_state(const br::StateT& state, const br::ReportStateT& c, context& c
   event.at = when(c.occurred_at, ctx);
   event.by = by_whom(ctx, c.person);
   event.print = print;
+  const auto at = event.at;
   made d;
   d.emit(std::move(event));
+  if (is_over(c.status) && !is_over(state.status)) request_run_windows(d, state, at, ctx);
   return d;
 }
 
@@ -97,6 +100,9 @@ made report_phase(const br::StateT& state, const br::ReportPhaseT& c, context& c
     milestone.at = at;
     d.emit(std::move(milestone));
   }
+  if (c.status != phase->status &&
+      (c.status == br::PhaseStatus::completed || c.status == br::PhaseStatus::stopped))
+    request_phase_windows(d, state, c.phase, at, ctx);
   return d;
 }
 
@@ -184,7 +190,8 @@ namespace {
 
 /// The parameter that a window is of: the one that it names, else the one that has its tag.
 const br::ParameterStateT* measured(const br::StateT& state, const br::RecordWindowT& c) {
-  if (!c.parameter.empty()) return find_parameter(state, c.parameter, {});
+  if (const auto* asked = awaiting_window(state, c.report)) return asked;
+  if (!c.parameter.empty()) return find_parameter(state, c.parameter, c.phase);
   for (const auto& one : state.parameters)
     if (!one.tag.empty() && one.tag == c.tag) return &one;
   return nullptr;
@@ -205,6 +212,14 @@ made record_window(const br::StateT& state, const br::RecordWindowT& c, context&
     return made::refuse(br::Refusal::window_invalid, "The window ends before it begins.");
   if (!is_sha256(c.sha256))
     return made::refuse(br::Refusal::hash_invalid, "A SHA-256 has 64 digits 0-9a-f.");
+  const bool has_periods =
+      c.excursion_count > 0 || c.gap_count > 0 || !c.excursions.empty() || !c.gaps.empty();
+  if ((has_periods || !c.phase.empty()) && !in_force(ctx, feature::stock_facts))
+    return made::refuse_with(
+        "command.unknown",
+        "A phase, excursions and gaps need feature level 4. Finish the cluster "
+        "upgrade first.");
+  const bool is_awaited = awaiting_window(state, c.report) != nullptr;
   const auto* known = measured(state, c);
   const bool has_values = c.minimum || c.maximum || c.mean;
   if (auto bad = has_values ? wrong_unit(known, c.unit) : std::nullopt) return std::move(*bad);
@@ -223,8 +238,19 @@ made record_window(const br::StateT& state, const br::RecordWindowT& c, context&
   event.sha256 = c.sha256;
   event.source = c.source;
   event.print = print;
+  event.phase = is_awaited ? known->phase : c.phase;
+  event.excursion_count =
+      std::max(c.excursion_count, static_cast<std::uint32_t>(c.excursions.size()));
+  event.excursions = c.excursions;
+  event.gap_count = std::max(c.gap_count, static_cast<std::uint32_t>(c.gaps.size()));
+  event.gaps = c.gaps;
   made d;
   d.emit(std::move(event));
+  if (auto gap = gap_deviation(c, known, is_awaited)) {
+    gap->by = by_whom(ctx);
+    deviate(d, *std::move(gap));
+  }
+  if (is_awaited && is_over(state.status)) tell_releases(d, state, ctx);
   if (known == nullptr) return d;
   const bool low = c.minimum && outside(*c.minimum, *known);
   const auto& worst = low ? c.minimum : c.maximum;

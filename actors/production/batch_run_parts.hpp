@@ -58,6 +58,22 @@ inline constexpr std::uint32_t entries_max = 100'000;
 [[nodiscard]] made report_milestone(const br::StateT& state, const br::ReportMilestoneT& c,
                                     context& ctx);
 [[nodiscard]] made record_window(const br::StateT& state, const br::RecordWindowT& c, context& ctx);
+// batch_run_history.cpp
+/// Starts the id of a deviation for missing or bad historian data.
+inline constexpr std::string_view gap_prefix = "gap~";
+void request_phase_windows(made& d, const br::StateT& state, const std::string& phase,
+                           timestamp ended, context& ctx);
+/// For the parameters that no phase has asked for.
+void request_run_windows(made& d, const br::StateT& state, timestamp ended, context& ctx);
+/// The parameter that waits for this window, or with an empty `report` for any. Null if none does.
+[[nodiscard]] const br::ParameterStateT* awaiting_window(const br::StateT& state,
+                                                         std::string_view report = {});
+/// Nothing if the delivery was no request for a window.
+[[nodiscard]] std::optional<made> on_window_delivered(const br::StateT& state, const delivered& in,
+                                                      context& ctx);
+[[nodiscard]] std::optional<br::DeviationT> gap_deviation(const br::RecordWindowT& window,
+                                                          const br::ParameterStateT* parameter,
+                                                          bool is_awaited);
 // batch_run_materials.cpp
 [[nodiscard]] made report_consumption(const br::StateT& state, const br::ReportConsumptionT& c,
                                       context& ctx);

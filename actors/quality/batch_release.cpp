@@ -19,9 +19,12 @@ bool is_over(rel::Status status) {
          status == rel::Status::cancelled;
 }
 
+made recheck(const rel::StateT& state, const std::string& cause, context& ctx);
+
 made start(const rel::StateT& state, const rel::StartT& c, context& ctx) {
   if (ctx.sequence() != 0 && !is_over(state.status)) {
-    if (ctx.from().is_actor) return {};
+    // A run starts its releases whenever its evidence has changed.
+    if (ctx.from().is_actor) return recheck(state, "batch_run/" + c.run, ctx);
     return made::refuse(rel::Refusal::under_way, "The release of this batch is at work.");
   }
   const auto* known = ctx.look_up<batch>(ctx.id());

@@ -75,9 +75,15 @@ void judge_recipe(const batch_evidence& e, findings& out) {
 void judge_parameters(const batch_evidence& e, findings& out) {
   const auto subject = "batch_run/" + e.run_id;
   for (const auto& one : e.run->parameters)
-    if (one.critical && !one.actual)
+    if (one.history == br::History::awaited)
+      add(out, "historian", subject, Verdict::wait,
+          "The historian has not given the values of " + one.parameter + " yet.");
+    else if (one.critical && !one.actual && one.history != br::History::recorded)
       add(out, "parameter", subject, Verdict::wait,
           "Critical parameter " + one.parameter + " has no actual value.");
+  if (e.run->gaps_open > 0)  // even if the rules ignore open deviations
+    add(out, "historian", subject, Verdict::wait,
+        "Historian data is missing or bad, and quality has not assessed that.");
 }
 
 void judge_run(const batch_evidence& e, const batch_release_policy& policy, findings& out) {

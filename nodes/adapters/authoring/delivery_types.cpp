@@ -26,6 +26,7 @@ constexpr delivery_route delivery_routes[] = {
     {"production.confirmation.cancel.v1", "erp", "erp_id document"},
     {"production.goods_movement.post.v1", "erp", "erp_id reversal_of"},
     {"production.batch_run.record.v1", "erp qms"},
+    {"production.batch_run.window_request.v1", "historian", "phase lower upper unit"},
     {"inventory.batch.movement.v1", "erp", "to_location to_batch to_plant reversal_of hold"},
     {"inventory.reconciliation.stock_query.v1", "erp mes wms", "material"},
     {"logistics.shipment.goods_issue.v1", "erp", "location"},

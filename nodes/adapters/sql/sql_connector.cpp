@@ -1,8 +1,10 @@
 // Settings, validation and connection check of the sql connector.
 #include "nodes/adapters/sql/sql_connector.hpp"
 
+#include <algorithm>
 #include <set>
 
+#include "nodes/adapters/kit/machines/historian_output.hpp"
 #include "nodes/adapters/sql/database.hpp"
 
 namespace millrace::connectors {
@@ -41,7 +43,10 @@ std::vector<setting> sql_settings() {
         .default_value = "500",
         .help = "Rows per poll",
         .min = 1,
-        .max = 1000}});
+        .max = 1000},
+       {.name = "history_query",
+        .help = "Instead of tables: a historian's SELECT with ? for the tag, start and end"}});
+  std::ranges::move(machines::historian_settings(), std::back_inserter(all));
   // A database writes its numbers with a point, whatever its text columns have.
   for (auto& one : inbound_mapping_settings())
     if (one.name != "decimal_comma") all.push_back(std::move(one));
@@ -61,6 +66,10 @@ result<std::shared_ptr<endpoint_mapping>> validate_sql(const endpoint_context& c
     return error{"config.invalid", "status_new, status_done and status_rejected must differ."};
   if (given.has("odbc") && given.has("transaction_column"))
     return error{"config.invalid", "transaction_column does not work with odbc."};
+  if (given.has("history_query") && (given.has("input_table") || given.has("output_table")))
+    return error{"config.invalid", "Use one endpoint for history_query, and another for tables."};
+  if (given.has("history_query") && std::ranges::count(given.text("history_query"), '?') != 3)
+    return error{"config.invalid", "history_query needs three ?: the tag, the start and the end."};
   auto rules = endpoint_mapping::load(
       context, *json_value::parse(
                    R"({"path":"","body":{"type":{"$from":"/type"},"payload":{"$from":""}}})"));
@@ -73,6 +82,7 @@ result<std::shared_ptr<endpoint_mapping>> validate_sql(const endpoint_context& c
 std::vector<check_result> check_sql(const endpoint_context& context) {
   if (const auto rules = validate_sql(context); !rules) return {checked("settings", rules.error())};
   const auto& given = context.settings;
+  if (given.has("history_query")) return {sql::check_history_query(context)};
   const auto connection = sql::open_database(context);
   std::vector<check_result> checks;
   const auto probe = [&](const char* table, std::initializer_list<const char*> names) {
@@ -99,11 +109,13 @@ connector sql_connector() {
   connector out{"sql", "Reads and writes staging tables in PostgreSQL or through ODBC.",
                 sql_settings()};
   out.enabled = [](const setting_values& given) {
-    return directions{given.has("input_table"), given.has("output_table")};
+    return directions{given.has("input_table"),
+                      given.has("output_table") || given.has("history_query")};
   };
   out.open_output = [](const endpoint_context& context) -> result<std::unique_ptr<output>> {
     const auto rules = validate_sql(context);
     if (!rules) return rules.error();
+    if (context.settings.has("history_query")) return sql::make_history_output(context);
     return sql::make_output(context, *rules);
   };
   out.open_input = [](const endpoint_context& context) -> result<std::unique_ptr<input>> {

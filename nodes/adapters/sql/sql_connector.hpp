@@ -15,5 +15,9 @@ namespace sql {
 [[nodiscard]] std::unique_ptr<output> make_output(const endpoint_context& context,
                                                   std::shared_ptr<endpoint_mapping> rules);
 
+/// With the setting history_query.
+[[nodiscard]] result<std::unique_ptr<output>> make_history_output(const endpoint_context& context);
+[[nodiscard]] check_result check_history_query(const endpoint_context& context);
+
 }  // namespace sql
 }  // namespace millrace::connectors

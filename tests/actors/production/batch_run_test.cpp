@@ -311,6 +311,58 @@ BOOST_AUTO_TEST_CASE(a_historian_window_stays_as_evidence_and_is_held_against_th
   g.when(bad, System::historian).then_refused("batch_run.unit_mismatch");
 }
 
+BOOST_AUTO_TEST_CASE(the_end_of_a_phase_asks_the_historian_and_the_record_waits_for_it) {
+  auto g = in({Status::running});
+  ReportPhaseT cook;
+  cook.report = "PH-1";
+  cook.phase = "COOK";
+  cook.status = PhaseStatus::running;
+  cook.occurred_at = at.plus_ms(1'000);
+  g.bound(System::historian).when(cook, System::mes).then_event_names({"PhaseReported"});
+  cook.report = "PH-2";
+  cook.status = PhaseStatus::completed;
+  cook.occurred_at = at.plus_ms(5'000);
+  g.when(cook, System::mes)
+      .then_event_names({"PhaseReported", "MilestoneReached", "WindowRequested"});
+  const auto request = *g.event<WindowRequestedT>();
+  BOOST_CHECK(request.from == at.plus_ms(1'000) && request.to == at.plus_ms(5'000));
+  g.when(become(Status::complete), System::mes).then_event_names({"StateChanged"});
+  g.when(window("W-1", "82", "94"), System::historian).then_accepted();  // not the one asked for
+  g.when(CloseT(), System::mes).then_refused("batch_run.window_awaited");
+  auto values = window(request.report.c_str(), "82", "94");
+  values.gap_count = 1;
+  g.when(values, System::historian).then_event_names({"WindowRecorded", "DeviationFound"});
+  BOOST_CHECK_EQUAL(g.state().gaps_open, 1u);
+  AssessDeviationT assessment;
+  assessment.deviation = "gap~" + request.report;
+  assessment.accepted = true;
+  assessment.reason = "the chart recorder covers it";
+  g.when(assessment, System::qms).then_accepted();
+  BOOST_CHECK_EQUAL(g.state().gaps_open, 0u);
+  g.when(CloseT(), System::mes).then_accepted();
+}
+
+BOOST_AUTO_TEST_CASE(only_a_discarded_request_ends_the_wait_for_the_historian) {
+  auto g = in({Status::running});
+  g.bound(System::historian).when(become(Status::complete), System::mes);
+  const auto tag = "window~" + g.event<WindowRequestedT>()->report;
+  g.when_delivered(tag, System::historian).then_event_names({});
+  g.when_delivered(tag, System::historian, engine::DeliveryEnd::dead).then_event_names({});
+  g.when_delivered(tag, System::historian, engine::DeliveryEnd::discarded)
+      .then_event_names({"WindowRecorded", "DeviationFound"});
+  BOOST_CHECK(g.state().parameters[0].history == History::empty);
+  BOOST_CHECK_EQUAL(g.state().gaps_open, 1u);
+}
+
+BOOST_AUTO_TEST_CASE(below_level_4_no_window_is_requested_and_none_has_gaps) {
+  auto g = in({Status::running});
+  g.rule("feature_level", "3").bound(System::historian);
+  g.when(become(Status::complete), System::mes).then_event_names({"StateChanged"});
+  auto values = window("W-1", "82", "94");
+  values.gap_count = 1;
+  g.when(values, System::historian).then_refused("command.unknown");
+}
+
 BOOST_AUTO_TEST_CASE(quality_assesses_each_deviation_once) {
   auto g = in({Status::running});
   ReportDeviationT person;

@@ -208,6 +208,18 @@ BOOST_AUTO_TEST_CASE(what_is_open_keeps_it_in_quarantine_with_every_reason) {
                     "results.");
 }
 
+BOOST_AUTO_TEST_CASE(a_gap_of_the_historian_counts_even_if_open_deviations_are_ignored) {
+  auto g = ready();
+  g.rule("batch_release.open_deviations", "ignore");
+  auto run = finished();
+  run.deviations_open = run.gaps_open = 1;
+  g.reference<actors::batch_run>("BR-1", run);
+  look(g);
+  BOOST_CHECK(g.state().status == Status::quarantined);
+  g.when_from("batch_run/BR-1", StartT());  // as after an assessment, with batch_release.automatic
+  BOOST_CHECK(g.state().status == Status::gathering);
+}
+
 BOOST_AUTO_TEST_CASE(a_batch_that_is_free_is_held_in_quarantine_and_let_go) {
   auto g = ready();
   g.rule("batch_release.signature", "no");
