@@ -28,6 +28,7 @@ if(LLD)
 endif()
 
 include(dependencies)
+include(open62541)
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 find_library(RAFT_LIBRARY NAMES libraft.a REQUIRED)
 find_path(RAFT_INCLUDE raft.h REQUIRED)

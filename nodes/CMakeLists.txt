@@ -1,5 +1,10 @@
 file(GLOB_RECURSE SOURCES CONFIGURE_DEPENDS *.cpp)
 list(FILTER SOURCES EXCLUDE REGEX "nodes/cli/main\\.cpp$")
+if(MILLRACE_HAS_OPCUA)
+  list(FILTER SOURCES EXCLUDE REGEX "nodes/adapters/opcua/absent_client")
+else()
+  list(FILTER SOURCES EXCLUDE REGEX "nodes/adapters/opcua/stack/")
+endif()
 # The simulators' mappings and the scenarios are built in, so that the program needs no files beside it.
 set(built_in "// Generated from config/mappings.\n#include \"nodes/simulators/built_in_mapping.hpp\"\nstd::string_view millrace::simulator::built_in_mapping(std::string_view name) {\n")
 file(GLOB mappings CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/config/mappings/*_simulator.json")
@@ -31,7 +36,7 @@ foreach(template IN LISTS templates)
 endforeach()
 file(GENERATE OUTPUT "${PROJECT_BINARY_DIR}/gen/nodes/kind_templates.inc" CONTENT "${built_in}")
 include("${PROJECT_SOURCE_DIR}/cmake/console.cmake")
-string(JOIN "|" cold_paths adapters/odoo/ adapters/sap/ adapters/tryton/ assembly/ audit/ backup/ cli/ client/ config/ console/ demo/
+string(JOIN "|" cold_paths adapters/odoo/ adapters/opcua/ adapters/sap/ adapters/tryton/ assembly/ audit/ backup/ cli/ client/ config/ console/ demo/
        fallback/ gateway/access/ gateway/admin/ gateway/lookup/ joining/ onboarding/ setup/ simulators/)
 millrace_layer(millrace_nodes SOURCES ${SOURCES} COLD "^gen/|^nodes/(${cold_paths})"
                PRECOMPILE ../cluster/api/engine.hpp common/json_value.hpp <spdlog/spdlog.h>

@@ -26,6 +26,8 @@ foreach(shell completion IN ZIP_LISTS shells completions)
   install(FILES "${staged}/${name}" DESTINATION share/${folder})
 endforeach()
 
+include("${here}/open62541.cmake")
+
 set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME dev)
 install(TARGETS ${MILLRACE_PUBLIC_TARGETS} EXPORT MillraceTargets ARCHIVE DESTINATION lib/millrace RUNTIME DESTINATION lib/millrace)
 install(CODE "
@@ -42,7 +44,7 @@ endforeach()
 target_include_directories(millrace_options INTERFACE $<INSTALL_INTERFACE:include/millrace>)
 install(DIRECTORY schemas cluster actors nodes "${PROJECT_BINARY_DIR}/gen/schemas" "${PROJECT_BINARY_DIR}/forwarding/"
         DESTINATION include/millrace FILES_MATCHING REGEX "\\.(hpp|h|fbs)$"
-        REGEX "/(node_modules|console/src|console/tools|baselines|templates|forwarding/tests|forwarding/bench)$" EXCLUDE)
+        REGEX "/(node_modules|console/src|console/tools|opcua/stack|baselines|templates|forwarding/tests|forwarding/bench)$" EXCLUDE)
 install(FILES tests/kind_harness.hpp DESTINATION include/millrace/tests)
 install(FILES tests/support/memory_actor.hpp DESTINATION include/millrace/tests/support)
 include(CMakePackageConfigHelpers)

@@ -36,6 +36,7 @@ def npm_notices(directory: pathlib.Path) -> Iterator[tuple[str, str]]:
 def main() -> None:
     print("Millrace contains code from the projects below.")
     print("Each shared library that it loads is a separate Debian package with its own copyright file.")
+    print("A package for Debian 12 includes Debian 13's open62541 and Mbed TLS; see the files copyright.* beside this one.")
     for title, text in [*debian_notices(), *(npm_notices(pathlib.Path(sys.argv[1])) if sys.argv[1] else ())]:
         print(f"\n{'=' * 78}\n{title}\n{'=' * 78}\n\n{text}")
 

@@ -11,6 +11,7 @@
 #include "nodes/adapters/idoc/idoc_connector.hpp"
 #include "nodes/adapters/mqtt/mqtt_connector.hpp"
 #include "nodes/adapters/odoo/odoo_connector.hpp"
+#include "nodes/adapters/opcua/opcua_connector.hpp"
 #include "nodes/adapters/rest/rest_connector.hpp"
 #include "nodes/adapters/sap/sap_connector.hpp"
 #include "nodes/adapters/sql/sql_connector.hpp"
@@ -22,7 +23,7 @@ std::span<const connector> all_connectors() {
   static const std::vector<connector> table = {
       tryton_connector(),    idoc_connector(),  b2mml_connector(), file_connector(),
       documents_connector(), rest_connector(),  sap_connector(),   mqtt_connector(),
-      sql_connector(),       epcis_connector(), odoo_connector(),
+      sql_connector(),       epcis_connector(), odoo_connector(),  opcua_connector(),
   };
   return table;
 }

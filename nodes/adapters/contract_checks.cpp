@@ -127,7 +127,8 @@ std::vector<check_result> writing_checks(const connector& protocol, const endpoi
   lift.id = lift.reference = "msg_" + context.plant + "_0_" + std::to_string(++lift.number);
   set_hold_body(lift, "quality.hold.lift.v1", "last", lot);
   checks.push_back(booking_check("release", deliver_with_retries(out, lift)));
-  if (safe)
+  // A state does not show that a released hold was there, so a late repeat would place it again.
+  if (safe && first.document != read_back_document)
     checks.push_back(
         repeat_check("late and reordered repeat", first, deliver_with_retries(out, repeat)));
   return checks;

@@ -6,6 +6,9 @@
 
 namespace millrace::connectors {
 
+/// The document of a system that numbers nothing, and whose state is read back instead.
+inline constexpr std::string_view read_back_document = "read back";
+
 /// The lot that the writing checks put on hold and release again.
 struct test_lot {
   std::string batch;  // empty = "MILLRACE-TEST"

@@ -16,6 +16,7 @@
 #include "nodes/cli/journal_command.hpp"
 #include "nodes/cli/mapping_command.hpp"
 #include "nodes/cli/node_command.hpp"
+#include "nodes/cli/opcua_commands.hpp"
 #include "nodes/cli/plant_command.hpp"
 #include "nodes/cli/region_command.hpp"
 #include "nodes/cli/secret_command.hpp"
@@ -47,6 +48,7 @@ int main(int argc, char** argv) {
   millrace::cli::add_client_command(app, exit_code);
   millrace::cli::add_secret_command(app, exit_code);
   millrace::cli::add_endpoint_command(app, exit_code);
+  millrace::cli::add_opcua_commands(app, exit_code);
   millrace::cli::add_connector_command(app, exit_code);
   millrace::cli::add_plant_command(app, exit_code);
   millrace::cli::add_mapping_command(app, exit_code);

@@ -23,6 +23,8 @@ ELSEWHERE = {
     "POST /v1/cluster/join": "cluster_members_test",
     "POST /v1/cluster/nodes/{node}/remove": "cluster_members_test",
     "POST /v1/cluster/upgrade": "cluster_upgrade_test",
+    "POST /v1/plants/{plant}/endpoints/{name}/browse": "opcua_connector_test",
+    "POST /v1/plants/{plant}/endpoints/{name}/certificates": "opcua_connector_test",
 }
 IDS = {"orders": "O", "batches": "B", "materials": "M", "holds": "H", "batch-runs": "BR", "recipes": "R", "plants": "hamburg"}
 VALUES = {"plant": "hamburg", "system": "erp", "name": "erp", "kind": "order", "serial": "S1", "work_center": "W", "level": "enterprise",

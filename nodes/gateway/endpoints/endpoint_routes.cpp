@@ -5,6 +5,7 @@
 #include "nodes/adapters/connector_reference.hpp"
 #include "nodes/gateway/endpoints/endpoint_handlers.hpp"
 #include "nodes/gateway/endpoints/hold_verification.hpp"
+#include "nodes/gateway/endpoints/server_routes.hpp"
 #include "nodes/gateway/routes/route_table.hpp"
 
 namespace millrace::gateway {
@@ -81,6 +82,7 @@ void bind_endpoint_routes(route_table& routes) {
   bind("POST " + one + "/rejected/{id}/correct", correct_rejected);
   bind("POST " + one + "/rejected/{id}/discard", discard_rejected);
   add_hold_verification_routes(routes);
+  add_server_routes(routes, dispatch_endpoint_call);
 }
 
 void preview_attempt(core& g, const call_ptr& c, attempt a, done<mapped_request> then) {

@@ -1,0 +1,231 @@
+// Every connection makes a new subscription and catches up from the cursor, whether the server has
+// restarted, the network has failed or the plant has a new leader.
+#include <algorithm>
+
+#include "nodes/adapters/kit/machines/machine_input.hpp"
+#include "nodes/adapters/opcua/catch_up.hpp"
+#include "nodes/adapters/opcua/instructions.hpp"
+#include "nodes/adapters/opcua/opcua_connector.hpp"
+#include "nodes/common/wall_clock.hpp"
+
+namespace millrace::connectors::opcua {
+namespace {
+
+using machines::edge_report;
+using steady = std::chrono::steady_clock;
+
+constexpr std::chrono::minutes loss_report_interval{1};
+
+machines::watched_metrics watched_of(std::span<const item> items, const setting_values& given) {
+  machines::watched_metrics out{{}, {}, {}, machines::counter_step_max_of(given)};
+  for (const auto& one : items) {
+    auto& names = one.what == item::role::counter ? out.counters
+                  : one.what == item::role::state ? out.states
+                                                  : out.values;
+    if (std::ranges::count(names, one.metric) == 0) names.push_back(one.metric);
+  }
+  return out;
+}
+
+/// A server samples each node by itself, so a change of order can arrive just after the counts that
+/// follow it. Values therefore wait for one more message, and leave in the order of their times.
+class sorting_queue {
+ public:
+  void add(std::vector<notification> changes) {
+    std::map<std::size_t, timestamp> latest;  // an item keeps its order if its clock goes back
+    for (const auto& one : waiting_) latest[one.change.item] = one.order;
+    for (auto& one : changes) {
+      auto& order = latest[one.item];
+      order = std::max(order, one.value.at);
+      waiting_.push_back({order, std::move(one)});
+    }
+    std::ranges::stable_sort(
+        waiting_, {}, [](const entry& one) { return std::pair(one.order, one.change.item); });
+  }
+  [[nodiscard]] timestamp newest() const {
+    return waiting_.empty() ? timestamp() : waiting_.back().order;
+  }
+  [[nodiscard]] bool empty() const { return waiting_.empty(); }
+  void release(timestamp until, report_writer& writer, std::deque<edge_report>& reports) {
+    for (; !waiting_.empty() && waiting_.front().order <= until; waiting_.pop_front())
+      writer.add(reports, waiting_.front().change.item, std::move(waiting_.front().change.value));
+  }
+
+ private:
+  struct entry {
+    timestamp order;
+    notification change;
+  };
+  std::deque<entry> waiting_;
+};
+
+/// What ends with a connection.
+struct live_subscription {
+  std::unique_ptr<session> server;
+  report_writer writer;
+  sorting_queue queue = {};
+  std::optional<catch_up> recovery = {};
+  bool has_loss = false;  // since the first values
+  std::optional<bool> has_history = {};
+  steady::time_point published_at = {};  // start of the last request for changes
+};
+
+class opcua_input final : public machines::machine_input {
+ public:
+  opcua_input(const endpoint_context& context, std::shared_ptr<endpoint_mapping> rules,
+              std::vector<item> items)
+      : machine_input(std::move(rules), watched_of(items, context.settings),
+                      {{}, "Divide the nodes among several endpoints."}),
+        context_(context),
+        items_(std::move(items)),
+        spare_(context) {}
+
+  result<input_page> poll(const std::string& cursor) override {
+    if (items_.empty()) return input_page{{}, cursor};
+    auto page = machine_input::poll(cursor);
+    if (!page) return page;
+    page->more = has_backlog() || !live_ || live_->recovery;
+    page->unread_since = read_until_;
+    return page;
+  }
+
+  result<std::vector<block_reading>> read_blocks(std::span<const std::string> lots) override {
+    const auto node = context_.settings.text("held_lots");
+    if (node.empty()) return error{"config.invalid", "The endpoint has no setting held_lots."};
+    const auto server = live_ ? live_->server.get() : spare_.get();
+    const auto held = server ? (*server)->read(node) : server.error();
+    if (!held || !held->status.empty()) spare_.drop();
+    if (!held) return held.error();
+    if (!held->status.empty())
+      return error{"client.connection", node + " has the status " + held->status + '.'};
+    std::vector<block_reading> out(lots.size());
+    for (std::size_t i = 0; i < lots.size(); ++i)
+      if (!lists(held->value, lots[i]))
+        out[i] = {block_reading::finding::gone, "The machine no longer holds lot " + lots[i] + '.'};
+    return out;
+  }
+
+ private:
+  void disconnect() override { live_.reset(); }
+
+  result<void> receive(const progress& known, input_page& page,
+                       std::deque<edge_report>& reports) override {
+    if (live_ && live_->recovery) return recover(reports);
+    if (!page.records.empty()) return {};
+    if (live_) return receive_changes(reports);
+    if (auto connected = connect(known.position); !connected) return connected;
+    return recover(reports);
+  }
+
+  result<void> connect(const json_value& position) {
+    spare_.drop();
+    const auto started = steady::now();
+    auto opened = open_session(context_);
+    if (!opened) return opened.error();
+    live_ = std::make_unique<live_subscription>(
+        live_subscription{std::move(*opened), {context_.name, items_, position}});
+    live_->published_at = started;
+    const auto granted = subscribe_to(*live_->server, items_, context_.settings);
+    if (!granted) return granted.error();
+    auto current = first_values();
+    if (!current) return current.error();
+    return live_->recovery.emplace(*live_->server, items_, std::move(*current)).plan(position);
+  }
+
+  result<std::vector<machines::reading>> first_values() {
+    const auto deadline =
+        steady::now() + std::chrono::milliseconds(context_.settings.integer("timeout_ms"));
+    std::vector<machines::reading> first(items_.size());
+    const auto is_missing = [](const machines::reading& one) { return !one.at.given(); };
+    for (bool had_values = false; std::ranges::any_of(first, is_missing);) {
+      if (steady::now() > deadline) {
+        const auto index = std::ranges::find_if(first, is_missing) - first.begin();
+        return error{"client.connection",
+                     "The server sends no value of " + (items_.begin() + index)->node + '.'};
+      }
+      auto received = live_->server->publish();
+      if (!received) return received.error();
+      live_->has_loss |= had_values && received->has_loss;
+      had_values |= !received->changes.empty();
+      std::vector<notification> later;
+      for (auto& one : received->changes) {
+        if (const auto readable = check_scalar(items_[one.item], one.value); !readable)
+          return readable.error();
+        if (is_missing(first[one.item]))
+          first[one.item] = std::move(one.value);
+        else
+          later.push_back(std::move(one));
+      }
+      live_->queue.add(std::move(later));
+    }
+    return first;
+  }
+
+  result<void> recover(std::deque<edge_report>& reports) {
+    if (!live_->recovery) return {};
+    const auto done = live_->recovery->advance(live_->writer, reports);
+    if (!done) return done.error();
+    if (*done) live_->recovery.reset();
+    if (*done && live_->has_loss) live_.reset();  // the queued values have a hole
+    return {};
+  }
+
+  result<void> receive_changes(std::deque<edge_report>& reports) {
+    const auto started = steady::now();
+    auto& queue = live_->queue;
+    const auto earlier = queue.newest();
+    auto received = live_->server->publish();
+    const auto refill = !received            ? received.error()
+                        : received->has_loss ? has_history()
+                                             : result<bool>(false);
+    if (!refill || *refill) {  // a new subscription catches up
+      queue.release(earlier, live_->writer, reports);
+      live_.reset();
+      return refill ? result<void>() : refill.error();
+    }
+    if (received->has_loss) report_loss(reports);
+    queue.add(std::move(received->changes));
+    queue.release(earlier, live_->writer, reports);
+    read_until_ = queue.empty() ? started : live_->published_at;
+    live_->published_at = started;
+    return {};
+  }
+
+  /// Whether the server stores every item. Otherwise a new subscription would lose even more.
+  result<bool> has_history() {
+    if (const auto known = live_->has_history) return *known;
+    const auto now = gateway::wall_clock();
+    for (const auto& one : items_) {
+      const auto page = live_->server->history(one.node, now, now);
+      if (!page) return page.error();
+      if (!page->refusal.empty()) return live_->has_history.emplace(false);
+    }
+    return live_->has_history.emplace(true);
+  }
+
+  void report_loss(std::deque<edge_report>& reports) {
+    if (steady::now() < next_loss_report_) return;
+    next_loss_report_ = steady::now() + loss_report_interval;
+    const auto now = gateway::wall_clock();
+    live_->writer.add_gap(reports, now,
+                          "The server has dropped values before " + now.to_string() +
+                              ", and this record also stands for the next minute. Raise queue_size "
+                              "or sampling_interval_ms, or let the server store every node.");
+  }
+
+  const endpoint_context context_;
+  const std::vector<item> items_;
+  session_cache spare_;  // verifies holds while there is no subscription
+  std::unique_ptr<live_subscription> live_;
+  steady::time_point read_until_, next_loss_report_;
+};
+
+}  // namespace
+
+std::unique_ptr<input> make_input(const endpoint_context& context,
+                                  std::shared_ptr<endpoint_mapping> rules,
+                                  std::vector<item> items) {
+  return std::make_unique<opcua_input>(context, std::move(rules), std::move(items));
+}
+
+}  // namespace millrace::connectors::opcua
