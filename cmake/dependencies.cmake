@@ -18,4 +18,4 @@ set_target_properties(PkgConfig::ZMQ PROPERTIES INTERFACE_INCLUDE_DIRECTORIES ""
 pkg_check_modules(UTF8PROC REQUIRED IMPORTED_TARGET libutf8proc)
 pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET libxxhash)
 # Libraries of the connectors and file readers.
-pkg_check_modules(CONNECTOR_LIBRARIES REQUIRED IMPORTED_TARGET pugixml libxml-2.0 lua5.4-c++ libmosquitto libpq odbc libzip zlib)
+pkg_check_modules(CONNECTOR_LIBRARIES REQUIRED IMPORTED_TARGET pugixml libxml-2.0 lua5.4-c++ libmosquitto libpq odbc rdkafka libzip zlib)

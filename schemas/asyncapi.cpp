@@ -165,6 +165,13 @@ class document {
 
 }  // namespace
 
+std::vector<std::string_view> platform_event_types() {
+  std::vector<std::string_view> types;
+  types.reserve(platform_events.size());
+  for (const auto& one : platform_events) types.emplace_back(one.first);
+  return types;
+}
+
 std::string asyncapi_json(const schema_model& model) { return document(model).write(); }
 
 }  // namespace millrace

@@ -256,6 +256,20 @@ groups:
         annotations:
           summary: Inbound records of plant {{ $labels.plant }} need an operator
           runbook: docs/operations/runbooks.md#millracerecordskept
+      - alert: MillraceFeedFailing
+        expr: max by (job, plant) (millrace_doctor_findings{code=~"feed_failing|feed_lagging"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: An event feed of plant {{ $labels.plant }} is failing or lagging
+          runbook: docs/operations/runbooks.md#millracefeedfailing
+      - alert: MillraceFeedGap
+        expr: max by (job, plant) (millrace_doctor_findings{code="feed_gap"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: An event feed of plant {{ $labels.plant }} has lost events
+          runbook: docs/operations/runbooks.md#millracefeedgap
       - alert: MillraceSecretInconsistent
         expr: max by (job, plant) (millrace_doctor_findings{code=~"secret_missing|secret_differs"}) > 0
         for: 5m

@@ -9,11 +9,13 @@
 #include "nodes/adapters/epcis/epcis_connector.hpp"
 #include "nodes/adapters/file/file_connector.hpp"
 #include "nodes/adapters/idoc/idoc_connector.hpp"
+#include "nodes/adapters/kafka/kafka_connector.hpp"
 #include "nodes/adapters/mqtt/mqtt_connector.hpp"
 #include "nodes/adapters/odoo/odoo_connector.hpp"
 #include "nodes/adapters/rest/rest_connector.hpp"
 #include "nodes/adapters/sap/sap_connector.hpp"
 #include "nodes/adapters/sql/sql_connector.hpp"
+#include "nodes/adapters/sql_feed/sql_feed_connector.hpp"
 #include "nodes/adapters/tryton/tryton_connector.hpp"
 
 namespace millrace::connectors {
@@ -22,7 +24,8 @@ std::span<const connector> all_connectors() {
   static const std::vector<connector> table = {
       tryton_connector(),    idoc_connector(),  b2mml_connector(), file_connector(),
       documents_connector(), rest_connector(),  sap_connector(),   mqtt_connector(),
-      sql_connector(),       epcis_connector(), odoo_connector(),
+      sql_connector(),       epcis_connector(), odoo_connector(),  sql_feed_connector(),
+      kafka_connector(),
   };
   return table;
 }
@@ -31,6 +34,13 @@ const connector* find_connector(std::string_view name) {
   const auto table = all_connectors();
   const auto found = std::ranges::find(table, name, &connector::name);
   return found == table.end() ? nullptr : &*found;
+}
+
+const feed_connector* find_feed(std::string_view connector_name) {
+  static const std::map<std::string_view, feed_connector> table = {{"sql_feed", sql_table_feed()},
+                                                                   {"kafka", kafka_feed()}};
+  const auto found = table.find(connector_name);
+  return found == table.end() ? nullptr : &found->second;
 }
 
 check_result set_up_system(const connector& protocol, const endpoint_context& context) {

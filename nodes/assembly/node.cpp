@@ -12,6 +12,7 @@
 #include "nodes/assembly/engine_settings.hpp"
 #include "nodes/assembly/file_endpoints.hpp"
 #include "nodes/gateway/access/admission.hpp"
+#include "nodes/gateway/feeds/feed_service.hpp"
 #include "nodes/gateway/gateway.hpp"
 #include "nodes/gateway/upkeep/upkeep.hpp"
 #include "nodes/http/server.hpp"
@@ -99,6 +100,7 @@ class assembled_node final : public running_node {
   std::unique_ptr<gateway::client_directory> clients_;
   std::shared_ptr<gateway::gateway> gateway_;
   std::unique_ptr<gateway::upkeep> upkeep_;
+  std::unique_ptr<gateway::feeds::feed_service> feeds_;
   std::unique_ptr<client_port> port_;
   std::unique_ptr<http::server> server_;
   bool was_ready_ = false;
@@ -182,6 +184,8 @@ result<void> assembled_node::start_engine() {
   routed_now_ = routed_.get();
   secrets_.start(api(), {engine_->self(), routed_ ? &engine_->bulk() : nullptr, routed_.get()});
   endpoints_->start(api(), local_node_of(*engine_, config_.cluster.given));
+  feeds_ = std::make_unique<gateway::feeds::feed_service>(
+      blocking_, endpoints_->inputs().factory, local_node_of(*engine_, config_.cluster.given));
   return {};
 }
 
@@ -320,6 +324,7 @@ assembled_node::~assembled_node() {
   if (clients_) clients_->stop();
   secrets_.stop();
   if (endpoints_) endpoints_->stop();
+  feeds_.reset();
   if (routed_) routed_->stop();
   if (engine_) engine_->stop();
   if (endpoints_) endpoints_->outputs().close_all();

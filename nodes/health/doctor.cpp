@@ -22,6 +22,9 @@ finding_code type_of_problem(const std::string& what) {
   if (what.starts_with("dead letters")) return "dead_letters";
   if (what.starts_with("deliveries fail")) return "deliveries_failing";
   if (what.starts_with("its input fails")) return "input_failing";
+  if (what.starts_with("its feed fails")) return "feed_failing";
+  if (what.starts_with("its feed lags")) return "feed_lagging";
+  if (what.starts_with("its feed has a gap")) return "feed_gap";
   if (what.starts_with("rejected records") || what.starts_with("a record has waited"))
     return "records_kept";
   if (what.find(" lacks the secret ") != std::string::npos) return "secret_missing";
@@ -133,7 +136,10 @@ void examination::read_endpoints(const std::string&, const json_value& response)
   for (const auto& item : items(response, "items")) {
     const auto name = item.text("plant");
     const auto which = shell_word(item.text("name")) + " --plant " + name;
-    if (item.text("direction") != "in") outputs_.emplace(name, item.text("system"));
+    if (item.has("feed"))
+      feeds_.push_back(item);
+    else if (item.text("direction") != "in")
+      outputs_.emplace(name, item.text("system"));
     for (const auto& problem : items(item, "problems")) {
       // The text may quote an external system, so the command is never taken from it.
       const auto what = problem.text();
@@ -143,6 +149,8 @@ void examination::read_endpoints(const std::string&, const json_value& response)
       for (const std::string verb : {"test ", "rejected "})
         if (what.find("endpoint " + verb + which) != std::string::npos)
           command = "millrace endpoint " + verb + which;
+      if (const auto* resumed = item.at("/feed/gap/resumed"); resumed && type->code == "feed_gap")
+        command = "millrace endpoint update " + which + " --set accepted_gap=" + resumed->text();
       if (type->code == "secret_missing") {
         const auto from = what.find("secret ") + 7;
         command =

@@ -61,6 +61,8 @@ class examination {
   [[nodiscard]] bool healthy() const;
   /// The response of GET /v1/cluster/health; null if the node has none.
   [[nodiscard]] const json_value& report() const { return report_; }
+  /// The endpoints that are event feeds, as GET /v1/cluster/endpoints lists them.
+  [[nodiscard]] const json_value::array& feeds() const { return feeds_; }
   [[nodiscard]] json_value to_json() const;
 
  private:
@@ -85,6 +87,7 @@ class examination {
   std::vector<probe> probes_;
   std::size_t next_ = 0, queue_looks_ = 0;
   json_value first_cluster_, cluster_, report_;
+  json_value::array feeds_;
   std::vector<diagnosis> found_;
   std::set<queue_name> outputs_;  // the queues that read_endpoints has covered
 };

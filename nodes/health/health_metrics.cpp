@@ -76,6 +76,11 @@ void add_figures(const json_value& report, const json_value& node, gauge_set& ou
 std::string metrics_of(const examination& exam, std::uint64_t self) {
   gauge_set out;
   add_findings(exam.findings(), out);
+  out.start("millrace_feed_lag_seconds", "Age of the oldest event that a feed has not sent");
+  for (const auto& one : exam.feeds())
+    if (const auto* lag = one.at("/feed/lag_ms"))
+      out.add({{"plant", one.text("plant")}, {"endpoint", one.text("name")}},
+              lag->integer() / 1000);
   if (const auto* node = item_with(items(exam.report(), "nodes"), "node", std::to_string(self)))
     add_figures(exam.report(), *node, out);
   return out.text();

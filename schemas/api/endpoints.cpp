@@ -33,8 +33,11 @@ void declare_endpoint_reads(description& out) {
       last_received_at?: Time, error?, failing_since?: Time, unread?: map<integer>})";
   out.types["EndpointOutput"] = R"({breaker, paused: boolean, waiting: integer, dead: integer,
       acknowledged: integer, last_error?})";
+  out.types["EndpointFeed"] = R"({caught_up: boolean, copying: boolean, position?, lag_ms?: integer,
+      error?, failing_since?: Time, gap?: {after, resumed?, found_at?: Time}})";
   out.types["Endpoint"] = R"({...EndpointDefinition, input?: EndpointInput,
-      output?: EndpointOutput, nodes?: map<string>, replaced_by?, problems: string[],
+      output?: EndpointOutput, feed?: EndpointFeed, nodes?: map<string>, replaced_by?,
+      problems: string[],
       warnings?: MappingFinding[] "Faults of the mapping that do not prevent saving it"})";
   out.types["EndpointList"] = R"({items: Endpoint[], problems: string[], complete: boolean,
       missing: string[]})";

@@ -97,7 +97,7 @@ def main():
     answered, reasons, others = {}, {}, set()
     for path, text in texts.items():
         others |= set(RULE.findall(text) + ALARM.findall(text) + CODE.findall(" ".join(SAID.findall(text))))
-        for code in (ERROR if {"odoo", "tryton"} & set(path.parts) else CODE).findall(text):
+        for code in (ERROR if {"kafka", "odoo", "tryton"} & set(path.parts) else CODE).findall(text):
             answered.setdefault(code, path)
         for code in REASON.findall(text):
             reasons.setdefault(code, path)

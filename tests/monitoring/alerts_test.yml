@@ -459,6 +459,32 @@ tests:
       - {eval_time: 200m, alertname: MillraceInputFailing}
   - interval: 1m
     input_series:
+      - {series: 'millrace_doctor_findings{job="millrace",code="feed_lagging",plant="hamburg"}', values: 0x9 1x99 0x99}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: MillraceFeedFailing}
+      - eval_time: 17m
+        alertname: MillraceFeedFailing
+        exp_alerts:
+          - exp_labels: {job: millrace, plant: hamburg, severity: warning}
+            exp_annotations:
+              summary: An event feed of plant hamburg is failing or lagging
+              runbook: docs/operations/runbooks.md#millracefeedfailing
+      - {eval_time: 200m, alertname: MillraceFeedFailing}
+  - interval: 1m
+    input_series:
+      - {series: 'millrace_doctor_findings{job="millrace",code="feed_gap",plant="hamburg"}', values: 0x9 1x99 0x99}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: MillraceFeedGap}
+      - eval_time: 17m
+        alertname: MillraceFeedGap
+        exp_alerts:
+          - exp_labels: {job: millrace, plant: hamburg, severity: warning}
+            exp_annotations:
+              summary: An event feed of plant hamburg has lost events
+              runbook: docs/operations/runbooks.md#millracefeedgap
+      - {eval_time: 200m, alertname: MillraceFeedGap}
+  - interval: 1m
+    input_series:
       - {series: 'millrace_doctor_findings{job="millrace",code="records_kept",plant="hamburg",node="2"}', values: 0x9 1x99 0x99}
     alert_rule_test:
       - {eval_time: 24m, alertname: MillraceRecordsKept}

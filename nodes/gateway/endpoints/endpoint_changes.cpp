@@ -4,6 +4,7 @@
 
 #include "nodes/adapters/authoring/mapping_review.hpp"
 #include "nodes/adapters/contract_checks.hpp"
+#include "nodes/adapters/feed/feed_sink.hpp"
 #include "nodes/gateway/command_parts.hpp"
 #include "nodes/gateway/endpoints/endpoint_handlers.hpp"
 #include "nodes/gateway/operator_request.hpp"
@@ -72,6 +73,10 @@ result<void> complete_definition(const endpoint_call& in, const json_value& body
   if (auto valid = in.inputs().factory.validate(in.plant, endpoint); !valid) return valid;
   // Any feature of level 4 stands for the level here.
   if (!in.g.in_force || in.g.in_force(feature::secrets)) return {};
+  if (connectors::find_feed(endpoint.connector) != nullptr)
+    return invalid_field("connector",
+                         "older nodes cannot run a feed; run `millrace cluster upgrade --finish` "
+                         "first");
   const auto map = mapping::load(endpoints::values_of(endpoint).text("mapping"));
   if (!map || !authoring::ignores_deliveries(**map)) return {};
   return invalid_field("settings/mapping",

@@ -6,6 +6,7 @@
 #include "nodes/common/wall_clock.hpp"
 #include "nodes/gateway/admin/cluster.hpp"
 #include "nodes/gateway/endpoints/endpoint_handlers.hpp"
+#include "nodes/gateway/feeds/feed_status.hpp"
 #include "nodes/services/endpoints/endpoint_files.hpp"
 
 namespace millrace::gateway {
@@ -70,6 +71,9 @@ class plant_endpoints {
         add_input(*ledger, stored.cursor_epoch);
       }
       if (d.output) add_output(d.system);
+      const auto feed = feeds::feed_status(in_.blocking(), site_.plant, stored, problems_);
+      if (!feed) return feed.error();
+      if (!feed->is_null()) item_.set("feed", *feed);
       check_secrets(d);
       if (auto warnings = mapping_warnings(d); !warnings.items().empty())
         item_.set("warnings", std::move(warnings));

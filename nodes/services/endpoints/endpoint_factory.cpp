@@ -7,6 +7,7 @@
 #include <fstream>
 #include <sstream>
 
+#include "nodes/adapters/feed/feed_settings.hpp"
 #include "nodes/adapters/kit/redaction.hpp"
 #include "nodes/audit/drill_file.hpp"
 #include "nodes/common/path.hpp"
@@ -172,6 +173,12 @@ result<void> endpoint_factory::validate(const std::string& plant, definition& en
   const auto resolved = resolve(plant, endpoint);
   if (!resolved) return resolved.error();
   const auto& protocol = *resolved->protocol;
+  if (const auto* feed = connectors::find_feed(protocol.name)) {
+    endpoint.input = endpoint.output = false;  // a feed takes no system's deliveries
+    if (!endpoint.direction.empty() && endpoint.direction != "out")
+      return invalid_endpoint("/direction", "a feed only sends; leave the direction out");
+    return connectors::validate_feed(*feed, resolved->context);
+  }
   connectors::directions sides{protocol.open_input != nullptr, protocol.open_output != nullptr};
   if (protocol.enabled) sides = protocol.enabled(resolved->context.settings);
   endpoint.input = endpoint.direction.empty() ? sides.in : endpoint.direction != "out";

@@ -1,0 +1,40 @@
+// Parts of a CloudEvent's text. A quotation mark inside a JSON string is escaped, so the first
+// `,"data":` is the member itself.
+#include "nodes/adapters/feed/feed_sink.hpp"
+
+#include "schemas/json.hpp"
+#include "schemas/text.hpp"
+
+namespace millrace::connectors {
+namespace {
+
+constexpr std::string_view data_member = R"(,"data":)";
+
+}  // namespace
+
+std::string_view feed_event::data() const {
+  const auto member = json.find(data_member);
+  if (member == std::string::npos) return {};
+  const auto start = member + data_member.size();
+  return std::string_view(json).substr(start, json.size() - 1 - start);
+}
+
+std::string feed_event::json_with_reference(std::string_view uri) const {
+  auto out = json.substr(0, std::min(json.find(data_member), json.size() - 1)) + R"(,"dataref":)";
+  append_json_string(uri, out);
+  return out + '}';
+}
+
+std::string well_formed(std::string text) {
+  if (is_utf8(text)) return text;
+  std::string out;
+  for (std::string_view rest = text; !rest.empty();) {
+    std::size_t length = 1;
+    while (length <= 4 && !is_utf8(rest.substr(0, length))) ++length;
+    out += length <= 4 ? rest.substr(0, length) : "\uFFFD";
+    rest.remove_prefix(length <= 4 ? length : 1);
+  }
+  return out;
+}
+
+}  // namespace millrace::connectors

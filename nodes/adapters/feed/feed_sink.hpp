@@ -1,0 +1,95 @@
+// The interface between the event feed and a system that receives it. The runtime reads the
+// journal, keeps the cursor and retries; a sink only writes. See docs/guides/event-feed.md.
+#pragma once
+
+#include "nodes/adapters/connector.hpp"
+
+namespace millrace::connectors {
+
+struct feed_event {
+  event_view meta;   // without its body
+  std::string id;    // the CloudEvent's
+  std::string json;  // the CloudEvent, in UTF-8, with `data` as its last member
+
+  /// The JSON text of `data`; empty if the event has none.
+  [[nodiscard]] std::string_view data() const;
+  /// The CloudEvent with the extension `dataref` in place of `data`.
+  [[nodiscard]] std::string json_with_reference(std::string_view uri) const;
+};
+
+/// Retention has removed the entries between two positions before the feed read them.
+struct feed_gap {
+  std::string after, resumed;
+  timestamp found_at;
+};
+
+/// The plant was re-created, for example from a backup. Its history has generation `from` up to the
+/// entry `last_kept`, and continues in generation `to`.
+struct generation_change {
+  std::uint32_t from = 0, to = 0;
+  std::uint64_t last_kept = 0;
+};
+
+/// By kind and id: the types of an actor's events in a batch.
+using feed_changes = std::map<std::pair<std::string, std::string>, std::set<std::string>>;
+
+struct feed_batch {
+  std::vector<feed_event> events = {};  // those that pass the filter, in the journal's order
+  feed_changes changes = {};            // of the followed kinds, whatever the filter
+  std::optional<feed_gap> gap = {};
+  std::optional<generation_change> generation = {};
+  std::vector<feed_event> notices = {};  // `gap` and `generation` as CloudEvents
+  std::string position = {};             // the feed's, after this batch
+};
+
+/// Reads of the plant's current state. They block.
+class feed_source {
+ public:
+  virtual ~feed_source() = default;
+  /// One State for each id; null if the actor does not exist.
+  [[nodiscard]] virtual result<json_value::array> states(const std::string& kind,
+                                                         std::span<const std::string> ids) = 0;
+  /// Up to `limit` child rows after a key, as members named by their keys.
+  [[nodiscard]] virtual result<json_value::object> rows(const std::string& kind,
+                                                        const std::string& id,
+                                                        const std::string& table,
+                                                        const std::string& after,
+                                                        std::uint32_t limit) = 0;
+};
+
+struct feed_identity {
+  std::string stream;  // tells this feed from one of the same name in another cluster
+  std::string start;   // changes whenever an operator restarts the feed at a position
+};
+
+/// One thread at a time. Calls may block, and each needs a timeout. After any error, the next call
+/// is `open`.
+class feed_sink {
+ public:
+  virtual ~feed_sink() = default;
+  /// Connects. A sink that stores the position of its last batch returns it, or an empty text if it
+  /// has none of this start. The feed then repeats whatever the sink has lost.
+  [[nodiscard]] virtual result<std::optional<std::string>> open(const feed_identity& feed) = 0;
+  /// Succeeds once all of the batch is stored. Events of earlier batches may come again.
+  [[nodiscard]] virtual result<void> write(const feed_batch& batch) = 0;
+  /// Called after each read of the journal. True while the sink is still copying the plant's state.
+  [[nodiscard]] virtual result<bool> maintain() { return false; }
+};
+
+/// What a connector needs besides its descriptor to receive the feed.
+struct feed_connector {
+  /// Checks the connector's own settings. Contacts nobody. Error: config.invalid.
+  std::function<result<void>(const endpoint_context&)> validate;
+  /// Takes validated settings, and contacts nobody. The source outlives the sink.
+  std::function<std::unique_ptr<feed_sink>(const endpoint_context&, feed_source&)> make_sink;
+  /// The kinds whose state the sink keeps. Null = none.
+  std::function<std::vector<std::string>(const setting_values&)> followed_kinds = {};
+};
+
+/// Null if that connector does not receive the feed. The table is in connector_table.cpp.
+[[nodiscard]] const feed_connector* find_feed(std::string_view connector_name);
+
+/// `text` with U+FFFD for each byte that is not UTF-8. Events can quote external systems.
+[[nodiscard]] std::string well_formed(std::string text);
+
+}  // namespace millrace::connectors

@@ -1,0 +1,198 @@
+// Each transaction first replaces the token in the plant's row of the table `feeds`. It fails if
+// another node has taken the feed over, or if the database has lost a commit. A former leader
+// therefore cannot overwrite newer state.
+//
+// Events alone cannot bring the views up to date at the start, after a gap or after a restore. The
+// sink then copies every actor under a new run number, and finally deletes the rows of other runs.
+#include "nodes/adapters/sql_feed/table_sink.hpp"
+
+#include <algorithm>
+
+#include "nodes/common/correlation.hpp"
+#include "nodes/common/wall_clock.hpp"
+
+namespace millrace::connectors::sql_feed {
+namespace {
+
+constexpr int polls_per_idle_check = 10;
+
+class table_sink final : public feed_sink {
+ public:
+  table_sink(const endpoint_context& context, feed_source& source)
+      : plant_(context.plant),
+        endpoint_(context.name),
+        with_views_(context.settings.boolean("views") ? 1 : 0),
+        idle_check_interval_(polls_per_idle_check * context.settings.integer("poll_interval_ms")),
+        reader_(context.reader),
+        source_(source),
+        database_(context),
+        feeds_(database_.name_of(tables().feeds)) {}
+
+  result<std::optional<std::string>> open(const feed_identity& feed) override {
+    auto outcome = database_.connect();
+    if (outcome) outcome = database_.create_missing();
+    if (!outcome) return outcome.error();
+    const auto row = take_over(feed);
+    if (!row) return row.error();
+    start_ = feed.start;
+    const bool continues = row->text("start_id") == start_;
+    position_ = continues ? row->text("last_position") : std::string();
+    copy_run_ = json_value(row->text("copy_run")).integer();
+    copy_after_ = row->text("copy_after");
+    if (!continues || json_value(row->text("with_views")).integer() != with_views_) restart_copy();
+    if (outcome = commit(); !outcome) return outcome.error();
+    return std::optional(position_);
+  }
+
+  result<void> write(const feed_batch& batch) override {
+    if (batch.gap || batch.generation) restart_copy();
+    if (auto added = views().add(batch.changes); !added) return added;
+    if (batch.gap)
+      database_.add_row(tables().gaps, {plant_, batch.gap->after, batch.gap->resumed,
+                                        batch.gap->found_at.to_string()});
+    if (batch.generation) mark_superseded(*batch.generation);
+    for (const auto& event : batch.events) {
+      const auto& e = event.meta;
+      database_.add_row(tables().events,
+                        {plant_, e.generation, e.index, e.ordinal, event.id, e.type, e.kind, e.id,
+                         e.sequence, e.stamp.to_string(), e.correlation, e.causation, e.principal,
+                         e.on_behalf_of, event.data(), false});
+    }
+    position_ = batch.position;
+    return commit();
+  }
+
+  result<bool> maintain() override {
+    const auto outcome = !copy_after_.empty()                              ? copy_some()
+                         : std::chrono::steady_clock::now() >= next_check_ ? check_token()
+                                                                           : result<void>();
+    if (!outcome) return outcome.error();
+    return !copy_after_.empty();
+  }
+
+ private:
+  /// Returns the plant's row, which no other node can change afterwards without taking it over.
+  result<json_value> take_over(const feed_identity& feed) {
+    token_ = gateway::make_correlation();
+    database_.add_row(tables().feeds, {plant_, endpoint_, feed.stream, {}, {}, {}, {}, 0, 0, {}});
+    database_.add_statement({"BEGIN"});
+    if (const auto inserted = database_.run_collected(); !inserted) return inserted.error();
+    auto ran = database_.run(
+        {"UPDATE " + feeds_ + " SET write_token = ? WHERE plant = ? AND " + "stream_id = ?",
+         {token_, plant_, feed.stream}});
+    if (!ran) return ran.error();
+    const auto found = database_.run(
+        {"SELECT " + column_list(tables().feeds) + " FROM " + feeds_ + " WHERE plant = ?",
+         {plant_}});
+    if (!found) return found.error();
+    if (ran = database_.run({"COMMIT"}); !ran) return ran.error();
+    if (found->rows.empty()) return changed_elsewhere();
+    const auto& row = found->rows.front();
+    if (row.text("stream_id") == feed.stream) return row;
+    return error{"config.invalid",
+                 "Another feed, named " + row.text("endpoint") + ", has written a plant " + plant_ +
+                     " to these tables. Set another table_prefix. If that feed was this plant's " +
+                     "and has been removed, delete its row from " + feeds_ + '.'};
+  }
+
+  [[nodiscard]] error changed_elsewhere() const {
+    return {"client.connection", "The plant's row in " + feeds_ +
+                                     " has changed. The database was restored, or another node "
+                                     "has taken the feed over."};
+  }
+
+  result<void> commit() {
+    const auto previous = std::exchange(token_, gateway::make_correlation());
+    const auto or_null = [](const std::string& value) {
+      return value.empty() ? json_value() : json_value(value);
+    };
+    auto ran = database_.run({"BEGIN"});
+    if (ran)
+      ran = database_.run(
+          {"UPDATE " + feeds_ +
+               " SET write_token = ?, start_id = ?, last_position = ?, written_at = ?, "
+               "with_views = ?, copy_run = ?, copy_after = ? WHERE plant = ? AND write_token = ?",
+           {token_, start_, or_null(position_), database_.time_value(gateway::wall_clock()),
+            with_views_, copy_run_, or_null(copy_after_), plant_, previous}});
+    if (!ran) return ran.error();
+    if (ran->affected != 1) {
+      std::ignore = database_.run({"ROLLBACK"});
+      return changed_elsewhere();
+    }
+    if (auto written = database_.run_collected(); !written) return written;
+    if (ran = database_.run({"COMMIT"}); !ran) return ran.error();
+    next_check_ = std::chrono::steady_clock::now() + idle_check_interval_;
+    return {};
+  }
+
+  /// Notices a restored or unreachable database while the plant is idle.
+  result<void> check_token() {
+    const auto found = database_.run(
+        {"SELECT plant FROM " + feeds_ + " WHERE plant = ? AND write_token = ?", {plant_, token_}});
+    if (!found) return found.error();
+    next_check_ = std::chrono::steady_clock::now() + idle_check_interval_;
+    return found->rows.empty() ? changed_elsewhere() : result<void>();
+  }
+
+  /// A restore from a later backup can make superseded events valid again.
+  void mark_superseded(const generation_change& change) {
+    const auto from = std::to_string(change.from);
+    const auto is_lost =
+        "(generation > " + from + " OR entry > " + std::to_string(change.last_kept) + ')';
+    database_.add_statement(
+        {"UPDATE " + database_.name_of(tables().events) + " SET superseded = " + is_lost +
+             " WHERE plant = ? AND generation >= " + from + " AND generation < " +
+             std::to_string(change.to) + " AND superseded <> " + is_lost,
+         {plant_}});
+  }
+
+  [[nodiscard]] view_writer views() {
+    return {database_, source_, plant_, copy_run_, [this] { return commit(); }};
+  }
+
+  /// The number is the time, so that it is also new if an operator has deleted the plant's row.
+  void restart_copy() {
+    copy_run_ = std::max(copy_run_ + 1, gateway::wall_clock().micros());
+    copy_after_ = view_kinds().front() + '/';
+  }
+
+  result<void> copy_some() {
+    const auto slash = copy_after_.find('/');
+    const auto kind = copy_after_.substr(0, slash);
+    const auto ids = with_views_ != 0 ? reader_->ids(kind, copy_after_.substr(slash + 1))
+                                      : std::vector<std::string>();
+    if (!ids) return ids.error();
+    feed_changes actors;
+    for (const auto& id : *ids) actors[{kind, id}];
+    if (auto added = views().add(actors); !added) return added;
+    const auto kinds = view_kinds();
+    const auto next = std::ranges::upper_bound(kinds, kind);
+    copy_after_ = !ids->empty() ? kind + '/' + ids->back() : next != kinds.end() ? *next + '/' : "";
+    if (copy_after_.empty())
+      for (const auto* one : tables().of_views())
+        database_.add_statement(
+            {"DELETE FROM " + database_.name_of(*one) + " WHERE plant = ? AND copy_run <> ?",
+             {plant_, copy_run_}});
+    return commit();
+  }
+
+  std::string plant_, endpoint_;
+  int with_views_;
+  std::chrono::milliseconds idle_check_interval_;
+  std::shared_ptr<plant_reader> reader_;
+  feed_source& source_;
+  session database_;
+  std::string feeds_;
+  std::string token_, start_, position_;
+  std::int64_t copy_run_ = 0;
+  std::string copy_after_;  // "kind/id" of the last copied actor; empty once the copy is complete
+  std::chrono::steady_clock::time_point next_check_;
+};
+
+}  // namespace
+
+std::unique_ptr<feed_sink> make_table_sink(const endpoint_context& context, feed_source& source) {
+  return std::make_unique<table_sink>(context, source);
+}
+
+}  // namespace millrace::connectors::sql_feed

@@ -1,0 +1,71 @@
+// The JSON form of a feed's cursor.
+#include "nodes/gateway/feeds/feed_cursor.hpp"
+
+namespace millrace::gateway::feeds {
+namespace {
+
+/// The runner reports invalid settings when it resolves the endpoint.
+connectors::setting_values settings_with_defaults(const endpoints::definition& stored) {
+  auto given = endpoints::values_of(stored);
+  for (const auto& one : connectors::find_connector(stored.connector)->settings)
+    if (!one.default_value.empty() && given.list(one.name).empty())
+      given.values[one.name] = {one.default_value};
+  return given;
+}
+
+}  // namespace
+
+std::string feed_cursor::text() const {
+  auto out = json_value::make_object({{"stream", identity.stream},
+                                      {"start", identity.start},
+                                      {"after", after},
+                                      {"origin", origin.text()},
+                                      {"at", at.text()}});
+  if (written) out.set("written", written->text());
+  if (copying) out.set("copying", true);
+  if (gap)
+    out.set("gap", json_value::make_object({{"after", gap->after},
+                                            {"resumed", gap->resumed},
+                                            {"found_at", gap->found_at.to_string()}}));
+  return out.dump();
+}
+
+std::optional<feed_cursor> feed_cursor::parse(const std::string& text) {
+  const auto stored = json_value::parse(text);
+  if (!stored || !stored->has("stream")) return std::nullopt;
+  const auto first = parse_position(stored->text("origin"));
+  const auto last = parse_position(stored->text("at"));
+  const auto last_written = parse_position(stored->text("written"));
+  if (!first || !last || !last_written) return std::nullopt;
+  feed_cursor out;
+  out.identity = {stored->text("stream"), stored->text("start")};
+  out.after = stored->text("after");
+  out.origin = *first;
+  out.at = *last;
+  if (stored->has("written")) out.written = *last_written;
+  out.copying = stored->has("copying");
+  if (const auto* lost = stored->find("gap")) {
+    const auto found_at = timestamp::parse(lost->text("found_at"));
+    out.gap = {lost->text("after"), lost->text("resumed"), found_at ? *found_at : timestamp()};
+  }
+  return out;
+}
+
+feed_definition::feed_definition(const endpoint_set::EndpointT& stored)
+    : endpoint(stored),
+      feed(*connectors::find_feed(stored.definition->connector)),
+      settings(settings_with_defaults(*stored.definition)),
+      filter(feed, settings) {}
+
+std::optional<feed_cursor> feed_definition::cursor_in(const endpoint_input::StateT& ledger) const {
+  auto cursor = feed_cursor::parse(ledger.cursor);
+  const bool continues = cursor && ledger.cursor_epoch == endpoint.cursor_epoch &&
+                         cursor->after == settings.text("after");
+  return continues ? cursor : std::nullopt;
+}
+
+bool feed_definition::has_open_gap(const feed_cursor& cursor) const {
+  return cursor.gap && cursor.gap->resumed != settings.text("accepted_gap");
+}
+
+}  // namespace millrace::gateway::feeds

@@ -1,0 +1,41 @@
+// What a feed keeps in the plant's journal. It is stored as JSON in the cursor of the endpoint's
+// ledger, so it is replicated, backed up and restored together with the events that it refers to.
+#pragma once
+
+#include "nodes/adapters/feed/feed_settings.hpp"
+#include "nodes/gateway/cloud_event.hpp"
+#include "nodes/services/endpoints/endpoint_factory.hpp"
+#include "nodes/services/endpoints/input_ledger.hpp"
+
+namespace millrace::gateway::feeds {
+
+struct feed_cursor {
+  connectors::feed_identity identity;
+  std::string after;                        // the setting with which it started
+  position origin;                          // where that was
+  position at;                              // the sink has everything up to here
+  std::optional<position> written;          // of the last batch, which can be before `at`
+  bool copying = false;                     // the sink's copy of the state is incomplete
+  std::optional<connectors::feed_gap> gap;  // all gaps that an operator has not accepted
+
+  [[nodiscard]] std::string text() const;
+  /// Nothing if the text is not a feed's cursor.
+  [[nodiscard]] static std::optional<feed_cursor> parse(const std::string& text);
+};
+
+/// A feed's endpoint, without the values of its secrets.
+struct feed_definition {
+  /// The endpoint's connector must be a feed.
+  explicit feed_definition(const endpoint_set::EndpointT& stored);
+
+  /// The ledger's cursor, unless an operator has restarted the feed since it was stored.
+  [[nodiscard]] std::optional<feed_cursor> cursor_in(const endpoint_input::StateT& ledger) const;
+  [[nodiscard]] bool has_open_gap(const feed_cursor& cursor) const;
+
+  endpoint_set::EndpointT endpoint;
+  const connectors::feed_connector& feed;
+  connectors::setting_values settings;  // with defaults
+  connectors::event_filter filter;
+};
+
+}  // namespace millrace::gateway::feeds

@@ -1,0 +1,268 @@
+// The cursor moves once the sink has a batch, and is saved at intervals by compare-and-set. Saving
+// it is itself an event, so events of endpoint ledgers do not cause a save. Events that the filter
+// drops do, because retention would otherwise overtake a feed that has nothing to send.
+#include "nodes/gateway/feeds/feed_runner.hpp"
+
+#include <spdlog/spdlog.h>
+
+#include "nodes/common/correlation.hpp"
+#include "nodes/common/wall_clock.hpp"
+#include "nodes/services/endpoints/command_runner.hpp"
+
+namespace millrace::gateway::feeds {
+namespace {
+
+using std::chrono::milliseconds;
+
+constexpr milliseconds follower_pause{500}, save_interval_max{1'000}, report_interval{10'000};
+constexpr milliseconds backoff_min{250};  // doubles five times
+constexpr std::uint64_t unsaved_entries_max = 100;
+constexpr std::size_t reports_per_outage_max = 10;
+
+connectors::feed_event published(const std::string& plant, event_view event) {
+  std::string json;
+  append_cloud_event(schema_model::built_in(), plant, event, json);
+  auto id = plant + '/' + position_of(event).text();
+  event.body = {};
+  return {std::move(event), std::move(id), connectors::well_formed(std::move(json))};
+}
+
+/// An event of the feed itself, which the journal does not have.
+connectors::feed_event notice(const std::string& plant, const std::string& endpoint,
+                              const std::string& what, const std::string& range,
+                              const json_value& data) {
+  connectors::feed_event out;
+  out.meta.kind = "feed";
+  out.meta.id = endpoint;
+  out.id = plant + '/' + what + '/' + range;
+  out.json = json_value::make_object({{"specversion", "1.0"},
+                                      {"id", out.id},
+                                      {"source", "/v1/plants/" + plant},
+                                      {"type", "platform.feed." + what + ".v1"},
+                                      {"subject", "feed/" + endpoint},
+                                      {"time", wall_clock().to_string()},
+                                      {"datacontenttype", "application/json"},
+                                      {"data", data}})
+                 .dump();
+  return out;
+}
+
+}  // namespace
+
+feed_runner::feed_runner(endpoints::blocking_engine& engine,
+                         const endpoints::endpoint_factory& factory, std::string plant,
+                         const endpoint_set::EndpointT& endpoint, std::function<bool()> leading)
+    : engine_(engine),
+      factory_(factory),
+      plant_(std::move(plant)),
+      feed_(endpoint),
+      poll_interval_(feed_.settings.integer("poll_interval_ms")),
+      save_interval_(std::min(2 * poll_interval_, save_interval_max)),
+      leading_(std::move(leading)),
+      ledger_(engine, plant_, endpoint.definition->name),
+      reader_(engine, plant_) {
+  task_.start([this] { return step(); });
+}
+
+milliseconds feed_runner::step() {
+  if (!leading_()) {
+    is_open_ = false;
+    return follower_pause;
+  }
+  const auto more = advance();
+  if (more && *more) return milliseconds(0);
+  if (more) return must_save_ ? std::min(poll_interval_, save_interval_) : poll_interval_;
+  if (std::exchange(is_open_, false) && must_save_) std::ignore = save();
+  note_failure(more.error());
+  return backoff_min * (1 << std::min(failures_ - 1, 5u));
+}
+
+result<bool> feed_runner::advance() {
+  result<void> outcome;
+  if (!is_open_) {
+    outcome = load_cursor();
+    if (outcome) outcome = open_sink();
+    if (!outcome) return outcome.error();
+    is_open_ = true;
+  }
+  auto page =
+      reader_.read(cursor_.at, static_cast<std::uint32_t>(feed_.settings.integer("page_size")));
+  if (!page && page.error().code != "cursor.expired") return page.error();
+  if (!page || !page->events.empty())
+    if (auto current = is_current(); !current || !*current) return current;
+  if (!page) {
+    const auto oldest = reader_.oldest();
+    outcome = oldest ? jump(*oldest, true) : oldest.error();
+  } else if (start_of(*page).generation != cursor_.at.generation) {
+    outcome = jump(start_of(*page), false);
+  } else {
+    outcome = forward(*page);
+  }
+  const auto copying = outcome ? sink_->maintain() : outcome.error();
+  if (!copying) return copying.error();
+  must_save_ |= std::exchange(cursor_.copying, *copying) != *copying;
+  must_save_ |= cursor_.at.index > saved_index_ + unsaved_entries_max;
+  if (must_save_ && steady::now() >= next_save_)
+    if (outcome = save(); !outcome) return outcome.error();
+  note_success();
+  return *copying || !page || !page->at_head || cursor_.at != end_of(*page);
+}
+
+/// A new start is saved before the sink is contacted, so a gap also counts if the sink is down.
+result<void> feed_runner::load_cursor() {
+  const auto ledger = ledger_.state(consistency::linearizable);
+  if (!ledger) return ledger.error();
+  cursor_version_ = ledger->cursor_version;
+  is_failure_reported_ = !ledger->failure.empty();
+  must_save_ = false;
+  if (auto stored = feed_.cursor_in(*ledger)) {
+    cursor_ = std::move(*stored);
+    saved_index_ = cursor_.at.index;
+    return {};
+  }
+  const auto& endpoint = feed_.endpoint;
+  const auto after = feed_.settings.text("after");
+  const auto origin =
+      reader_.resolve(after, ledger->cursor_epoch == endpoint.cursor_epoch ? endpoint.revision
+                                                                           : endpoint.cursor_epoch);
+  if (!origin) return origin.error();
+  const auto former = feed_cursor::parse(ledger->cursor);
+  cursor_ = {};
+  cursor_.identity = {former ? former->identity.stream : make_correlation(), make_correlation()};
+  cursor_.after = after;
+  cursor_.origin = cursor_.at = *origin;
+  cursor_.copying = feed_.filter.follows_any();
+  return save();
+}
+
+result<void> feed_runner::open_sink() {
+  auto now = factory_.resolve(plant_, *feed_.endpoint.definition);
+  if (!now) return now.error();
+  if (auto valid = connectors::validate_feed(feed_.feed, now->context); !valid) return valid;
+  if (!sink_ || now->secrets != resolved_.secrets)
+    sink_ = feed_.feed.make_sink(now->context, reader_);
+  resolved_ = std::move(*now);
+  const auto stored = sink_->open(cursor_.identity);
+  if (!stored) return stored.error();
+  return *stored ? rewind_to(**stored) : result<void>();
+}
+
+/// The sink has lost batches if it was restored, emptied or replaced.
+result<void> feed_runner::rewind_to(const std::string& stored) {
+  const auto has = parse_position(stored);
+  if (!has) return has.error();
+  if (!cursor_.written || *has >= *cursor_.written) return {};
+  const auto is_usable = stored.empty() ? false : reader_.is_in_history(*has);
+  if (!is_usable) return is_usable.error();
+  cursor_.at = *is_usable ? *has : cursor_.origin;
+  cursor_.written.reset();
+  if (*is_usable) cursor_.written = *has;
+  cursor_.copying |= stored.empty() && feed_.filter.follows_any();
+  spdlog::warn("plant={} endpoint={} the receiver has lost events; the feed repeats from {}",
+               plant_, feed_.endpoint.definition->name, cursor_.at.text());
+  return save();
+}
+
+/// Asked after a read, so that events which follow an update never leave under the old settings.
+result<bool> feed_runner::is_current() {
+  const auto set =
+      engine_.state<endpoint_set::StateT>(endpoints::set_address(plant_), consistency::local);
+  if (!set) return set.error();
+  const auto* stored = bindings::named(*set, feed_.endpoint.definition->name);
+  return stored != nullptr && stored->revision == revision();
+}
+
+/// Stops before an event of another generation.
+result<void> feed_runner::forward(event_page& page) {
+  connectors::feed_batch batch;
+  auto to = cursor_.at;
+  bool is_worth_saving = false;
+  for (auto& event : page.events) {
+    if (event.generation != to.generation) break;
+    to = position_of(event);
+    is_worth_saving |= event.kind != bindings::input_kind;
+    if (feed_.filter.follows(event)) batch.changes[{event.kind, event.id}].insert(event.type);
+    if (feed_.filter.passes(event)) batch.events.push_back(published(plant_, std::move(event)));
+  }
+  page.events = {};
+  if (page.generation == to.generation) to = end_of(page);
+  if (!batch.events.empty() || !batch.changes.empty()) return write(batch, to);
+  cursor_.at = to;
+  must_save_ |= is_worth_saving;
+  return {};
+}
+
+result<void> feed_runner::jump(position to, bool is_gap) {
+  const auto& name = feed_.endpoint.definition->name;
+  const auto from = cursor_.at;
+  connectors::feed_batch batch;
+  if (is_gap) {
+    batch.gap = {from.text(), to.text(), wall_clock()};
+    batch.notices.push_back(
+        notice(plant_, name, "gap", from.text() + '-' + to.text(),
+               json_value::make_object({{"after", from.text()}, {"resumed", to.text()}})));
+  }
+  if (to.generation != from.generation) {
+    const auto last_kept = reader_.last_kept(from, to);
+    if (!last_kept) return last_kept.error();
+    batch.generation = {from.generation, to.generation, *last_kept};
+    batch.notices.push_back(notice(
+        plant_, name, "generation_changed", std::to_string(to.generation),
+        json_value::make_object(
+            {{"from", from.generation}, {"to", to.generation}, {"last_kept_entry", *last_kept}})));
+  }
+  if (auto written = write(batch, to); !written) return written;
+  if (is_gap) {
+    spdlog::error("plant={} endpoint={} retention removed the events between {} and {}", plant_,
+                  name, from.text(), to.text());
+    if (feed_.has_open_gap(cursor_)) batch.gap->after = cursor_.gap->after;
+    cursor_.gap = batch.gap;
+  }
+  cursor_.copying = feed_.filter.follows_any();
+  return save();
+}
+
+result<void> feed_runner::write(connectors::feed_batch& batch, position to) {
+  batch.position = to.text();
+  if (auto written = sink_->write(batch); !written) return written;
+  cursor_.written = cursor_.at = to;
+  must_save_ = true;
+  return {};
+}
+
+result<void> feed_runner::save() {
+  auto moved = ledger_.move_cursor(cursor_.text(), feed_.endpoint.cursor_epoch, cursor_version_);
+  must_save_ = false;  // after a failure, the cursor is loaded again
+  if (!moved) return moved;
+  ++cursor_version_;
+  saved_index_ = cursor_.at.index;
+  next_save_ = steady::now() + save_interval_;
+  return {};
+}
+
+void feed_runner::note_success() {
+  failures_ = 0;
+  if (!is_failure_reported_ || !ledger_.report_failure({})) return;
+  spdlog::info("plant={} endpoint={} feed works again", plant_, feed_.endpoint.definition->name);
+  is_failure_reported_ = false;
+  reported_.clear();
+  next_report_ = {};
+}
+
+/// A closed connection or a change of leader fails once, and is not worth a journal entry. Nor is
+/// an error that differs from an earlier one only in a time or a port.
+void feed_runner::note_failure(const error& why) {
+  if (++failures_ < 2 || steady::now() < next_report_ || !leading_()) return;
+  const auto failure = endpoints::display_text(resolved_.redact(endpoints::describe_error(why)));
+  auto wording = failure;
+  std::erase_if(wording, [](char c) { return c >= '0' && c <= '9'; });
+  if (reported_.size() >= reports_per_outage_max || reported_.contains(wording)) return;
+  if (!ledger_.report_failure(failure)) return;
+  spdlog::warn("plant={} endpoint={} feed fails: {}", plant_, feed_.endpoint.definition->name,
+               failure);
+  is_failure_reported_ = true;
+  reported_.insert(std::move(wording));
+  next_report_ = steady::now() + report_interval;
+}
+
+}  // namespace millrace::gateway::feeds

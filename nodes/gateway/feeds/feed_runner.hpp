@@ -1,0 +1,59 @@
+// Runs one version of one feed on the plant's leader, on a thread of its own. It holds one page of
+// events at a time, and the plant neither waits for it nor keeps its journal for it.
+#pragma once
+
+#include "nodes/gateway/feeds/feed_cursor.hpp"
+#include "nodes/gateway/feeds/feed_reader.hpp"
+#include "nodes/services/endpoints/repeating_task.hpp"
+
+namespace millrace::gateway::feeds {
+
+class feed_runner {
+ public:
+  /// Starts at once. It pauses whenever `leading` returns false.
+  feed_runner(endpoints::blocking_engine& engine, const endpoints::endpoint_factory& factory,
+              std::string plant, const endpoint_set::EndpointT& endpoint,
+              std::function<bool()> leading);
+
+  [[nodiscard]] std::uint32_t revision() const { return feed_.endpoint.revision; }
+  [[nodiscard]] endpoints::repeating_task& task() { return task_; }
+
+ private:
+  using steady = std::chrono::steady_clock;
+  std::chrono::milliseconds step();
+  /// True if the next step should follow at once.
+  result<bool> advance();
+  result<void> load_cursor();
+  result<void> open_sink();
+  result<void> rewind_to(const std::string& stored);
+  [[nodiscard]] result<bool> is_current();
+  result<void> forward(event_page& page);
+  /// Continues at `to`, and tells the sink why: a gap, a new generation, or both.
+  result<void> jump(position to, bool is_gap);
+  result<void> write(connectors::feed_batch& batch, position to);
+  result<void> save();
+  void note_success();
+  void note_failure(const error& why);
+
+  endpoints::blocking_engine& engine_;
+  const endpoints::endpoint_factory& factory_;
+  std::string plant_;
+  feed_definition feed_;
+  std::chrono::milliseconds poll_interval_, save_interval_;
+  std::function<bool()> leading_;
+  endpoints::input_ledger ledger_;
+  feed_reader reader_;
+  endpoints::resolved_endpoint resolved_;
+  std::unique_ptr<connectors::feed_sink> sink_;
+  bool is_open_ = false;
+  feed_cursor cursor_;
+  std::uint64_t cursor_version_ = 0, saved_index_ = 0;
+  bool must_save_ = false;
+  steady::time_point next_save_, next_report_;
+  unsigned failures_ = 0;
+  bool is_failure_reported_ = false;
+  std::set<std::string> reported_;  // in this outage, without their numbers
+  endpoints::repeating_task task_;
+};
+
+}  // namespace millrace::gateway::feeds

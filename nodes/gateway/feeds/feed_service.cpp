@@ -1,0 +1,46 @@
+// A new version of a feed starts only after the old one has finished, so one node never runs a feed
+// twice at a time.
+#include "nodes/gateway/feeds/feed_service.hpp"
+
+#include "nodes/gateway/feeds/feed_runner.hpp"
+
+namespace millrace::gateway::feeds {
+
+feed_service::feed_service(endpoints::blocking_engine& engine,
+                           const endpoints::endpoint_factory& factory, endpoints::local_node node)
+    : engine_(engine), factory_(factory), node_(std::move(node)) {
+  supervisor_.start([this] {
+    if (node_.enabled()) supervise();
+    return std::chrono::milliseconds(500);
+  });
+}
+
+feed_service::~feed_service() {
+  supervisor_.join();
+  for (auto& entry : runners_) entry.second->task().request_stop();
+}
+
+void feed_service::supervise() {
+  std::map<feed_name, endpoint_set::EndpointT> wanted;
+  for (const auto& name : node_.plants()) {
+    if (!node_.leads(name)) continue;
+    const auto set =
+        engine_.state<endpoint_set::StateT>(endpoints::set_address(name), consistency::local);
+    if (!set) continue;
+    for (const auto& one : set->endpoints)
+      if (connectors::find_feed(one.definition->connector) != nullptr)
+        wanted[{name, one.definition->name}] = one;
+  }
+  for (auto& [name, runner] : runners_)
+    if (const auto found = wanted.find(name);
+        found == wanted.end() || found->second.revision != runner->revision())
+      runner->task().request_stop();
+  std::erase_if(runners_, [](const auto& entry) { return entry.second->task().finished(); });
+  for (const auto& [name, endpoint] : wanted)
+    if (!runners_.contains(name))
+      runners_[name] =
+          std::make_unique<feed_runner>(engine_, factory_, name.first, endpoint,
+                                        [this, site = name.first] { return node_.leads(site); });
+}
+
+}  // namespace millrace::gateway::feeds

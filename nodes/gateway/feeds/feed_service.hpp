@@ -1,0 +1,33 @@
+// Runs the feeds of the plants that this node leads. A feed publishes the events of GET /v1/events,
+// in the same form, which is why it is part of the gateway.
+#pragma once
+
+#include <map>
+
+#include "nodes/services/endpoints/endpoint_factory.hpp"
+#include "nodes/services/endpoints/local_node.hpp"
+#include "nodes/services/endpoints/repeating_task.hpp"
+
+namespace millrace::gateway::feeds {
+
+class feed_runner;
+
+class feed_service {
+ public:
+  /// Starts at once. `engine` and `factory` outlive it. Stop `engine` before destroying it.
+  feed_service(endpoints::blocking_engine& engine, const endpoints::endpoint_factory& factory,
+               endpoints::local_node node);
+  ~feed_service();
+
+ private:
+  using feed_name = std::pair<std::string, std::string>;  // plant and endpoint
+  void supervise();
+
+  endpoints::blocking_engine& engine_;
+  const endpoints::endpoint_factory& factory_;
+  endpoints::local_node node_;
+  std::map<feed_name, std::unique_ptr<feed_runner>> runners_;
+  endpoints::repeating_task supervisor_;
+};
+
+}  // namespace millrace::gateway::feeds

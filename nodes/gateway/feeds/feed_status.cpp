@@ -1,0 +1,99 @@
+// The lag is the age of the oldest event that the sink is not known to have. The doctor recognises
+// each problem by its first words.
+#include "nodes/gateway/feeds/feed_status.hpp"
+
+#include "nodes/common/wall_clock.hpp"
+#include "nodes/gateway/feeds/feed_cursor.hpp"
+#include "nodes/gateway/feeds/feed_reader.hpp"
+
+namespace millrace::gateway::feeds {
+namespace {
+
+constexpr std::array<std::uint32_t, 4> scanned_pages{20, 1000, 1000, 1000};
+
+struct backlog {
+  std::optional<timestamp> since;  // nothing = no event waits
+  bool is_overtaken = false;       // retention has passed the cursor
+};
+
+/// If a long run of filtered events follows the cursor, the last one that is read stands in.
+result<backlog> backlog_of(feed_reader& reader, const feed_definition& feed, position after) {
+  backlog out;
+  for (const auto limit : scanned_pages) {
+    const auto page = reader.read(after, limit);
+    if (!page && page.error().code != "cursor.expired") return page.error();
+    if (!page) {
+      const auto oldest = reader.oldest();
+      if (!oldest) return oldest.error();
+      out.is_overtaken = true;
+      after = *oldest;
+      continue;
+    }
+    for (const auto& event : page->events) {
+      out.since = event.stamp;
+      if (out.is_overtaken || feed.filter.passes(event) || feed.filter.follows(event)) return out;
+    }
+    if (page->at_head) return backlog{{}, out.is_overtaken};
+    after = end_of(*page);
+  }
+  if (!out.since) out.since = wall_clock();
+  return out;
+}
+
+void add_gap(const feed_definition& feed, const feed_cursor& cursor, bool is_overtaken,
+             const std::string& which, json_value& out, json_value& problems) {
+  const bool is_recorded = feed.has_open_gap(cursor);
+  if (!is_recorded && !is_overtaken) return;
+  auto gap =
+      json_value::make_object({{"after", is_recorded ? cursor.gap->after : cursor.at.text()}});
+  const auto lost = "its feed has a gap: retention removed events after " + gap.text("after");
+  if (is_overtaken) {
+    problems.push(lost + " before they were sent, and removes more until the feed works. Run " +
+                  "`millrace endpoint test " + which + '`');
+  } else {
+    gap.set("resumed", cursor.gap->resumed).set("found_at", cursor.gap->found_at.to_string());
+    problems.push(lost + " before they were sent, and the feed resumed at " + cursor.gap->resumed +
+                  ". Tell its readers, then run `millrace endpoint update " + which +
+                  " --set accepted_gap=" + cursor.gap->resumed + '`');
+  }
+  out.set("gap", std::move(gap));
+}
+
+}  // namespace
+
+result<json_value> feed_status(endpoints::blocking_engine& engine, const std::string& plant,
+                               const endpoint_set::EndpointT& endpoint, json_value& problems) {
+  if (connectors::find_feed(endpoint.definition->connector) == nullptr) return json_value();
+  const feed_definition feed(endpoint);
+  const auto which = endpoint.definition->name + " --plant " + plant;
+  const auto ledger = endpoints::input_ledger(engine, plant, endpoint.definition->name).state();
+  if (!ledger) return ledger.error();
+  const auto cursor = feed.cursor_in(*ledger);
+  feed_reader reader(engine, plant);
+  const auto waiting = cursor ? backlog_of(reader, feed, cursor->at) : backlog{endpoint.at};
+  // A damaged entry must not hide the other endpoints.
+  if (!waiting && waiting.error().code != "journal.damaged") return waiting.error();
+  const bool copying = cursor && cursor->copying;
+  auto out = json_value::make_object(
+      {{"caught_up", waiting && !waiting->since && !waiting->is_overtaken && !copying},
+       {"copying", copying}});
+  if (cursor) out.set("position", cursor->at.text());
+  const auto lag_ms =
+      waiting && waiting->since
+          ? std::max<std::int64_t>((wall_clock().micros() - waiting->since->micros()) / 1000, 0)
+          : 0;
+  if (waiting) out.set("lag_ms", lag_ms);
+  if (!ledger->failure.empty()) out.set("failing_since", ledger->failing_since.to_string());
+  if (!ledger->failure.empty() || !waiting) {
+    out.set("error", ledger->failure.empty() ? waiting.error().detail : ledger->failure);
+    problems.push("its feed fails (" + out.text("error") + "). Run `millrace endpoint test " +
+                  which + '`');
+  } else if (lag_ms > feed.settings.integer("lag_warning_s") * 1000) {
+    problems.push("its feed lags by " + std::to_string(lag_ms / 1000) +
+                  " s. If that does not fall, check the receiver's load");
+  }
+  if (cursor) add_gap(feed, *cursor, waiting && waiting->is_overtaken, which, out, problems);
+  return out;
+}
+
+}  // namespace millrace::gateway::feeds
