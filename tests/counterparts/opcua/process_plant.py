@@ -14,15 +14,22 @@ from millrace_cluster import Cluster, eventually
 from odata_server import PASSWORD, USER
 from opcua_line import MAPPING, NAMESPACE, SECRETS, Line, items
 from s4_erp import BLOCKED, FREE, S4
+from sql_plant import Postgres
 
 PLANT, ORDER, RUN, LOT = "basel", "1000", "BR-1", "SYR-1"
 HOLD = f"release~{LOT}~1"
+STORY = """SELECT type, coalesce(data->>'to', data->>'system', data#>>'{deviation,text}', data#>>'{decision,decision}', '')
+FROM millrace_events WHERE type ~ 'run.state_changed|deviation_found|batch_release.decided|hold.system_acknowledged|hold.enforced'
+ORDER BY generation, entry, ordinal"""
+HELD = """SELECT l.lot_id, h.status, g.input_lot_id FROM millrace_holds h JOIN millrace_lots l USING (plant, lot_id)
+JOIN millrace_genealogy g USING (plant, lot_id) WHERE l.held"""
 
 
 class ProcessPlant:
     def __init__(self, stack: contextlib.ExitStack) -> None:
         self.erp = stack.enter_context(contextlib.closing(S4()))
         self.line = stack.enter_context(contextlib.closing(Line({"KETTLE": True})))
+        self.database = stack.enter_context(contextlib.closing(Postgres()))
         self.cluster = stack.enter_context(Cluster(3, env=SECRETS | {"MILLRACE_SECRET_SAP": PASSWORD}))
 
     def must(self, system: str, path: str, **body: Any) -> Any:
@@ -47,8 +54,10 @@ class ProcessPlant:
         self.add("line", "mes", "opcua", **connection, mapping=MAPPING, states=items("KETTLE", "Run", "Status"),
                  held_lots=NAMESPACE + "Line.HeldLots")
         self.add("history", "historian", "opcua", **connection, history=True, tag_prefix=NAMESPACE, history_delay_s=1, history_gap_s=600)
+        self.add("analytics", "ops", "sql_feed", host="127.0.0.1", port=self.database.port, tls="false", database="postgres",
+                 username="mes")
         eventually("Millrace subscribes", lambda: "server_started" in self.state("endpoint-inputs/line").get("cursor", ""))
-        tell("Millrace", "Three nodes connect the ERP, and the kettle's OPC UA server with signing and encryption.")
+        tell("Millrace", "Three nodes connect the ERP, PostgreSQL, and the kettle's OPC UA server with signing and encryption.")
 
     def start_batch(self) -> None:
         for material in ("SUGAR", "SYRUP"):
@@ -124,6 +133,18 @@ class ProcessPlant:
         expect("dead letters", self.cluster.get(f"/v1/deadletters?plant={PLANT}")["items"], [])
         tell("Millrace", f"The hold is enforced and verified: the ERP has blocked 40 drums, and the line lists {LOT}.")
 
+    def query(self) -> None:
+        eventually("the feed has the hold", lambda: self.database.run(HELD) == [f"{LOT}|enforced|SUG-1"])
+        eventually("the feed has its events", lambda: any("hold.enforced" in row for row in self.database.run(STORY)))
+        story = [row.split("|") for row in self.database.run(STORY)]
+        tell("SQL", f"The views show {LOT}, made from SUG-1, under an enforced hold. The events say:")
+        for event, detail in story:
+            print(f"{'':22}{event:44}{detail}")
+        details = [detail for _, detail in story if detail]
+        expect("the run in SQL", details[:7], ["running", "pausing", "paused", "running", "complete",
+                                               "temperature is 98.2 CEL, allowed are 80 to 95", "quarantine"])
+        expect("confirmations in SQL", {"erp", "mes"} <= set(details[7:]), True)
+
 
 def main() -> None:
     parser = argparse.ArgumentParser(prog="./mill demo --scenario process_plant", description=__doc__)
@@ -136,6 +157,7 @@ def main() -> None:
             plant.start_batch()
             plant.cook()
             plant.review()
+            plant.query()
         except AssertionError:
             print(plant.cluster.get("/v1/cluster/doctor"), file=sys.stderr)
             raise
