@@ -266,6 +266,14 @@ class Connector(OneNode, unittest.TestCase):
         self.expect_yield("O1", 3, confirmations=3)
         self.count(2)
         self.expect_yield("O1", 5, confirmations=5)
+        eventually("the input works", lambda: not self.input().get("error"))
+        self.line.kill()
+        try:
+            self.assertIn("was lost", eventually("the input fails", lambda: self.input().get("error")))  # not a timeout
+        finally:
+            self.line.start()
+        self.count(1)
+        self.expect_yield("O1", 6)
 
     def test_a_hold_is_verified_and_placed_again_if_the_machine_loses_it(self):
         self.send()

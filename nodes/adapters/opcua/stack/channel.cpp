@@ -118,6 +118,7 @@ std::optional<channel> connect_by(const connection_plan& plan, const setting_val
   }
   channel out(client, url_of(given.text("host"), given));
   out.timeout_ms = config.timeout;
+  forget_errno();
   code = ua().connect(client, false);
   if (code != UA_STATUSCODE_GOOD) return std::nullopt;
   ua().config_of(client)->stateCallback = nullptr;
@@ -270,6 +271,7 @@ result<channel> channel::open(const endpoint_context& context) {
 
 void channel::closer::operator()(UA_Client* client) const {
   ua().config_of(client)->timeout = close_timeout_ms;
+  forget_errno();
   ua().delete_client(client);
 }
 

@@ -23,6 +23,7 @@ class channel {
                                           std::uint32_t extra_wait_ms = 0) {
     request.requestHeader.timeoutHint = timeout_ms + extra_wait_ms;
     Response response;
+    forget_errno();
     if (is_open())
       ua().service(client_.get(), &request, ua_type(request_type), &*response,
                    ua_type(Response::type));

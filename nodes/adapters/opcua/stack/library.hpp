@@ -7,6 +7,7 @@
 #include <open62541/client_config_default.h>
 #include <open62541/plugin/pki_default.h>
 
+#include <cerrno>
 #include <span>
 #include <string>
 #include <string_view>
@@ -38,6 +39,10 @@ struct library {
 [[nodiscard]] const library& ua();
 /// `index` is one of UA_TYPES_*.
 [[nodiscard]] inline const UA_DataType* ua_type(int index) { return &ua().types[index]; }
+
+/// Call this before the library reads its socket. Version 1.4.11 takes a closed socket for a busy
+/// one if errno is still EAGAIN or EINTR from an earlier call, and then spins until its timeout.
+inline void forget_errno() { errno = 0; }
 
 /// A value whose members the library has allocated. `Type` is its UA_TYPES_* index.
 template <class T, int Type>
