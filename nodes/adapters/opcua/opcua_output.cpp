@@ -114,6 +114,7 @@ class machine_attempt {
 
   std::optional<attempt_result> refuse_start() {
     std::vector<std::string> targets;
+    targets.reserve(task_.steps.writes.size() + 1);
     for (const auto& one : task_.steps.writes) targets.push_back(one.node);
     if (task_.steps.call) targets.push_back(task_.steps.call->method);
     for (const auto& node : targets) {
