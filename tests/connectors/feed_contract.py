@@ -32,7 +32,8 @@ class FeedSteps(PlantSteps):
     @classmethod
     def add_feed(cls, name, **settings):
         settings = cls.new_target(name) | {"poll_interval_ms": "50"} | settings
-        cls.cluster.must("ops", cls.plant, "endpoints", {"name": name, "system": cls.system, "connector": cls.connector, "settings": settings})
+        body = {"name": name, "system": cls.system, "connector": cls.connector, "settings": settings}
+        cls.cluster.must("ops", cls.plant, "endpoints", body)
 
     def own_feed(self, **settings):
         name = self.name.lower()
@@ -66,6 +67,14 @@ class FeedSteps(PlantSteps):
     def head(self):
         return self.cluster.get(f"/v1/events?plant={self.plant}&after=now")["next"]
 
+    def added_at(self, name):
+        """The position of the event that added the feed."""
+        def found():
+            return [event["id"] for event in self.journal() if event["type"] == "platform.endpoint.configured.v1"
+                    and event["data"]["endpoint"]["definition"]["name"] == name]
+
+        return eventually("this node has the event", found)[0].split("/")[1]
+
     def receive(self, lot, **more):
         self.must("erp", f"batches/{lot}/receive", **{"material": "M", "quantity": "10", "unit": "EA"} | more)
 
@@ -81,14 +90,15 @@ class FeedSteps(PlantSteps):
             found = {}
             for event in events:
                 found.setdefault(event["subject"], {}).setdefault(event["id"], (event["type"], event["sequence"], event["data"]))
-            return {subject: list(own.items()) for subject, own in found.items() if not subject.startswith("feed/")}
+            return {subject: list(own.items()) for subject, own in found.items()}
 
         def complete():
             self.wait_caught_up(name)
             wanted, got = expected(), self.stored(name or self.endpoint)
-            return {e["id"] for e in wanted} <= {e["id"] for e in got} and wanted == expected() and (wanted, got)
+            got = [event for event in got if not event["subject"].startswith("feed/")]
+            return {e["id"] for e in wanted} == {e["id"] for e in got} and (wanted, got)
 
-        wanted, got = eventually("the receiver has every event", complete)
+        wanted, got = eventually("the receiver has exactly these events", complete)
         self.assertTrue(wanted)
         self.assertEqual(by_actor(got), by_actor(wanted))
         if not self.repeats:
@@ -141,10 +151,10 @@ class FaultContract(FeedSteps):
         waited_ms, feed = (time.monotonic() - worked) * 1000, self.status()
         self.assertFalse(feed["caught_up"])
         self.assertGreaterEqual(feed["lag_ms"], waited_ms - 1)
-        self.assertEqual(self.findings(), {"feed_failing"})
+        eventually("the doctor reports it", lambda: self.findings() == {"feed_failing"})
         self.refuse(False)
         self.assert_has(self.published)
-        self.assertEqual((self.findings(), self.status()["lag_ms"]), (set(), 0))
+        eventually("all is well", lambda: not self.findings() and self.status()["lag_ms"] == 0)
 
     def test_leader_killed_in_mid_stream(self):
         self.released(self.name)
@@ -168,8 +178,8 @@ class FeedContract(FaultContract):
     def test_filter_start_and_replay(self):
         before = self.head()
         self.work(f"{self.name}-before")
-        name, start = self.own_feed(after="now", types=["quality.*", "inventory.batch.received.v1"],
-                                    exclude_types="quality.hold.reached.v1"), self.head()
+        name = self.own_feed(after="now", types=["quality.*", "inventory.batch.received.v1"], exclude_types="quality.hold.reached.v1")
+        start = self.added_at(name)
         self.work(self.name)
 
         def wanted(after):
@@ -296,13 +306,18 @@ class HistoryContract(RestoreContract):
     def test_feed_with_nothing_to_send_has_no_gap(self):
         self.start_plant(SHORT_JOURNAL)
         name = self.own_feed(types="quality.*", **self.only_events)
-        for lot in range(70):
-            self.receive(f"B-{lot}")
-            if lot % 10 == 0:
-                index = int(self.head().split(".")[1])
-                eventually("the cursor follows", lambda: int(self.status(name).get("position", "0.0").split(".")[1]) > index - 5)
+
+        def receive_some(lots):
+            for lot in lots:
+                self.receive(f"B-{lot}")
+            entry = int(self.cluster.get(f"/v1/events?plant={self.plant}&actor=batch/B-{lot}")["items"][-1]["id"].split(".")[1])
+            eventually("the cursor follows", lambda: int(self.status(name).get("position", "0.0").split(".")[1]) >= entry)
+
+        for first in range(0, 70, 10):  # fewer than the journal keeps for its idempotency keys
+            receive_some(range(first, first + 10))
         self.cluster.live.stop()
         self.cluster.start()
+        receive_some([70])
         wait_truncated(self.cluster.live, self.plant)
         start = self.head()
         self.work("H")
