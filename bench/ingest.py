@@ -71,6 +71,15 @@ def epcis_shipping(cluster: Cluster, texts: list[str]) -> float:
     return one_file(cluster, [head + events[0], *events[1:-1], events[-1] + tail], "--set", "sites=4012345000016")
 
 
+def time_of_appearance(cluster: Cluster, folder: pathlib.Path, name: str) -> float:
+    """Polls at a fixed rate. A growing pause would start the clock late, which favours a short run."""
+    deadline = time.monotonic() + 1800
+    while not (folder / name).exists():
+        assert cluster.live.running and not (folder / "error").exists() and time.monotonic() < deadline
+        time.sleep(0.01)
+    return time.monotonic()
+
+
 def drop_folder(cluster: Cluster, texts: list[str]) -> float:
     """A file per document: first the IDocs, then the B2MML messages."""
     seconds = 0.0
@@ -84,12 +93,8 @@ def drop_folder(cluster: Cluster, texts: list[str]) -> float:
         endpoint = {"name": connector, "system": "erp", "connector": connector, "settings": settings}
         added = cluster.command("ops", PLANT, "endpoints", endpoint)
         assert added.status in (200, 201), added.body
-        eventually("the first file is taken", (folder / ".processing").exists)
-        started = time.monotonic()
-        while not (folder / f"archive/{len(own) - 1:06}.xml").exists():
-            assert cluster.live.running and not (folder / "error").exists() and time.monotonic() - started < 1800
-            time.sleep(0.01)
-        seconds += time.monotonic() - started
+        started = time_of_appearance(cluster, folder, ".processing")
+        seconds += time_of_appearance(cluster, folder, f"archive/{len(own) - 1:06}.xml") - started
     return seconds
 
 
@@ -121,8 +126,10 @@ def main() -> int:
     passed = True
     sources: list[Callable[[Cluster, list[str]], float]] = [one_file, drop_folder, flat_idocs, epcis_events, epcis_shipping]
     for send in sources:
-        small, _ = measure(program, send, arguments.documents // 10)
+        before, _ = measure(program, send, arguments.documents // 10)
         large, extra = measure(program, send, arguments.documents)
+        after, _ = measure(program, send, arguments.documents // 10)
+        small = (before + after) / 2  # the machine's speed drifts
         within = large / small <= RATIO_MAX and extra <= EXTRA_MB_MAX
         print(f"{send.__name__:12} ratio {large / small:.1f} (limits: {RATIO_MAX}, {EXTRA_MB_MAX} MB): {'ok' if within else 'FAILED'}")
         passed &= within
