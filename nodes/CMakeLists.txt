@@ -20,7 +20,7 @@ foreach(scenario IN LISTS scenarios)
   string(APPEND built_in "      {\"${name}\", R\"scenario(${text})scenario\"},\n")
 endforeach()
 file(GENERATE OUTPUT "${PROJECT_BINARY_DIR}/gen/nodes/built_in_scenarios.cpp" CONTENT "${built_in}  };\n  return all;\n}\n")
-# The templates of `millrace new kind`, as initializers of {name, text}.
+# The templates of `millrace new`, as initializers of {name, text}.
 set(built_in "")
 file(GLOB templates CONFIGURE_DEPENDS setup/templates/*.in)
 foreach(template IN LISTS templates)

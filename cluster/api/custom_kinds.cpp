@@ -9,10 +9,13 @@
 namespace millrace {
 
 [[gnu::weak]] std::span<const custom_kind> custom_kinds() { return {}; }
+[[gnu::weak]] std::span<const std::string_view> custom_connector_names() { return {}; }
 
 std::vector<std::string> custom_kind_names() {
   std::vector<std::string> names;
   for (const auto& custom : custom_kinds()) names.emplace_back(custom.name);
+  for (const auto name : custom_connector_names())
+    names.push_back(std::string(custom_connector_prefix).append(name));
   std::sort(names.begin(), names.end());
   return names;
 }
@@ -27,7 +30,9 @@ std::string missing_kinds(const std::vector<std::string>& needed,
 }
 
 std::string missing_kinds_message(std::string_view user, std::string_view kinds) {
-  return "This node's binary lacks a kind that " + std::string(user) +
+  const bool has_connector = kinds.find(custom_connector_prefix) != std::string_view::npos;
+  const std::string what = has_connector ? "a kind or connector" : "a kind";
+  return "This node's binary lacks " + what + " that " + std::string(user) +
          " uses: " + std::string(kinds) + ". Use a binary that was built with it.";
 }
 

@@ -19,7 +19,13 @@ struct custom_kind {
 
 /// Empty, unless millrace_add_kinds (cmake/MillraceKinds.cmake) supplies the definition.
 [[nodiscard]] std::span<const custom_kind> custom_kinds();
-/// Their names, sorted.
+/// Empty, unless millrace_add_connectors supplies the definition.
+[[nodiscard]] std::span<const std::string_view> custom_connector_names();
+
+/// A custom connector is reported and enabled like a kind, under this prefix and its name. A node
+/// of release 0.2 therefore also refuses to run without it.
+inline constexpr std::string_view custom_connector_prefix = "connector:";
+/// The names of the custom kinds and the prefixed names of the custom connectors, sorted.
 [[nodiscard]] std::vector<std::string> custom_kind_names();
 
 /// The names in `needed` that are not in `present`, separated by commas.

@@ -22,8 +22,8 @@ list(TRANSFORM CPACK_DEBIAN_RUNTIME_PACKAGE_CONTROL_EXTRA PREPEND "${CMAKE_CURRE
 
 set(CPACK_DEBIAN_DEV_PACKAGE_NAME millrace-dev)
 set(CPACK_DEBIAN_DEV_PACKAGE_SECTION libdevel)
-set(CPACK_DEBIAN_DEV_DESCRIPTION "Headers, schemas, libraries and CMake files to build a node with custom kinds.")
-string(JOIN ", " CPACK_DEBIAN_DEV_PACKAGE_DEPENDS "millrace (= ${PROJECT_VERSION})" "cmake (>= 3.25)" g++ make pkg-config
+set(CPACK_DEBIAN_DEV_DESCRIPTION "Headers, schemas, libraries and CMake files to build a node with custom kinds and connectors.")
+string(JOIN ", " CPACK_DEBIAN_DEV_PACKAGE_DEPENDS "millrace (= ${PROJECT_VERSION})" "cmake (>= 3.25)" g++ make pkg-config python3
        cppzmq-dev flatbuffers-compiler libboost-dev libboost-test-dev libcaf-dev libcctz-dev libcjose-dev libcli11-dev
        libcurl4-openssl-dev libflatbuffers-dev libjansson-dev libjemalloc-dev liblmdb-dev liblua5.4-dev libmosquitto-dev
        libpq-dev libpugixml-dev libsimdjson-dev libsodium-dev libspdlog-dev libssl-dev libsystemd-dev libtomlplusplus-dev

@@ -45,10 +45,11 @@ install(DIRECTORY schemas cluster actors nodes "${PROJECT_BINARY_DIR}/gen/schema
         REGEX "/(node_modules|console/src|console/tools|baselines|templates|forwarding/tests|forwarding/bench)$" EXCLUDE)
 install(FILES tests/kind_harness.hpp DESTINATION include/millrace/tests)
 install(FILES tests/support/memory_actor.hpp DESTINATION include/millrace/tests/support)
+install(FILES tests/connectors/connector_contract.py tests/support/millrace_cluster.py DESTINATION lib/millrace/testing)
 include(CMakePackageConfigHelpers)
 write_basic_package_version_file("${staged}/MillraceConfigVersion.cmake" COMPATIBILITY SameMajorVersion)
 install(EXPORT MillraceTargets NAMESPACE Millrace:: DESTINATION lib/cmake/Millrace)
 install(FILES "${here}/MillraceConfig.cmake" "${staged}/MillraceConfigVersion.cmake" cmake/MillraceKinds.cmake
-        cmake/custom_kinds.cpp.in cmake/dependencies.cmake cmake/FindCAF.cmake DESTINATION lib/cmake/Millrace)
+        cmake/custom_connectors.cpp.in cmake/custom_kinds.cpp.in cmake/dependencies.cmake cmake/FindCAF.cmake DESTINATION lib/cmake/Millrace)
 
 include("${here}/debian.cmake")

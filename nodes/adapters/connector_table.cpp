@@ -5,6 +5,7 @@
 #include "nodes/adapters/b2mml/b2mml_connector.hpp"
 #include "nodes/adapters/connector.hpp"
 #include "nodes/adapters/contract_checks.hpp"
+#include "nodes/adapters/custom_connectors.hpp"
 #include "nodes/adapters/documents/documents_connector.hpp"
 #include "nodes/adapters/epcis/epcis_connector.hpp"
 #include "nodes/adapters/file/file_connector.hpp"
@@ -17,13 +18,35 @@
 #include "nodes/adapters/tryton/tryton_connector.hpp"
 
 namespace millrace::connectors {
+namespace {
+
+/// A custom connector replaces a built-in one of its name, which a later release may have added.
+std::vector<connector> with_custom_connectors(std::vector<connector> table) {
+  for (auto& custom : custom_connectors()) {
+    std::erase_if(table, [&](const connector& one) { return one.name == custom.name; });
+    table.push_back(std::move(custom));
+  }
+  return table;
+}
+
+}  // namespace
+
+[[gnu::weak]] std::vector<connector> custom_connectors() { return {}; }
 
 std::span<const connector> all_connectors() {
-  static const std::vector<connector> table = {
-      tryton_connector(),    idoc_connector(),  b2mml_connector(), file_connector(),
-      documents_connector(), rest_connector(),  sap_connector(),   mqtt_connector(),
-      sql_connector(),       epcis_connector(), odoo_connector(),
-  };
+  static const auto table = with_custom_connectors({
+      tryton_connector(),
+      idoc_connector(),
+      b2mml_connector(),
+      file_connector(),
+      documents_connector(),
+      rest_connector(),
+      sap_connector(),
+      mqtt_connector(),
+      sql_connector(),
+      epcis_connector(),
+      odoo_connector(),
+  });
   return table;
 }
 

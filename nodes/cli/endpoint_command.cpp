@@ -58,19 +58,32 @@ result<json_value> read_all_pages(const endpoint_flags& f, const std::string& ta
   return json_value::make_object({{"items", std::move(all)}});
 }
 
-bool is_file_setting(const std::string& connector, const std::string& name) {
+/// The node is asked about a connector that this binary lacks, since it may be a custom one.
+result<json_value> description_of(const endpoint_flags& f, const std::string& connector) {
   const auto* protocol = connectors::find_connector(connector);
-  return protocol != nullptr && std::ranges::any_of(protocol->settings, [&](const auto& one) {
-           return one.name == name && one.type == connectors::setting_type::file;
+  if (protocol != nullptr) return connectors::connector_json(*protocol);
+  const auto all = f.send("GET", "/v1/connectors");
+  if (!all) return all;
+  for (const auto& one : all->find("items")->items())
+    if (one.text("name") == connector) return one;
+  return json_value();
+}
+
+bool is_file_setting(const json_value& description, const std::string& name) {
+  const auto* settings = description.find("settings");
+  return settings != nullptr && std::ranges::any_of(settings->items(), [&](const auto& one) {
+           return one.text("name") == name && one.text("type") == "file";
          });
 }
 
 result<json_value> definition_body(const endpoint_flags& f, const std::string& connector) {
+  const auto described = description_of(f, connector);
+  if (!described) return described;
   std::map<std::string, json_value> given;
   for (const auto& name : f.unset) given[name] = nullptr;
   for (const auto& pair : f.set) {
     const auto name = pair.substr(0, pair.find('=')), text = pair.substr(name.size() + 1);
-    const auto value = is_file_setting(connector, name) ? onboarding_file::read_file(text) : text;
+    const auto value = is_file_setting(*described, name) ? onboarding_file::read_file(text) : text;
     if (!value) return value.error();
     if (!is_utf8(*value)) return error{"request.not_utf8", "Setting " + name + " is not UTF-8."};
     given[name].push(*value);

@@ -1,6 +1,7 @@
 // Each is one request: the nodes do the rest by themselves, `cluster status` shows how far they
 // are.
 #include "nodes/cli/members_command.hpp"
+#include "cluster/api/custom_kinds.hpp"
 
 #include <chrono>
 #include <cstdio>
@@ -91,6 +92,14 @@ int rebalance(const options& o) {
   return refused ? exit_failed : exit_fine;
 }
 
+/// "kind tool" or "connector scale", for an item of GET /v1/cluster/kinds.
+std::string custom_part_name(const json_value& item) {
+  const auto name = item.text("kind");
+  return name.starts_with(custom_connector_prefix)
+             ? "connector " + name.substr(custom_connector_prefix.size())
+             : "kind " + name;
+}
+
 /// One line for each custom kind that a member has and the cluster has not enabled.
 std::vector<std::string> pending_kinds(const json_value& cluster, const json_value& kinds) {
   const auto node_count = [](const json_value& of) {
@@ -100,8 +109,8 @@ std::vector<std::string> pending_kinds(const json_value& cluster, const json_val
   if (const auto* all = kinds.find("items"))
     for (const auto& one : all->items())
       if (one.text("enabled") != "true")
-        lines.push_back("kind " + one.text("kind") + " is installed on " + node_count(one) +
-                        " of " + node_count(cluster) +
+        lines.push_back(custom_part_name(one) + " is installed on " + node_count(one) + " of " +
+                        node_count(cluster) +
                         " nodes: once all have it, `millrace cluster upgrade --finish --reason "
                         "...` enables it");
   return lines;
@@ -127,7 +136,7 @@ void print_enabled_kinds(onboarding_file::node_client& node) {
   if (const auto* all = kinds ? kinds->find("items") : nullptr)
     for (const auto& one : all->items())
       if (one.text("enabled") == "true")
-        std::printf("kind %s is enabled\n", one.text("kind").c_str());
+        std::printf("%s is enabled\n", custom_part_name(one).c_str());
 }
 
 int upgrade(const options& o, bool finish) {

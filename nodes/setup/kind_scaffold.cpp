@@ -1,17 +1,13 @@
-// Checks the kind's name, then fills in the templates of nodes/setup/templates.
+// Checks the kind's name, and chooses its files.
 #include "nodes/setup/kind_scaffold.hpp"
 
 #include <algorithm>
-#include <filesystem>
-#include <fstream>
-#include <map>
 
+#include "nodes/setup/scaffold_files.hpp"
 #include "schemas/model.hpp"
 
 namespace millrace::setup {
 namespace {
-
-namespace fs = std::filesystem;
 
 /// A kind's name becomes a namespace inside `millrace`, so it cannot be a C++ keyword or a name
 /// that a kind's sources already use.
@@ -30,13 +26,6 @@ constexpr std::string_view reserved_collections = " commands documents endpoints
 
 bool is_listed(std::string_view list, const std::string& word) {
   return list.find(' ' + word + ' ') != std::string_view::npos;
-}
-
-bool is_identifier(const std::string& name, char joint) {
-  const auto allowed = std::string("abcdefghijklmnopqrstuvwxyz0123456789") + joint;
-  return !name.empty() && name.size() <= 40 && name.front() >= 'a' && name.back() != joint &&
-         name.find_first_not_of(allowed) == std::string::npos &&
-         name.find(std::string(2, joint)) == std::string::npos;
 }
 
 std::string default_collection(std::string name) {
@@ -62,29 +51,7 @@ std::string scaffold_problem(const scaffold_options& o) {
       std::ranges::count(model.kinds(), o.collection, &kind_model::collection) != 0)
     return "The API already has a path named " + o.collection +
            ". Choose another with --collection.";
-  if ((o.git_url + o.git_tag).find_first_of("\"\\$;\n") != std::string::npos)
-    return "--git and --git-tag cannot contain quotes, backslashes, '$', ';' or line breaks.";
   return {};
-}
-
-std::string fill_template(std::string_view name, const scaffold_options& o) {
-  static const std::map<std::string_view, std::string_view> templates{
-#include "nodes/kind_templates.inc"
-  };
-  std::string dependency = "find_package(Millrace REQUIRED)";
-  if (!o.git_url.empty())
-    dependency = "include(FetchContent)\nFetchContent_Declare(Millrace GIT_REPOSITORY \"" +
-                 o.git_url + "\" GIT_TAG \"" + o.git_tag +
-                 "\")\nFetchContent_MakeAvailable(Millrace)";
-  const std::map<std::string, std::string> values{{"@name@", o.name},
-                                                  {"@collection@", o.collection},
-                                                  {"@domain@", o.domain},
-                                                  {"@dependency@", dependency}};
-  std::string out(templates.at(name));
-  for (const auto& [mark, value] : values)
-    for (auto at = out.find(mark); at != std::string::npos; at = out.find(mark, at + value.size()))
-      out.replace(at, mark.size(), value);
-  return out;
 }
 
 }  // namespace
@@ -93,27 +60,12 @@ result<std::vector<std::string>> scaffold_kind(scaffold_options options) {
   if (options.collection.empty()) options.collection = default_collection(options.name);
   if (auto problem = scaffold_problem(options); !problem.empty())
     return error{"config.invalid", std::move(problem)};
-  const fs::path root = options.directory;
-  std::map<fs::path, std::string_view> files{
-      {root / "schemas" / options.domain / (options.name + ".fbs"), "schema"},
-      {root / "actors" / (options.name + ".hpp"), "header"},
-      {root / "actors" / (options.name + ".cpp"), "source"},
-      {root / "tests" / (options.name + "_test.cpp"), "test"}};
-  std::error_code ignored;
-  if (!options.git_url.empty() || !fs::exists(root / "CMakeLists.txt", ignored))
-    files.emplace(root / "CMakeLists.txt", "project");
-  for (const auto& file : files)
-    if (fs::exists(file.first, ignored))
-      return error{"directory.refused", file.first.string() + " exists. Nothing was written."};
-  std::vector<std::string> written;
-  for (const auto& [path, name] : files) {
-    fs::create_directories(path.parent_path(), ignored);
-    std::ofstream out(path);
-    if (!(out << fill_template(name, options)).flush())
-      return error{"disk.failed", "Cannot write " + path.string() + '.'};
-    written.push_back(path.lexically_normal().string());
-  }
-  return written;
+  const auto& name = options.name;
+  return write_scaffold(options, "millrace_add_kinds",
+                        {{"schemas/" + options.domain + '/' + name + ".fbs", "schema"},
+                         {"actors/" + name + ".hpp", "header"},
+                         {"actors/" + name + ".cpp", "source"},
+                         {"tests/" + name + "_test.cpp", "test"}});
 }
 
 }  // namespace millrace::setup

@@ -49,15 +49,16 @@ apt_quietly purge millrace
 test ! -e /usr/bin/millrace
 test "$before" = "$(checksums)"
 
-step "install millrace-dev and build a kind"
+step "install millrace-dev and build a kind and a connector"
 apt_quietly install /tmp/millrace_*.deb /tmp/millrace-dev_*.deb
 mkdir tools && cd tools
 SECONDS=0
 millrace new kind tool
+millrace new connector acme
 cmake -B build >/dev/null
 cmake --build build
 ctest --test-dir build
-step "the kind was built and tested in $SECONDS s on one core"
+step "both were built and tested in $SECONDS s on one core"
 
 step "run the kind on the kept data"
 cmake --install build --strip

@@ -10,6 +10,7 @@
 #include "nodes/cli/setup/first_operator.hpp"
 #include "nodes/common/exit_codes.hpp"
 #include "nodes/joining/authority.hpp"
+#include "nodes/setup/connector_scaffold.hpp"
 #include "nodes/setup/kind_scaffold.hpp"
 
 namespace millrace::cli {
@@ -64,8 +65,7 @@ int run_renew(const setup_flags& given) {
   return exit_fine;
 }
 
-int run_new_kind(const setup::scaffold_options& given) {
-  const auto files = setup::scaffold_kind(given);
+int report_scaffold(const result<std::vector<std::string>>& files) {
   if (!files) return setup_failed(files.error());
   for (const auto& file : *files) std::puts(file.c_str());
   std::fputs(
@@ -98,26 +98,37 @@ void add_new_node_options(CLI::App& command, setup_flags& to) {
       ->capture_default_str();
 }
 
-void add_new_kind(CLI::App& app, int& exit_code) {
+void add_project_options(CLI::App& command, setup::scaffold_options& to) {
+  command.add_option("--dir", to.directory, "project directory")->capture_default_str();
+  auto* git = command.add_option("--git", to.git_url,
+                                 "build Millrace from this git URL instead of using millrace-dev");
+  command.add_option("--git-tag", to.git_tag, "branch, tag or commit")
+      ->capture_default_str()
+      ->needs(git);
+}
+
+void add_new_connector(CLI::App& parent, int& exit_code) {
   auto o = std::make_shared<setup::scaffold_options>();
-  auto* command =
-      app.add_subcommand("new", "Generate source code")
-          ->require_subcommand(1)
-          ->add_subcommand("kind",
-                           "Write a custom kind, its test and a CMake project that builds a node");
+  auto* command = parent.add_subcommand(
+      "connector", "Write a custom connector, its test and a CMake project that builds a node");
+  command->add_option("name", o->name, "such as acme_wms")->required();
+  add_project_options(*command, *o);
+  command->callback(
+      [o, &exit_code] { exit_code = report_scaffold(setup::scaffold_connector(*o)); });
+}
+
+void add_new_kind(CLI::App& parent, int& exit_code) {
+  auto o = std::make_shared<setup::scaffold_options>();
+  auto* command = parent.add_subcommand(
+      "kind", "Write a custom kind, its test and a CMake project that builds a node");
   command->add_option("name", o->name, "singular, such as tool_set")->required();
   command->add_option("--domain", o->domain, "domain of its events")
       ->capture_default_str()
       ->check(CLI::IsMember({"production", "inventory", "quality", "maintenance", "logistics",
                              "traceability", "masterdata"}));
   command->add_option("--collection", o->collection, "its path in the API; default: the plural");
-  command->add_option("--dir", o->directory, "project directory")->capture_default_str();
-  auto* git = command->add_option("--git", o->git_url,
-                                  "build Millrace from this git URL instead of using millrace-dev");
-  command->add_option("--git-tag", o->git_tag, "branch, tag or commit")
-      ->capture_default_str()
-      ->needs(git);
-  command->callback([o, &exit_code] { exit_code = run_new_kind(*o); });
+  add_project_options(*command, *o);
+  command->callback([o, &exit_code] { exit_code = report_scaffold(setup::scaffold_kind(*o)); });
 }
 
 }  // namespace
@@ -150,7 +161,9 @@ void add_setup_commands(CLI::App& app, int& exit_code) {
   add_certificate_options(*renew, *o);
   renew->callback([o, &exit_code] { exit_code = run_renew(*o); });
   add_authority_verbs(*certificate, exit_code);
-  add_new_kind(app, exit_code);
+  auto* generate = app.add_subcommand("new", "Generate source code")->require_subcommand(1);
+  add_new_kind(*generate, exit_code);
+  add_new_connector(*generate, exit_code);
 }
 
 }  // namespace millrace::cli

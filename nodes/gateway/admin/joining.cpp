@@ -150,7 +150,7 @@ void get_custom_kinds(core& g, const call_ptr& c) {
 
 void add_custom_kind_routes(route_table& routes) {
   routes.add({.route = "GET /v1/cluster/kinds",
-              .summary = "List custom kinds and the nodes that have them",
+              .summary = "List custom kinds and connectors, and the nodes that have them",
               .needs = api::access::operator_read,
               .plants = api::scope::cluster,
               .response = "{items: {kind, enabled: boolean, nodes: integer[]}[]}"},

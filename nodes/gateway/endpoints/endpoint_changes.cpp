@@ -2,6 +2,7 @@
 // A definition reaches the journal only after this node has resolved its secrets and opened it.
 #include <spdlog/spdlog.h>
 
+#include "cluster/api/custom_kinds.hpp"
 #include "nodes/adapters/authoring/mapping_review.hpp"
 #include "nodes/adapters/contract_checks.hpp"
 #include "nodes/gateway/command_parts.hpp"
@@ -9,6 +10,7 @@
 #include "nodes/gateway/operator_request.hpp"
 #include "nodes/ingress/endpoint_rights.hpp"
 #include "schemas/platform/endpoint_set_kind.hpp"
+#include "schemas/system/upgrade_kind.hpp"
 
 namespace millrace::gateway {
 namespace {
@@ -66,6 +68,20 @@ result<void> name_endpoint(const json_value& body, endpoints::definition& endpoi
   return {};
 }
 
+/// Any node can become the plant's leader, so every node must have a custom connector.
+result<void> check_connector_enabled(const endpoint_call& in, const std::string& name) {
+  if (in.g.cluster == nullptr || std::ranges::count(custom_connector_names(), name) == 0) return {};
+  const auto versions = in.blocking().state<millrace::upgrade::StateT>(
+      {std::string(system_plant), "upgrade", "cluster"});
+  if (!versions) return versions.error();
+  if (std::ranges::count(versions->kinds, std::string(custom_connector_prefix) + name) != 0)
+    return {};
+  return error{"upgrade.kind_not_enabled",
+               "The connector " + name +
+                   " is not enabled. Install it on every node, then run `millrace cluster upgrade "
+                   "--finish`."};
+}
+
 result<void> complete_definition(const endpoint_call& in, const json_value& body,
                                  endpoints::definition& endpoint) {
   if (auto merged = merge_definition(body, endpoint); !merged) return merged;
@@ -85,6 +101,7 @@ endpoint_response put_definition(const endpoint_call& in, const json_value& body
   command.reason = body.text("reason");
   auto outcome = check_may_define_endpoints(in.c->who);
   if (outcome) outcome = complete_definition(in, body, endpoint);
+  if (outcome) outcome = check_connector_enabled(in, endpoint.connector);
   if (outcome) outcome = change_set(in, command);
   if (!outcome) return outcome.error();
   return show_endpoint({in.g, in.c, in.plant, endpoint.name, {}});
