@@ -16,7 +16,7 @@ class Manual(unittest.TestCase):
         page = (ROOT / "docs/getting-started.md").read_text()
         script = "".join(re.findall(r"^```bash\n(.*?)^```", page, re.M | re.S))
         with tempfile.TemporaryDirectory() as data:
-            script = script.replace("8080", str(free_port())).replace("/tmp/millrace", data)
+            script = script.replace("8480", str(free_port())).replace("/tmp/millrace", data)
             environment = os.environ | {"PATH": f"{os.path.dirname(PROGRAM)}:{os.environ['PATH']}"}
             done = subprocess.run(["bash", "-ec", "trap 'kill $! || true; wait' EXIT\n" + script],
                                   env=environment, capture_output=True, text=True, timeout=600)
@@ -47,6 +47,17 @@ class Manual(unittest.TestCase):
                 if not target.exists() or anchor not in ("", *anchors):
                     broken.append(f"{page.relative_to(ROOT)}: {path}#{anchor}")
         self.assertEqual(broken, [])
+
+    def test_links_work_in_the_installed_copy(self):
+        """The package has only README.md and docs/. Name a source file in backticks instead of linking to it."""
+        readme, docs = (ROOT / "README.md").resolve(), (ROOT / "docs").resolve()
+        outside = []
+        for page in (readme, *docs.glob("**/*.md")):
+            for path in re.findall(r"\]\((?!http)([^)#\s]+)", page.read_text()):
+                target = (page.parent / path).resolve()
+                if target != readme and (docs not in target.parents or target.suffix == ".py"):
+                    outside.append(f"{page.relative_to(readme.parent)}: {path}")
+        self.assertEqual(outside, [])
 
 
 if __name__ == "__main__":
