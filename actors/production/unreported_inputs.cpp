@@ -165,6 +165,19 @@ std::vector<unreported_input> unreported_inputs(const order_state& state,
   return out;
 }
 
+bool may_have_used(const order_state& state, const input_lots& pending,
+                   const std::string& material_id, decimal tolerance_percent) {
+  if (state.delivery != millrace::order::Progress::partial)
+    return state.delivery == millrace::order::Progress::final;
+  return std::ranges::any_of(merged_lines(state, material_id), [&](const planned_line& line) {
+    reports_by_output reports;
+    add_reports(reports, line, pending);
+    auto others = line.consumed;
+    for (const auto& one : reports) others -= one.second;
+    return order_shortfall(state, line, others, tolerance_percent).is_positive();
+  });
+}
+
 period production_period(const order_state& state, const millrace::order::MovementT& production) {
   period out{production.received_at, production.received_at};
   for (const timestamp at : {timestamp(production.occurred_at), timestamp(state.released_at)})

@@ -41,6 +41,13 @@ struct unreported_input {
     const millrace::order::StateT& state, const std::vector<millrace::order::InputLotT>& unposted,
     const std::string& material_id, decimal tolerance_percent);
 
+/// Whether the product that the order has delivered may contain `pending`, its consumptions for
+/// outputs that it has not reported. It may if the order is fully delivered, or if the other
+/// reports of `material_id` are too little for that product.
+[[nodiscard]] bool may_have_used(const millrace::order::StateT& state,
+                                 const std::vector<millrace::order::InputLotT>& pending,
+                                 const std::string& material_id, decimal tolerance_percent);
+
 /// A period of time. Without `to` it has not ended.
 struct period {
   timestamp from, to;

@@ -14,6 +14,7 @@ namespace millrace::actors {
 struct ledger_entry {
   bool known = false;  // the lot exists and could be read
   unit_fate fate = unit_fate::in_stock;
+  bool lot_lists_units = false, unit_listed = false;  // in the rows `serials`
   // `settle` fills the rest. A unit has only its own order and no stock lines.
   mass_balance balance;
   decimal unposted;

@@ -111,6 +111,7 @@ class recall_scope {
     };
     const auto& of = order_of(f);
     if (!f.output.empty()) follow(f.output);
+    if (!f.output.empty() && !of.outcome.finished) found.named_outputs.push_back(&f);
     if (f.output.empty() || (of.outcome.finished && !of.outputs.contains(f.output)))
       std::ranges::for_each(of.outputs, follow);
     else
@@ -162,7 +163,21 @@ class recall_scope {
     if ((may_be_recalled || numbers_.contains(f.input)) && !is_recalled(site, f.input, {}))
       add_gap(f, "names the unknown lot " + site + '/' + f.input +
                      ", which may be a recalled lot; receive that lot, or discard the exception "
-                     "and report the right lot");
+                     "and report the right lot" +
+                     unreached_products(f));
+  }
+
+  /// The part of a reason that names what was made from an unknown lot, so that it can be held.
+  [[nodiscard]] std::string unreached_products(const parked_flow& f) const {
+    constexpr std::size_t named_max = 10;
+    const std::set named{f.output};
+    std::string names;
+    std::size_t count = 0;
+    for (const auto& id : f.output.empty() ? order_of(f).outputs : named)
+      if (!lots_.contains({f.plant, id}) && ++count <= named_max)
+        names += (names.empty() ? "" : ", ") + f.plant + '/' + id;
+    if (count > named_max) names += " and " + std::to_string(count - named_max) + " more";
+    return count == 0 ? names : "; until then no hold reaches what was made from it: " + names;
   }
 
   /// A unit that is reported twice was swapped once, so any report of the lot may mean another

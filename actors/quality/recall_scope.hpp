@@ -55,6 +55,9 @@ struct recall_additions {
   std::set<lot_id> lots;                   // not yet in the genealogy
   std::vector<const parked_flow*> parked;  // that concern the recall
   std::vector<std::string> gaps;
+  /// Uses of recalled stock that name an output of an unfinished order. They go nowhere else until
+  /// the order is finished, even if that output never comes.
+  std::vector<const parked_flow*> named_outputs;
 };
 
 /// `orders` must have the orders of `parked` and those that consumed a lot of `traced`.

@@ -11,6 +11,7 @@
 #include "actors/policy/rules.hpp"
 #include "nodes/adapters/kit/erp_commands.hpp"
 #include "nodes/common/json_text.hpp"
+#include "nodes/gateway/domain/missing_outputs.hpp"
 #include "nodes/gateway/domain/old_lot_numbers.hpp"
 #include "nodes/gateway/domain/open_reports.hpp"
 #include "nodes/gateway/domain/supplier_receipts.hpp"
@@ -74,12 +75,11 @@ class recall : public std::enable_shared_from_this<recall> {
           quarantined_[site.plant].insert(site.plant + '/' + name + " is quarantined");
       if (!from.lot.batch.empty() || (!from.lot.plant.empty() && site.plant != from.lot.plant))
         continue;
-      find_receipts(*reads, {site.plant, from.supplier, from.supplier_lot},
-                    [this, name = site.plant](const std::string& lot_name, const std::string&) {
-                      received_.push_back({name, lot_name});
-                    });
-      find_other_spellings(*reads, {site.plant, from.supplier, from.supplier_lot},
-                           other_spellings_[site.plant]);
+      const auto take = [this, name = site.plant](const std::string& lot_name, const std::string&) {
+        received_.push_back({name, lot_name});
+      };
+      find_recalled_receipts(*reads, {site.plant, from.supplier, from.supplier_lot}, take,
+                             other_spellings_[site.plant]);
       gaps_.merge(quarantined_[site.plant]);
     }
     reads->run([self = shared_from_this()] {
@@ -217,8 +217,10 @@ class recall : public std::enable_shared_from_this<recall> {
     const auto take_lot = [this](std::size_t n, const actor_view& v) {
       auto& ledger = found_.ledger;
       if (n >= ledger.entries.size()) ledger.resize(n + 1);
+      const auto& state = *flatbuffers::GetRoot<batch::State>(v.state.data());
       ledger.entries[n].known = true;
-      ledger.accounts[n] = {*flatbuffers::GetRoot<batch::State>(v.state.data()), v.stamp};
+      ledger.entries[n].lot_lists_units = state.places_units();
+      ledger.accounts[n] = {state, v.stamp};
     };
     const auto take_trace = [self = shared_from_this()](auto& traced, auto& shipped) {
       auto& found = self->found_;
@@ -280,6 +282,7 @@ class recall : public std::enable_shared_from_this<recall> {
               [this, position](const row_view& r) {
                 const auto stored = unpack_table<batch::SerialRowT>(r.row);
                 found_.ledger.entries[position].fate = actors::fate_of(stored);
+                found_.ledger.entries[position].unit_listed = true;
                 if (!stored.order.empty()) found_.ledger.users[position] = stored.order;
                 if (position == 0) unknown_unit_.clear();
               });
@@ -315,6 +318,7 @@ class recall : public std::enable_shared_from_this<recall> {
     reported_.insert(additions.lots.begin(), additions.lots.end());
     if (reported_.size() != before) return trace();
     gaps_.insert(additions.gaps.begin(), additions.gaps.end());
+    named_outputs_ = additions.named_outputs;
     std::set<std::string> listed;
     for (const auto* one : additions.parked) {
       if (listed.insert(one->exception).second) found_.parked.push_back(one->exception);
@@ -381,8 +385,14 @@ class recall : public std::enable_shared_from_this<recall> {
     reads->run([self = shared_from_this()] {
       self->gaps_.merge(self->found_.ledger.settle(self->found_.traced, *self->index_,
                                                    self->orders_, self->flows_, self->tolerances_));
-      self->search_next_plant();
+      self->search_missing_outputs();
     });
+  }
+
+  void search_missing_outputs() {
+    find_missing_outputs(new_reads(),
+                         {named_outputs_, orders_, tolerances_, found_.traced, *index_, found_.ledger},
+                         gaps_, [self = shared_from_this()] { self->search_next_plant(); });
   }
 
   void search_next_plant() {
@@ -452,6 +462,7 @@ class recall : public std::enable_shared_from_this<recall> {
   std::map<std::string, std::map<std::string, std::string>> other_spellings_;  // by plant and lot
   std::string unknown_unit_;  // a gap, unless the recalled unit is found
   std::vector<actors::parked_flow> flows_;
+  std::vector<const actors::parked_flow*> named_outputs_;  // of `flows_`; see recall_additions
   std::map<actors::lot_id, bool> inputs_known_;               // of those that are parked
   std::map<std::string, std::set<std::string>> quarantined_;  // gaps, by plant
   std::map<std::string, actors::recall_tolerances> tolerances_;

@@ -102,30 +102,29 @@ void find_receipts(read_group& reads, const receipt_query& wanted, const receipt
   });
 }
 
-void find_other_spellings(read_group& reads, const receipt_query& wanted,
-                          std::map<std::string, std::string>& reasons) {
+void find_recalled_receipts(read_group& reads, const receipt_query& wanted,
+                            const receipt_visitor& visit,
+                            std::map<std::string, std::string>& doubts) {
   const std::string number(trim_blanks(wanted.supplier_lot));
   for (const auto& spelling : std::set{number, in_letter_case(number, utf8proc_toupper),
                                        in_letter_case(number, utf8proc_tolower)}) {
-    if (spelling == number && wanted.supplier.empty()) continue;
-    const auto take = [&reads, &reasons, wanted, spelling, number](const std::string& id,
-                                                                   const std::string& from) {
+    const auto take = [&reads, &doubts, visit, wanted, spelling, number](const std::string& id,
+                                                                         const std::string& from) {
       const bool other_supplier = !wanted.supplier.empty() && from != wanted.supplier;
-      if (other_supplier ? person_key(from) != person_key(wanted.supplier) : spelling == number)
-        return;
+      if (!other_supplier && spelling == number) return visit(id, from);
+      if (other_supplier && person_key(from) != person_key(wanted.supplier)) return;
       const auto reason = "lot " + wanted.plant + '/' + id + " was received as supplier lot " +
                           spelling + (other_supplier ? " of " + from : "") +
                           ", which differs only in letter case; send add-supplier-lot with " +
                           number + (other_supplier ? " and supplier " + wanted.supplier : "") +
                           " to that lot, or sign explain-difference with its material there";
-      if (!reasons.try_emplace(id, reason).second) return;
-      reads.rows({wanted.plant, "batch", id}, "explanations", {},
-                 [&reasons, id](const row_view& r) {
-                   if (!unpack_table<batch::ExplanationRowT>(r.row).material.empty())
-                     reasons.erase(id);
-                 });
+      if (!doubts.try_emplace(id, reason).second) return;
+      reads.rows({wanted.plant, "batch", id}, "explanations", {}, [&doubts, id](const row_view& r) {
+        if (!unpack_table<batch::ExplanationRowT>(r.row).material.empty()) doubts.erase(id);
+      });
     };
-    find_receipts(reads, {wanted.plant, {}, spelling}, take);
+    find_receipts(reads, {wanted.plant, {}, spelling == number ? wanted.supplier_lot : spelling},
+                  take);
   }
 }
 

@@ -1,0 +1,26 @@
+// Finds the outputs that a recall omits because a consumption names another lot or unit, which its
+// unfinished order has not reported. The name may be wrong, and the stock in what was delivered.
+#pragma once
+
+#include "actors/quality/recall_ledger.hpp"
+#include "nodes/gateway/domain/read_group.hpp"
+
+namespace millrace::gateway {
+
+/// The referenced values must outlive the reads.
+struct missing_output_query {
+  const std::vector<const actors::parked_flow*>& uses;  // see recall_additions::named_outputs
+  const actors::recall_orders& orders;
+  const std::map<std::string, actors::recall_tolerances>& tolerances;  // by plant
+  const actors::genealogy_result& traced;
+  const actors::genealogy_index& index;
+  const actors::recall_ledger& ledger;
+};
+
+/// Adds a reason to `gaps` for each such output and material, then calls `then`. `reads` must be
+/// idle.
+void find_missing_outputs(const std::shared_ptr<read_group>& reads,
+                          const missing_output_query& query, std::set<std::string>& gaps,
+                          std::function<void()> then);
+
+}  // namespace millrace::gateway
