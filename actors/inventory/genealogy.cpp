@@ -19,9 +19,9 @@ std::optional<walk_direction> parse_direction(std::string_view text) {
   return std::nullopt;
 }
 
-std::size_t genealogy_walk::hash_of_lot::operator()(const lot_id& lot) const {
+static std::uint32_t hash_of_lot(const lot_id& lot) {
   const std::hash<std::string> hash;
-  return hash(lot.batch) * 31 + hash(lot.serial) * 7 + lot.plant.size();
+  return static_cast<std::uint32_t>(hash(lot.batch) * 31 + hash(lot.serial) * 7 + lot.plant.size());
 }
 
 genealogy_walk::genealogy_walk(lot_id root, walk_direction direction, std::uint32_t depth,
@@ -44,12 +44,28 @@ std::vector<lot_id> genealogy_walk::take_wanted() {
 }
 
 std::size_t genealogy_walk::position_of(const lot_id& lot) const {
-  const auto [first, last] = seen_.equal_range(hash_of_lot()(lot));
-  const auto found = std::find_if(first, last, [&](const auto& one) {
-    const auto& node = result_.nodes[one.second];
-    return node.batch == lot.batch && node.serial == lot.serial && node.plant == lot.plant;
-  });
-  return found == last ? genealogy_edge::nowhere : found->second;
+  const auto hash = hash_of_lot(lot);
+  const auto mask = seen_.size() - 1;
+  for (auto i = hash & mask; seen_[i].node != 0; i = (i + 1) & mask) {
+    if (seen_[i].hash != hash) continue;
+    const auto& node = result_.nodes[seen_[i].node - 1];
+    if (node.batch == lot.batch && node.serial == lot.serial && node.plant == lot.plant)
+      return seen_[i].node - 1;
+  }
+  return genealogy_edge::nowhere;
+}
+
+void genealogy_walk::remember(slot entry) {
+  const auto put = [this](slot one) {
+    const auto mask = seen_.size() - 1;
+    auto i = one.hash & mask;
+    while (seen_[i].node != 0) i = (i + 1) & mask;
+    seen_[i] = one;
+  };
+  if (2 * result_.nodes.size() > seen_.size())
+    for (const auto old : std::exchange(seen_, std::vector<slot>(2 * seen_.size())))
+      if (old.node != 0) put(old);
+  put(entry);
 }
 
 void genealogy_walk::reserve(std::size_t lots) {
@@ -90,7 +106,7 @@ std::size_t genealogy_walk::reach(lot_id lot, const std::string& material, std::
   node.plant = lot.plant;
   node.serial = lot.serial;
   visits_.push_back({depth, up, down, false, false, true, false});
-  seen_.emplace(hash_of_lot()(lot), number);
+  remember({hash_of_lot(lot), static_cast<std::uint32_t>(number + 1)});
   wanted_.push_back(std::move(lot));
   return number;
 }

@@ -14,7 +14,6 @@
 #include <set>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 #include <vector>
 
 #include "schemas/inventory/batch_kind.hpp"
@@ -121,9 +120,11 @@ class genealogy_walk {
     bool wanted = false;
     bool root = false;  // a root, or the same goods in the lot that they came from
   };
-  struct hash_of_lot {
-    std::size_t operator()(const lot_id& lot) const;
+  struct slot {
+    std::uint32_t hash = 0;
+    std::uint32_t node = 0;  // its position from 1; 0 if the slot is free
   };
+  void remember(slot entry);
   template <class Row>
   void follow_all(std::size_t from, decimal arrived, const std::vector<Row>& rows, bool upwards);
   void follow(std::size_t from, decimal arrived, const millrace::batch::LinkT& link, bool upwards,
@@ -141,7 +142,9 @@ class genealogy_walk {
   std::size_t lots_max_;
   timestamp at_;
   std::vector<lot_id> wanted_;
-  std::unordered_multimap<std::size_t, std::size_t> seen_;  // positions by hash_of_lot
+  // A hash table with linear probing, at most half full. With 100,000 lots, the chains of
+  // std::unordered_map no longer fit the cache and take a tenth of a recall's time.
+  std::vector<slot> seen_ = std::vector<slot>(16);
   std::vector<visit> visits_;
   std::set<std::string> edges_;  // only where a link can be met from both its ends
 };
