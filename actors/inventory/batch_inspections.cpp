@@ -3,7 +3,7 @@
 // inspection's id.
 #include <algorithm>
 
-#include "actors/inventory/batch_step.hpp"
+#include "actors/inventory/facts/facts.hpp"
 #include "actors/inventory/units.hpp"
 
 namespace millrace::actors::batches {
@@ -30,6 +30,15 @@ std::vector<lot::StockLineT> decided_stock(const lot::StateT& state, const lot::
     if (line.type == lot::StockType::quality_inspection || blocked) pool.push_back(line);
   }
   return pool;
+}
+
+/// The state with the stock of parked reversals last, so that a decision on a part of the
+/// inspection stock takes pieces that exist.
+lot::StateT with_unmade_stock_last(step& s) {
+  auto state = s.next;
+  for (const auto& unmade : unmade_stock(s))
+    for (auto& line : withdraw(state.stock, unmade)) state.stock.push_back(std::move(line));
+  return state;
 }
 
 /// Moves `quantity` of the pool to `to`; what is there already stays without a
@@ -87,18 +96,20 @@ std::optional<made> check_units(step& s, const lot::QuantityT& part, decimal qua
   return std::nullopt;
 }
 
-/// Removes the stock of one part from the pool. It is less than `quantity` if the pool runs out.
+/// Removes the stock of one part from the pool: at its location, then without one. It is less than
+/// `quantity` if the pool runs out.
 std::vector<lot::StockLineT> take_part(std::vector<lot::StockLineT>& pool,
                                        const std::string& location, decimal quantity) {
   std::vector<lot::StockLineT> out;
-  for (auto& line : pool) {
-    if (!is_reachable(line, location)) continue;
-    auto part = line;
-    part.quantity = std::min(line.quantity, quantity);
-    line.quantity -= part.quantity;
-    quantity -= part.quantity;
-    if (part.quantity.is_positive()) out.push_back(std::move(part));
-  }
+  for (const bool named : {!location.empty(), false})
+    for (auto& line : pool) {
+      if (named ? line.location != location : !is_reachable(line, location)) continue;
+      auto part = line;
+      part.quantity = std::min(line.quantity, quantity);
+      line.quantity -= part.quantity;
+      quantity -= part.quantity;
+      deposit(out, part);
+    }
   return out;
 }
 
@@ -106,7 +117,7 @@ std::vector<lot::StockLineT> take_part(std::vector<lot::StockLineT>& pool,
 /// freed, and their places.
 std::optional<made> plan_moves(step& s, const lot::LotT& inspected, const lot::DecideUsageT& c,
                                lot::UsageDecidedT& event, lot::HoldEntryT& kept) {
-  auto pool = decided_stock(s.next, inspected, c.decision);
+  auto pool = decided_stock(with_unmade_stock_last(s), inspected, c.decision);
   const auto outside = stock_of(s.next, lot::StockType::quality_inspection) - quantity_in(pool);
   auto parts = c.quantities;
   std::ranges::stable_partition(parts, [](const auto& one) { return !one.location.empty(); });

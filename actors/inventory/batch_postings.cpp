@@ -213,6 +213,13 @@ class erp_follower {
   void transferred(const lot::StockTransferredT& e) {
     const lines taken{stock_line_of(e.from_location, e.from_stock, e.quantity)};
     const lines put{stock_line_of(e.to_location, e.to_stock, e.quantity)};
+    if (corrects_location(s_)) {
+      // Postings from the new location have to wait for the corrected one.
+      auto booking = booking_of(s_, name(), {.taken = taken, .put = put, .names_units = true});
+      booking.closes_itself = true;
+      open(std::move(booking));
+      return;
+    }
     post(for_moves(posting_for(e, "document/" + e.document), taken, put), {taken, put}, number(),
          "transfer");
   }

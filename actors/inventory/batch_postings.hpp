@@ -20,4 +20,10 @@ void follow_in_erp(step& s, const lot::CommandUnion* command, const answer* resp
 [[nodiscard]] std::unique_ptr<millrace::hold::BlockedT> released_stock(const step& s,
                                                                        const lot::HoldEntryT& hold);
 
+/// Whether the command passes on the corrected location of an order's posting. The ERP books that
+/// posting at the new location, so nothing moves there.
+[[nodiscard]] inline bool corrects_location(const step& s) {
+  return s.ctx.from().from.starts_with("production_confirmation/");
+}
+
 }  // namespace millrace::actors::batches

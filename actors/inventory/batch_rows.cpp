@@ -170,7 +170,8 @@ void put_received(const lot::StateT& state, evolution& evo, const lot::ReceivedT
     // A consumption has overtaken the receipt, so the unit is not in stock.
     const bool used = known && known->unreceived && !known->order.empty();
     if (known) {
-      known->gone_before = known->gone;
+      const bool swapped = e.unknown_origin && known->gone.empty() && known->order.empty();
+      known->gone_before = swapped ? std::string(was_in_stock) : known->gone;
       known->unreceived = false;
       evo.put_row("serials", unit, *known);
     }

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "actors/inventory/batch_postings.hpp"
 #include "actors/inventory/facts/facts.hpp"
 #include "actors/inventory/held/held_stock.hpp"
 #include "actors/policy/plant_time.hpp"
@@ -146,6 +147,16 @@ made serials_refusal(lot::Refusal why) {
   return made::refuse(why, "The serial numbers do not fit the quantity or are in the lot already.");
 }
 
+/// Received goods may have been in a lot before, whose holds and recalls have to reach them.
+static void follow_origins(step& s, const lot::ReceiveT& c, decimal quantity,
+                           const customer_return& returned) {
+  link_returned_units(s, c.serials);
+  claim_return_elsewhere(s, c, quantity, returned);
+  claim_units_elsewhere(s, c.serials);
+  note_serials(s, c.serials, true);
+  hold_unnamed_returns(s);
+}
+
 made receive(step& s, const lot::ReceiveT& c) {
   auto no = take_receipt(s, c);
   return no ? std::move(*no) : s.done();
@@ -175,8 +186,10 @@ std::optional<made> take_receipt(step& s, lot::ReceiveT c) {
       return made::refuse(lot::Refusal::receipt_differs,
                           "Receipt " + c.receipt + " was " + was + ".");
     }
-  if (const auto wrong = check_serials(s, c.serials, *quantity, c.stock == lot::Into::returns))
-    return serials_refusal(*wrong);
+  const auto returned = judge_return(s, c, *quantity);
+  const auto wrong = check_serials(s, c.serials, *quantity, c.stock == lot::Into::returns);
+  const bool swapped = wrong == lot::Refusal::serial_exists && returned.may_be_swapped;
+  if (wrong && !swapped) return serials_refusal(*wrong);
 
   const auto where = placing_of(*known, c.stock, s.ctx.now());
   lot::ReceivedT event;
@@ -207,17 +220,13 @@ std::optional<made> take_receipt(step& s, lot::ReceiveT c) {
   if (!s.next.material.empty() && event.stock == lot::StockType::unrestricted &&
       in_force(s.ctx, feature::holds_follow_stock))
     event.arrived_at = c.occurred_at.given() ? timestamp(c.occurred_at) : s.ctx.now();
-  event.unknown_origin = is_return_of_unknown_origin(s, c, *quantity);
+  event.unknown_origin = returned.unknown_origin || swapped;
   const auto expires = event.expires;
   const auto arrived = stock_line_of(c.location, event.stock, *quantity);
   s.emit(std::move(event));
   if (c.stock == lot::Into::returns && c.serials.empty()) hold_found_stock(s, arrived);
   expect_early_uses(s);
-  link_returned_units(s, c.serials);
-  claim_return_elsewhere(s, c, *quantity);
-  claim_units_elsewhere(s, c.serials);
-  note_serials(s, c.serials, true);
-  hold_unnamed_returns(s);
+  follow_origins(s, c, *quantity, returned);
   date_arrival(s, *known, *quantity, expires, c.expires.given());
   heed_supplier(s, c, *quantity);
   return std::nullopt;
@@ -279,6 +288,15 @@ std::optional<made> take_receipt_back(step& s, const lot::ReverseReceiptT& c) {
   return std::nullopt;
 }
 
+/// A corrected location moves no goods, so it also applies to a held or unrecognised lot.
+static std::optional<obstacle> why_not_relocated(step& s, const use& wanted) {
+  auto state = s.next;
+  std::erase_if(state.holds, [](const auto& hold) { return !is_part(hold); });
+  if (state.more_holds) state.more_holds->whole = 0;
+  state.unrecognised.clear();
+  return why_not(s, state, wanted);
+}
+
 made transfer_stock(step& s, const lot::TransferStockT& c) {
   const auto quantity = in_lot_unit(s, c.quantity, c.unit);
   if (!quantity) return unit_refusal(s, c.unit);
@@ -298,12 +316,13 @@ made transfer_stock(step& s, const lot::TransferStockT& c) {
   }
   const bool stays_free =
       c.to_stock == lot::StockType::unrestricted && !held_at(s.next, c.to_location);
-  if (const auto why = why_not(s, {.what = purpose::transfer,
-                                   .quantity = *quantity,
-                                   .type = c.from_stock,
-                                   .location = c.from_location,
-                                   .stays_free = stays_free,
-                                   .unblocks = stays_free}))
+  const use wanted{.what = purpose::transfer,
+                   .quantity = *quantity,
+                   .type = c.from_stock,
+                   .location = c.from_location,
+                   .stays_free = stays_free,
+                   .unblocks = stays_free};
+  if (const auto why = corrects_location(s) ? why_not_relocated(s, wanted) : why_not(s, wanted))
     return refusal(*why);
 
   lot::StockTransferredT event;

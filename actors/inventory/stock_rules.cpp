@@ -220,13 +220,15 @@ finding enough_to_grant(const question& q) {
 
 /// A parked consumption has taken its stock, although the lot still lists it. Handing that stock
 /// out again would hand out a unit that is gone, or the pieces that a hold on a quantity keeps.
+/// So would handing out the stock of a production whose reversal is parked.
 finding not_used_already(const question& q) {
   const auto& [s, state, wanted] = q;
   // An authority may dispose of any stock, unless that takes it away from another hold.
   const bool is_disposal = !s.authorising_holds.empty() &&
                            (!wanted.to_other_lot || wanted.from_own_hold == wanted.quantity);
-  if (is_disposal || (wanted.serials.empty() && !any_hold(state)) || !has_unposted_use(s))
-    return std::nullopt;
+  if (is_disposal || (wanted.serials.empty() && !any_hold(state))) return std::nullopt;
+  const auto unmade = quantity_in(unmade_stock(s));
+  if (unmade.is_zero() && !has_unposted_use(s)) return std::nullopt;
   const auto unheld = unheld_stock_of(state);
   if (wanted.serials.empty() && !unheld.unplaced.is_positive()) return std::nullopt;
   const serial_set named(wanted.serials.begin(), wanted.serials.end());
@@ -236,12 +238,12 @@ finding not_used_already(const question& q) {
         return obstacle{Refusal::serials_mismatch,
                         "Order " + report.order + " has reported " + unit + " as used."};
   }
-  const auto used = unposted_use(s);
+  const auto used = unposted_use(s) + unmade;
   const auto others = wanted.what == purpose::ship ? decimal() : allocated_total(state);
   const auto quantity = wanted.partial ? std::min(wanted.quantity, state.allocatable)
                                        : wanted.quantity - wanted.from_own_hold;
   if (!named.empty() || unheld.movable - others - used >= quantity) return std::nullopt;
-  return held_because("Parked consumptions have used " + text_of(used, state) +
+  return held_because("Parked reports have used or reversed " + text_of(used, state) +
                       ", so what is left may be held. " + open_holds(state).detail);
 }
 

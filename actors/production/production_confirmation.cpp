@@ -11,6 +11,7 @@
 #include "actors/policy/dual_run.hpp"
 #include "actors/policy/plant_time.hpp"
 #include "cluster/feature_level.hpp"
+#include "schemas/inventory/batch_kind.hpp"
 #include "schemas/production/order_kind.hpp"
 
 namespace millrace::actors {
@@ -348,6 +349,24 @@ void move_places(po::MovementT& movement, const std::string& location) {
   }
 }
 
+/// Has the lot book the movement at the corrected location too. Call before `move_places`.
+void relocate_stock(made& d, const pc::PostingT& posting, const pc::CorrectT& c) {
+  if (!posting.mirrored_for.empty()) return;
+  const bool issues =
+      posting.kind == ReportKind::consumption || posting.kind == ReportKind::reverse_production;
+  for (const auto& place : posting.movement->places) {
+    if (place.location == c.location) continue;
+    millrace::batch::TransferStockT move;
+    move.quantity = place.quantity;
+    move.unit = posting.movement->unit;
+    move.from_location = issues ? c.location : place.location;
+    move.to_location = issues ? place.location : c.location;
+    move.from_stock = move.to_stock = place.type;
+    move.reason = c.reason;
+    d.tell<millrace::batch::schema>(posting.movement->batch, move, Lane::confirmation);
+  }
+}
+
 made correct(const pc::StateT& state, const pc::CorrectT& c, context& ctx) {
   if (auto fault = posting_date_fault(c.posting_date))
     return made::refuse_with("request.invalid", *std::move(fault));
@@ -369,7 +388,10 @@ made correct(const pc::StateT& state, const pc::CorrectT& c, context& ctx) {
   };
   if (posting.confirmation) put(*posting.confirmation);
   if (posting.movement) put(*posting.movement);
-  if (posting.movement && !c.location.empty()) move_places(*posting.movement, c.location);
+  if (posting.movement && !c.location.empty()) {
+    relocate_stock(d, posting, c);
+    move_places(*posting.movement, c.location);
+  }
   pc::PostingCorrectedT event;
   event.number = t->number;
   event.posting = std::make_unique<pc::PostingT>(posting);

@@ -278,6 +278,36 @@ class OneNode(Postings):
         self.site.send("erp", "production-confirmations/O2/cancel", {"kind": "production", "report": "G", "reason": "test"})
         self.assert_equal_stock("F", "G")
 
+    def correct_location(self, kind, report, location):
+        becomes(lambda: len(self.site.dead()), 1)
+        self.site.pause()
+        self.site.send("erp", "production-confirmations/O/correct", {"kind": kind, "report": report, "location": location, "reason": "t"})
+
+    def places_of(self, lot):
+        return {place: quantity for (_, _, place, _), quantity in self.site.lines_of(lot).items()}
+
+    def test_a_corrected_location_moves_the_output_before_its_next_posting(self):
+        self.refuse("NOWHERE")
+        self.site.produce("F", 10, location="NOWHERE")
+        self.correct_location("production", "F", "LINE")
+        becomes(lambda: self.places_of("F"), {"LINE": 10})
+        self.site.accept("F")
+        becomes(lambda: [one["state"] for one in self.site.open("F")], ["waiting", "expected", "blocked"])
+        self.assert_equal_stock("F")
+
+    def test_a_corrected_location_moves_an_issue_also_in_a_held_lot(self):
+        for place in ("DOCK", "STORE"):
+            self.site.receive_by_wms("L", 10, location=place)
+        self.site.drain("L")
+        self.refuse("WRONG")
+        self.site.consume("WRONG", "L", 4, location="DOCK")
+        becomes(lambda: len(self.site.dead()), 1)
+        self.site.hold("L")
+        self.correct_location("consumption", "WRONG", "STORE")
+        self.refuse("nothing")
+        becomes(lambda: self.places_of("L"), {"DOCK": 10, "STORE": 6})
+        self.assert_equal_stock("L")
+
     def test_a_hold_that_overtakes_a_receipt_is_sent_again_before_it_is_enforced(self):
         self.refuse("STUCK")
         self.site.receive_by_wms("L", 10, document="STUCK")

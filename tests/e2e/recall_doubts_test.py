@@ -62,6 +62,24 @@ class BackflushedLots(Recalls):
         self.transfer("STORE", "LINE")
         self.gaps()
 
+    def test_a_lot_with_over_9000_changes_may_have_been_anywhere(self):
+        def changes():
+            return self.cluster.get(f"/v1/plants/{self.plant}/batches/L")["sequence"]
+
+        def renumber(times):
+            lines = [{"address": f"{self.plant}/batch/L", "command": "set-reference", "body": {"erp_id": "E"}}] * times
+            got = self.cluster.request("POST", f"/v1/plants/{self.plant}/commands", lines, "erp", {"Prefer": "return=minimal"})
+            self.assertEqual(got.status, 200, got.body)
+
+        self.order(10, flushed("C", location="LINE"))
+        self.assemble()
+        while missing := 9000 - changes():
+            renumber(min(missing, 200))
+        self.gaps()
+        renumber(1)
+        self.assertEqual(changes(), 9001)
+        self.gaps(self.DOUBT.format(" at LINE"))
+
     def test_a_held_lot_is_no_gap(self):
         self.transfer("STORE", "LINE")
         self.shop.hold("L")
@@ -184,6 +202,19 @@ class WrongNumbers(Recalls):
         self.has_gap(self.UNKNOWN.format(f"{other.plant}/MOVED"), "supplier_lot=Y")
         self.gaps()
 
+    def test_the_product_of_such_a_lot_is_named_and_can_join_the_hold(self):
+        other = self.other_plant("C", "P")
+        self.shop.receive("EARLY", 10, supplier_lot="Z")
+        other.create(5)
+        other.send("erp", "orders/O/release")
+        becomes(lambda: other.state("orders/O")["life"], "released")
+        other.consume("R", "EARLY", 5, status=202)
+        other.produce("F", 5)
+        self.shop.hold("EARLY")
+        self.has_gap(f"no hold reaches what was made from it: {other.plant}/F", "supplier_lot=Z")
+        other.hold("F")
+        self.assertEqual(other.state("batches/F")["allocatable"], "0")
+
     def test_a_return_into_a_lot_that_never_shipped_is_a_gap_until_its_departure_is_reported(self):
         self.depart("L", 100)
         becomes(lambda: self.shop.state("batches/L")["shipped"], "100")
@@ -233,6 +264,14 @@ class WrongNumbers(Recalls):
         self.gaps("a count found 1 EA of lot @U missing", query="batch=U&serial=A3")
         self.explain("U", material="UNIT")
         self.gaps(query="batch=U&serial=A3")
+
+    def test_the_return_of_a_swapped_unit_is_recorded_and_doubts_the_booked_one(self):
+        self.units("C1", "C2", "C3")
+        self.depart("U", 1, serials=["C1"])
+        becomes(lambda: self.shop.state("batches/U")["shipped"], "1")
+        self.shop.receive("U", 1, "UNIT", receipt="G", stock="returns", serials=["C3"])
+        self.gaps(self.RETURNED.format("U", "UNIT", 1), query="batch=U&serial=C1")
+        self.gaps(query="batch=U")
 
     def test_a_unit_that_leaves_twice_was_swapped(self):
         self.units("B1", "B2", "B3")

@@ -44,7 +44,7 @@ departed_lines stock_that_left(const lot::StateT& state, const std::string& loca
 bool takes_held_stock(step& s, const departed_lines& taken) {
   const auto& state = s.next;
   const auto unheld = unheld_stock_of(state);
-  const auto used = unheld.unplaced.is_positive() ? unposted_use(s) : decimal();
+  const auto used = unheld.unplaced.is_positive() ? unposted_use(s) + quantity_in(unmade_stock(s)) : decimal();
   decimal unrestricted;
   for (const auto& line : taken) {
     if (line.quantity > quantity_at(unheld.lines, line.location, line.type)) return true;
@@ -91,11 +91,6 @@ lot::ShippedT issue_of(step& s, const lot::DepartT& c, decimal quantity) {
   event.occurred_at = c.occurred_at;
   event.accounted = true;
   return event;
-}
-
-bool is_in_stock(step& s, const std::string& unit) {
-  const auto row = s.ctx.row<lot::SerialRowT>("serials", unit);
-  return row && row->order.empty() && row->gone.empty();
 }
 
 /// The units of a recorded departure that a later report has put into stock: a receipt, or an

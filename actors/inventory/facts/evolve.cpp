@@ -135,16 +135,23 @@ void put_partial_return(evolution& evo, const lot::ConsumptionReversedT& e) {
   evo.put_row("movements", key_of(part.what, e.order, e.report, e.part), part);
 }
 
+/// The unit is where it was before the receipt that is reversed.
+static void put_unreceived(evolution& evo, const std::string& unit) {
+  auto row = evo.row<lot::SerialRowT>("serials", unit).value_or(lot::SerialRowT());
+  if (row.gone_before != was_in_stock)
+    return put_serials(evo, {unit}, {},
+                       row.gone_before.empty() ? "receipt reversed" : row.gone_before);
+  row.place.reset();
+  evo.put_row("serials", unit, row);
+}
+
 void put_fact_rows(const lot::EventUnion& event, evolution& evo) {
   put_judgements(event, evo);
   if (const auto* e = event.AsStockAdjusted())
     put_serials(evo, e->serials, {}, e->quantity.is_negative() ? "702" : "");
   if (const auto* e = event.AsReceiptReversed()) {
     mark_reversed(evo, key_of("receipt", e->receipt));
-    for (const auto& unit : e->serials) {
-      const auto row = evo.row<lot::SerialRowT>("serials", unit).value_or(lot::SerialRowT());
-      put_serials(evo, {unit}, {}, row.gone_before.empty() ? "receipt reversed" : row.gone_before);
-    }
+    for (const auto& unit : e->serials) put_unreceived(evo, unit);
   }
   if (const auto* e = event.AsShipmentReversed()) put_shipment_reversed(evo, *e);
   if (const auto* e = event.AsUseNoted()) put_use_noted(evo, *e);

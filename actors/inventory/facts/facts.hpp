@@ -35,11 +35,22 @@ void release_found_stock(step& s, const std::string& hold, const std::string& re
 [[nodiscard]] made made_from_answered(step& s, const answer& a);
 [[nodiscard]] made reverse_made_from(step& s, const lot::ReverseMadeFromT& c);
 // ---- returns ----
-/// Whether the receipt is a customer return that the lot cannot have shipped: it creates the lot,
-/// exceeds the shipments or names an unknown unit. Call before its event.
-[[nodiscard]] bool is_return_of_unknown_origin(step& s, const lot::ReceiveT& c, decimal quantity);
+/// What the lot's own shipments say about a receipt. All is false unless it is a customer return.
+struct customer_return {
+  bool exceeds_shipments = false;  // judged unless it names only units that are not in stock
+  /// The lot cannot have shipped it: it creates the lot, exceeds the shipments or names an unknown
+  /// unit.
+  bool unknown_origin = false;
+  /// It names units that the lot lists as in stock, and they may have left under other numbers.
+  bool may_be_swapped = false;
+};
+/// `gone_before` of a unit that the lot listed as in stock when a customer returned it.
+inline constexpr std::string_view was_in_stock = "in stock";
+/// Call before the receipt's event.
+[[nodiscard]] customer_return judge_return(step& s, const lot::ReceiveT& c, decimal quantity);
 /// Asks the lot with this id in each other plant whether it shipped the goods.
-void claim_return_elsewhere(step& s, const lot::ReceiveT& c, decimal quantity);
+void claim_return_elsewhere(step& s, const lot::ReceiveT& c, decimal quantity,
+                            const customer_return& judged);
 /// Asks the material in each other plant whether the received units have left one of its lots.
 void claim_units_elsewhere(step& s, const std::vector<std::string>& units);
 [[nodiscard]] made claim_return(step& s, const lot::ClaimReturnT& c);
@@ -55,6 +66,8 @@ void link_stray_units(step& s, const std::vector<std::string>& units, const std:
 void hold_scrapped_units(step& s, const std::vector<std::string>& units);
 /// The other lot that the material knows the unit in; empty if there is none.
 [[nodiscard]] std::string other_lot_of(step& s, const std::string& unit);
+/// Whether this lot has the unit's row, and lists it as neither used nor gone.
+[[nodiscard]] bool is_in_stock(step& s, const std::string& unit);
 /// The unit's row in that other lot, else in this one.
 [[nodiscard]] std::optional<lot::SerialRowT> last_row_of(step& s, const std::string& unit);
 // ---- unposted_use ----
@@ -68,9 +81,11 @@ void note_use(step& s, const std::string& order, const std::string& report, time
 [[nodiscard]] bool has_unposted_use(step& s);
 /// The quantity of those consumptions, which the lot's stock still includes.
 [[nodiscard]] decimal unposted_use(step& s);
+/// The stock of productions whose reversal is parked. The lot lists it, but it was never made.
+[[nodiscard]] std::vector<lot::StockLineT> unmade_stock(step& s);
 using stock_choice = std::function<std::optional<std::vector<lot::StockLineT>>(const lot::StateT&)>;
-/// What `choose` takes from the stock that no parked consumption has used at its location, else
-/// from all stock. `location` is the one that the request names.
+/// What `choose` takes from the stock that no parked report has used or reversed at its location,
+/// else from all stock. `location` is the one that the request names.
 [[nodiscard]] std::optional<std::vector<lot::StockLineT>> choose_unused(step& s,
                                                                         const lot::StateT& state,
                                                                         std::string_view location,

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "actors/inventory/facts/facts.hpp"
+#include "actors/inventory/unit_places.hpp"
 #include "actors/policy/rules.hpp"
 #include "cluster/lookups.hpp"
 
@@ -24,34 +25,44 @@ std::vector<std::string> other_plants(step& s) {
   return all;
 }
 
-/// Whether customers have returned more than the lot has shipped. Earlier returns may have left
+/// Whether a further return makes more than the lot has shipped. Earlier returns may have left
 /// the returns stock, so their receipts count. A history too long to read here counts as more.
-bool exceeds_shipments(step& s, const lot::ReceiveT& c, decimal quantity) {
+bool exceeds_shipments(step& s, decimal quantity) {
   constexpr std::size_t rows_max = 5'000;
   const auto receipts = s.ctx.rows<lot::MovementRowT>("movements", "receipt\x1f", {}, rows_max);
-  auto returned = quantity;
+  decimal returned;
   for (const auto& [key, row] : receipts)
-    if (!row.reversed && key != key_of("receipt", c.receipt) && !row.lines.empty() &&
+    if (!row.reversed && !row.lines.empty() &&
         row.lines.front().type == lot::StockType::returns)
       returned += row.quantity;
   return receipts.size() == rows_max ||
-         s.next.shipped < std::max(returned, stock_of(s.next, lot::StockType::returns));
+         s.next.shipped < quantity + std::max(returned, stock_of(s.next, lot::StockType::returns));
 }
 
 std::string return_report(const step& s) { return "return/" + std::to_string(s.next.movements); }
 
 }  // namespace
 
-bool is_return_of_unknown_origin(step& s, const lot::ReceiveT& c, decimal quantity) {
-  if (c.stock != lot::Into::returns || !c.supplier_lot.empty() ||
-      !in_force(s.ctx, feature::mass_balance))
-    return false;
-  if (s.next.material.empty()) return true;
-  if (c.serials.empty()) return exceeds_shipments(s, c, quantity);
-  return std::ranges::any_of(c.serials, [&](const auto& unit) { return !last_row_of(s, unit); });
+customer_return judge_return(step& s, const lot::ReceiveT& c, decimal quantity) {
+  customer_return out;
+  if (c.stock != lot::Into::returns || !in_force(s.ctx, feature::mass_balance)) return out;
+  const auto any_unit = [&](const auto& test) { return std::ranges::any_of(c.serials, test); };
+  const bool listed = any_unit([&](const std::string& unit) { return is_in_stock(s, unit); });
+  const auto is_unknown = [&](const std::string& unit) { return !last_row_of(s, unit); };
+  const auto has_returned = [&](const std::string& unit) {
+    return place_of(s, {&unit, 1}).type == lot::StockType::returns;
+  };
+  out.exceeds_shipments = (c.serials.empty() || listed) && exceeds_shipments(s, quantity);
+  out.may_be_swapped =
+      listed && s.next.places_units && !out.exceeds_shipments && !any_unit(has_returned);
+  out.unknown_origin = c.supplier_lot.empty() &&
+                       (s.next.material.empty() ||
+                        (c.serials.empty() ? out.exceeds_shipments : any_unit(is_unknown)));
+  return out;
 }
 
-void claim_return_elsewhere(step& s, const lot::ReceiveT& c, decimal quantity) {
+void claim_return_elsewhere(step& s, const lot::ReceiveT& c, decimal quantity,
+                            const customer_return& judged) {
   if (c.stock != lot::Into::returns || !in_force(s.ctx, feature::holds_follow_stock)) return;
   const auto sites = other_plants(s);
   if (sites.empty()) return;
@@ -59,7 +70,7 @@ void claim_return_elsewhere(step& s, const lot::ReceiveT& c, decimal quantity) {
   if (!c.serials.empty() && std::ranges::all_of(c.serials, is_own)) return;
   // Plants can use one number for different lots. So the return is this lot's own if its shipments
   // explain it, unless the plants have exchanged its stock.
-  const bool unexplained = !c.serials.empty() || exceeds_shipments(s, c, quantity);
+  const bool unexplained = !c.serials.empty() || judged.exceeds_shipments;
   const auto may_have_shipped = [&](const std::string& site) {
     return unexplained || s.next.transferred_from.starts_with(site + '/') ||
            !s.ctx.scan_rows("link_numbers", key_of("down", end_name(site, s.ctx.id())), {}, 1)

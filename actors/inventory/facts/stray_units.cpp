@@ -65,9 +65,13 @@ void hold_scrapped_units(step& s, const serials& units) {
   units_come_back(s, named);
 }
 
+bool is_in_stock(step& s, const std::string& unit) {
+  const auto row = s.ctx.row<lot::SerialRowT>("serials", unit);
+  return row && row->order.empty() && row->gone.empty();
+}
+
 std::string other_lot_of(step& s, const std::string& unit) {
-  const auto own = s.ctx.row<lot::SerialRowT>("serials", unit);
-  if (own && own->order.empty() && own->gone.empty()) return {};
+  if (is_in_stock(s, unit)) return {};
   const auto owner = s.ctx.look_up_row<material::schema, millrace::material::SerialRowT>(
       s.next.material, "serials", unit);
   return owner && owner->batch != s.ctx.id() ? owner->batch : std::string();

@@ -1,6 +1,7 @@
 // Consumptions that have not posted when the lot first hears of them. The lot still lists their
 // stock, and may post them or link their outputs long afterwards. It therefore notes when the stock
-// was used, and how much of it the reports that wait at an order have taken.
+// was used, and how much of it the reports that wait at an order have taken. Likewise,
+// the lot lists the stock of a production until its parked reversal posts.
 #include <algorithm>
 
 #include "actors/inventory/facts/facts.hpp"
@@ -56,13 +57,26 @@ decimal unposted_use(step& s) {
   return sum;
 }
 
+std::vector<lot::StockLineT> unmade_stock(step& s) {
+  std::vector<lot::StockLineT> out;
+  if (s.ctx.parked_count<lot::schema, lot::ReverseProduceT>() == 0) return out;
+  for (const auto& [exception, code, back] : s.ctx.parked<lot::schema, lot::ReverseProduceT>()) {
+    const auto row =
+        s.ctx.row<lot::MovementRowT>("movements", key_of("produce", back.order, back.report));
+    if (!row || row->reversed) continue;
+    for (const auto& line : row->lines) deposit(out, line);
+  }
+  return out;
+}
+
 std::optional<std::vector<lot::StockLineT>> choose_unused(step& s, const lot::StateT& state,
                                                           std::string_view location,
                                                           const stock_choice& choose) {
-  if (!location.empty() || state.stock.size() < 2 ||
-      s.ctx.parked_count<lot::schema, lot::ConsumeT>() == 0)
-    return choose(state);
+  if (!location.empty() || state.stock.size() < 2) return choose(state);
+  const auto unmade = unmade_stock(s);
+  if (unmade.empty() && s.ctx.parked_count<lot::schema, lot::ConsumeT>() == 0) return choose(state);
   auto unused = state;
+  for (const auto& line : unmade) withdraw(unused.stock, line);
   for (const auto& [exception, code, report] : s.ctx.parked<lot::schema, lot::ConsumeT>())
     if (const auto used = in_lot_unit(s, report.quantity, report.unit);
         used && !report.location.empty())

@@ -685,3 +685,28 @@ BOOST_FIXTURE_TEST_CASE(a_unit_belongs_to_its_lot_again_after_a_reversed_split, 
   hold("A", "H");
   BOOST_TEST(ship("C", 1, "'serials':['S1']") == "batch.held");
 }
+
+BOOST_FIXTURE_TEST_CASE(a_decided_location_comes_before_stock_without_one, testing::lot_floor) {
+  receive("L", 5, "'stock':'quality_inspection'");
+  receive("L", 5, "'stock':'quality_inspection','location':'DOCK'");
+  inspect("L", "accept", "'quantities':[{'stock':'blocked','location':'DOCK'," + amount(2) + "}]");
+  BOOST_TEST(stock("L") == "=5 DOCK:blocked=2 DOCK=3");
+}
+
+BOOST_FIXTURE_TEST_CASE(untested_stock_changes_plant_under_a_hold, testing::lot_floor) {
+  const auto transfer = [&](const std::string& more) {
+    return outcome_of("batches/L/transfer-plant", System::wms,
+                      "'posting':'T','plant':'lyon'," + amount(10, more));
+  };
+  receive("L", 10, "'stock':'quality_inspection'");
+  BOOST_TEST(transfer({}) == "batch.short_stock");
+  hold("L", "H", "'type':'logistics'");
+  inspect("L", "conditional", "'concession':{'concession':'C','reason':'r'}");
+  BOOST_TEST(transfer("'hold':'H'") == "ok");
+  here = "lyon";
+  BOOST_TEST(held("L") == "=10");
+  here = "hamburg";
+  ok("batches/L/release-hold", System::wms, "'hold':'H','reason':'r'");
+  here = "lyon";
+  BOOST_TEST(free("L") == "10");
+}

@@ -89,6 +89,35 @@ BOOST_FIXTURE_TEST_CASE(a_held_unit_that_is_counted_into_another_lot_stays_held,
   BOOST_TEST(ship("K", 1, "'serials':['9']") == "ok");
 }
 
+BOOST_FIXTURE_TEST_CASE(a_unit_that_left_under_another_number_can_return_once, unit_floor) {
+  const auto comes_back = [&](const std::string& receipt) {
+    return outcome_of("batches/L/receive", System::wms,
+                      "'material':'M','stock':'returns','serials':['3'],'receipt':'" + receipt +
+                          "'," + amount(1));
+  };
+  BOOST_TEST(depart(2, "'serials':['1','2']") == "ok");
+  BOOST_TEST(comes_back("WRONG") == "ok");
+  BOOST_TEST(stock("L") == ":returns=1 B=2");
+  BOOST_TEST(ship("L", 1, "'serials':['3']") == "batch.not_released");
+  BOOST_TEST(comes_back("AGAIN") == "batch.serial_exists");
+  ok("batches/L/reverse-receipt", System::wms, "'receipt':'WRONG','serials':['3'],'reason':'r'");
+  BOOST_TEST(ship("L", 1, "'serials':['3']") == "ok");
+}
+
+BOOST_FIXTURE_TEST_CASE(a_hold_on_the_booked_unit_keeps_stock_after_such_a_return, unit_floor) {
+  BOOST_TEST(depart(1, "'serials':['1']") == "ok");
+  hold("L", "H", "'serials':['1']");
+  BOOST_TEST(free("L") == "3");
+  receive("L", 1, "'stock':'returns','serials':['3']");
+  BOOST_TEST(free("L") == "2");
+  // The count that puts the lot's list of units right.
+  BOOST_TEST(count("L", 1, "1") == "ok");
+  ok("batches/L/adjust-stock", System::erp, "'reason':'count','document':'D'," + amount(-1));
+  BOOST_TEST(ship("L", 1, "'serials':['1']") == "batch.held");
+  release("L", "H");
+  BOOST_TEST(ship("L", 1, "'serials':['1']") == "ok");
+}
+
 BOOST_FIXTURE_TEST_CASE(a_unit_that_left_without_its_number_can_return, unit_floor) {
   const auto comes_back = [&](const std::string& unit) {
     return outcome_of("batches/L/receive", System::wms,
