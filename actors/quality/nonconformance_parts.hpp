@@ -45,6 +45,13 @@ using step = draft<nc::schema, apply>;
 [[nodiscard]] decimal kept_under(step& s, const std::string& batch, const std::string& hold);
 /// False for a unit that the lot knows as consumed, shipped or disposed of.
 [[nodiscard]] bool is_in_stock(step& s, const std::string& batch, const std::string& serial);
+/// Where those of the units that are in stock were last reported.
+struct located_units {
+  std::vector<millrace::batch::StockLineT> places;
+  decimal unknown;  // how many have no place
+};
+[[nodiscard]] located_units locate_units(step& s, const std::string& batch,
+                                         const std::vector<std::string>& units);
 /// The quantity of the lot's oldest parked fact, if that is a consumption. The lot still counts it.
 [[nodiscard]] decimal parked_use(step& s, const std::string& batch);
 /// How much blocked or returned stock is the affected part's own and is not disposed of. The rest

@@ -51,17 +51,15 @@ decimal held_part(step& s, const std::string& batch, const lot::HoldEntryT& entr
 
 /// How many of the units are blocked or returned. A unit whose last reported stock type has no
 /// stock left has moved without its serial number, so it counts like a quantity.
-decimal locked_units(step& s, const std::string& batch, const std::vector<std::string>& units) {
-  const auto& known = *lot_of(s, batch);
-  std::int64_t locked = 0, unknown = 0;
-  for (const auto& unit : units) {
-    const auto row = s.ctx.look_up_row<lot::schema, lot::SerialRowT>(batch, "serials", unit);
-    if (!row || !row->place || stock_of(known, row->place->type).is_zero())
-      ++unknown;
-    else if (is_locked(row->place->type))
-      ++locked;
+decimal locked_count(const lot::StateT& known, located_units units) {
+  decimal locked;
+  for (const auto& place : units.places) {
+    if (stock_of(known, place.type).is_zero())
+      units.unknown += place.quantity;
+    else if (is_locked(place.type))
+      locked += place.quantity;
   }
-  return decimal::from_units(locked) + locked_share(known.stock, decimal::from_units(unknown));
+  return locked + locked_share(known.stock, units.unknown);
 }
 
 }  // namespace
@@ -112,6 +110,21 @@ bool is_in_stock(step& s, const std::string& batch, const std::string& serial) {
   return !row || (row->order.empty() && row->gone.empty());
 }
 
+located_units locate_units(step& s, const std::string& batch,
+                           const std::vector<std::string>& units) {
+  constexpr auto piece = decimal::from_units(1);
+  located_units out;
+  for (const auto& unit : units) {
+    const auto row = s.ctx.look_up_row<lot::schema, lot::SerialRowT>(batch, "serials", unit);
+    if (row && !(row->order.empty() && row->gone.empty())) continue;
+    if (!row || !row->place)
+      out.unknown += piece;
+    else
+      deposit(out.places, stock_line_of(row->place->location, row->place->type, piece));
+  }
+  return out;
+}
+
 decimal parked_use(step& s, const std::string& batch) {
   const auto fact = oldest_parked<lot::schema>(s.ctx, batch);
   if (!fact ||
@@ -158,7 +171,7 @@ decimal own_locked_stock(step& s, const std::string& batch) {
     own += locked_in(there);
   }
   if (!entry->serials.empty())
-    return std::max(own, locked_units(s, batch, entry->serials)) - disposed;
+    return std::max(own, locked_count(known, locate_units(s, batch, entry->serials))) - disposed;
   std::erase_if(lines, [&](const auto& line) { return !is_reachable(line, location); });
   return own + locked_share(lines, kept_by(*entry) - placed) - disposed;
 }

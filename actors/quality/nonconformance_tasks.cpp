@@ -75,15 +75,9 @@ void end_at_once(step& s, const nc::TaskT& task, const std::string& failure = {}
 }
 
 /// The blocked or returned place of the affected units that follow the first `moved` of them.
-std::optional<lot::StockLineT> next_units(step& s, const std::string& batch, decimal moved) {
-  std::vector<lot::StockLineT> places;
-  for (const auto& unit : find_affected(s.next, batch)->serials) {
-    const auto row = s.ctx.look_up_row<lot::schema, lot::SerialRowT>(batch, "serials", unit);
-    if (row && row->order.empty() && row->gone.empty() && row->place && is_locked(row->place->type))
-      deposit(places,
-              stock_line_of(row->place->location, row->place->type, decimal::from_units(1)));
-  }
-  for (auto& place : places) {
+std::optional<lot::StockLineT> next_locked_place(step& s, const std::string& batch, decimal moved) {
+  for (auto& place : locate_units(s, batch, find_affected(s.next, batch)->serials).places) {
+    if (!is_locked(place.type)) continue;
     place.quantity -= moved;
     if (place.quantity.is_positive()) return place;
     moved = -place.quantity;
@@ -100,7 +94,7 @@ std::optional<lot::StockLineT> next_to_free(step& s, const nc::TaskT& task, deci
   wanted -= moved;
   if (!wanted.is_positive()) return std::nullopt;
   const auto lines = stock_not_set_aside(s, task.batch);
-  if (auto units = next_units(s, task.batch, moved)) {
+  if (auto units = next_locked_place(s, task.batch, moved)) {
     units->quantity = std::min<decimal>(
         {units->quantity, wanted, quantity_at(lines, units->location, units->type)});
     if (units->quantity.is_positive()) return units;

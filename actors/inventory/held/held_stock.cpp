@@ -111,16 +111,6 @@ bool uncovers_a_quantity(const lot::StateT& left, const stock_lines& leaving) {
   return unnamed_part(left, unheld.unplaced) > quantity_in(unheld.lines);
 }
 
-/// A nonconformance asks for blocked stock whatever the lot calls it. This removes from `state` the
-/// blocked stock and returns that are not taken to be part of its `unplaced` quantity.
-void leave_other_locked_stock(lot::StateT& state, std::string_view location, decimal unplaced) {
-  auto lines = unheld_stock_of(state).lines;
-  std::erase_if(lines, [&](const auto& line) { return !is_reachable(line, location); });
-  const auto others = locked_in(lines) - locked_share(lines, unplaced);
-  std::erase_if(lines, [](const auto& line) { return !is_locked(line.type); });
-  static_cast<void>(add(state, take_last(lines, others), -1));
-}
-
 taking take_under(step& s, use wanted, const lot::HoldEntryT& hold, bool stays) {
   taking out{{}, {}, {wanted.serials.begin(), wanted.serials.end()}};
   if (auto why = name_units(s, hold, wanted.quantity, out.serials)) return {std::move(why)};
@@ -152,9 +142,11 @@ taking take_under(step& s, use wanted, const lot::HoldEntryT& hold, bool stays) 
   if (leaves && uncovers_a_quantity(state, out.lines))
     return {obstacle{lot::Refusal::held, "A hold on a quantity also keeps this stock."}};
   const auto rest = wanted.quantity - wanted.from_own_hold;
+  // A nonconformance asks for blocked stock whatever the lot calls it, but means only its own.
   if (is_part(hold) && out.serials.empty() && hold.location.empty() && rest.is_positive() &&
       s.ctx.from().from.starts_with("nonconformance/"))
-    leave_other_locked_stock(state, wanted.location, std::max(unplaced, rest));
+    static_cast<void>(
+        add(state, unrelated_locked_stock(state, wanted.location, std::max(unplaced, rest)), -1));
   auto why = why_not(s, state, wanted);
   const bool any_type =
       why && why->why == lot::Refusal::short_stock && wanted.what == purpose::move;

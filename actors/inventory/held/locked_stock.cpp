@@ -35,4 +35,13 @@ decimal locked_share(const std::vector<lot::StockLineT>& lines, decimal quantity
   return std::clamp(quantity - (quantity_in(lines) - locked), decimal(), locked);
 }
 
+std::vector<lot::StockLineT> unrelated_locked_stock(const lot::StateT& state,
+                                                    std::string_view location, decimal quantity) {
+  auto lines = unheld_stock_of(state).lines;
+  std::erase_if(lines, [&](const auto& line) { return !is_reachable(line, location); });
+  const auto unrelated = locked_in(lines) - locked_share(lines, quantity);
+  std::erase_if(lines, [](const auto& line) { return !is_locked(line.type); });
+  return take_last(lines, unrelated);
+}
+
 }  // namespace millrace::actors

@@ -17,5 +17,10 @@ namespace millrace::actors {
 /// How much of a held `quantity` a disposition finds in the blocked and returned `lines`: all if it
 /// is exactly that stock, else only what the other lines cannot cover.
 [[nodiscard]] decimal locked_share(const std::vector<lot::StockLineT>& lines, decimal quantity);
+/// The blocked stock and returns at `location` (empty = any) that are not the `locked_share` of a
+/// held `quantity`, and that no hold is known to keep.
+[[nodiscard]] std::vector<lot::StockLineT> unrelated_locked_stock(const lot::StateT& state,
+                                                                  std::string_view location,
+                                                                  decimal quantity);
 
 }  // namespace millrace::actors
