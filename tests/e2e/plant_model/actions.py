@@ -88,6 +88,8 @@ def follow(lot, taken, quantity, choose, pieces):
     """`quantity` of the pieces, from the lines of the pick list if they are there. `choose(pieces, count)` selects within a line."""
     found = [(count, [piece for piece in pieces if piece.line == line]) for line, count in taken.items()]
     if sum(taken.values()) == quantity and all(len(there) >= count for count, there in found):
-        return [piece for count, there in found for piece in choose(there, count)]
+        # Choosing in one line can shift a hold on a quantity to or from the pieces chosen in another, so all are chosen once more.
+        pieces = [piece for count, there in found for piece in choose(there, count)]
+        return choose(pieces, quantity) if pieces else pieces
     lot.misplaced |= len(lot.lines_seen) > 1
     return choose(pieces, quantity)

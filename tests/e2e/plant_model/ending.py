@@ -25,6 +25,13 @@ async def recall(h, c):
         raise Failed(*failures)
 
 
+async def decide_on_good_lots(h):
+    """An open inspection stops its whole lot, because a rejection would hold all of it. Released stock must ship after the decision."""
+    doubted = h.suspicion.doubted()
+    for one in [one for one in h.records["inspections"] if one.lot not in doubted and any(line.stock == FREE for line in one.lot.lines())]:
+        await (inspection.reject(h, one) if one.failed else inspection.free(h, one, {"decision": "accept"}, due=True))
+
+
 async def finish_work(h):
     h.erp.issues_to_refuse = h.erp.responses_to_lose = 0  # each further failure would keep an open breaker open for up to 30 s
     await faults.restore(h)
@@ -34,7 +41,7 @@ async def finish_work(h):
     for order in list(h.records["orders"]):
         await production.finish(h, order)
     if not h.setup.routine:
-        return
+        return await decide_on_good_lots(h)
     for hold in holds.holds_of_people(h):
         for lot in list(hold.scopes):
             await holds.release_at(h, hold, lot)

@@ -57,6 +57,32 @@ class Histories(unittest.TestCase):
     def test_seeds_on_three_nodes(self):
         self.check(play_round(PROGRAM, 3, PATIENCE_S, [seed for seed in range(60) if setup_of(seed).nodes == 3]))
 
+    def test_a_shipment_from_two_places_beside_a_held_quantity(self):
+        self.check_script("""
+            receive lot=L quantity=4
+            receive into=a/L quantity=57 location=LINE
+            receive into=a/L quantity=34 location=STORE
+            hold lot=a/L scope=quantity quantity=72
+            ship lot=a/L from=STORE quantity=16""")
+
+    def test_an_inspection_beside_a_parked_reversal(self):
+        self.check_script("""
+            setup routine
+            receive lot=L quantity=100
+            order order=O material=VALVE
+            consume lot=a/L quantity=42 names_output
+            hold lot=a/L
+            produce quantity=42 location=DOCK corrected=nothing
+            inspect details decided_at_once""")
+
+    def test_a_second_inspection_of_a_released_lot(self):
+        self.check_script("""
+            receive lot=L material=CAST quantity=88
+            write-off from=DOCK:quality_inspection quantity=5 posting=M
+            inspect decided_at_once
+            reverse-movement posting=M
+            inspect""")
+
     def test_many_backflushed_components(self):
         parts = "".join(f"receive lot=L{n} material=PART{n} quantity=20\n" for n in range(250))
         self.check_script(f"{parts}assemble quantity=10\nhold lot=a/L249 watched")

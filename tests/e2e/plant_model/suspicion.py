@@ -43,6 +43,10 @@ class Hold:
             return True
         return any(piece in scope.pieces or scope.whole and lot in piece.trail for lot, scope in self.scopes.items())
 
+    def marks_any_instead(self, piece):
+        """Whether the piece only stands for a held quantity."""
+        return any(piece in scope.unnamed for scope in self.scopes.values())
+
     def search(self):
         return Search(self.marks, True, self.freed)
 
@@ -101,11 +105,13 @@ class Suspicion:
         return {piece: hold for hold in self.holds.values() for piece in filter(hold.search(), pieces)}
 
     def best(self, pieces, count, worst=False):
-        """Those that a careful worker takes: the clean ones first."""
+        """Those that a careful worker takes: the clean ones first, then those for which others can stand in."""
         suspect = self.suspects(pieces)
-        chosen = sorted(pieces, key=lambda piece: (piece in suspect) != worst)[:count] if suspect else pieces[:count]
-        if suspect and not worst:
-            self.exchange_unnamed(chosen, self.holds.values(), onto=False)
+        if worst or not suspect:
+            return sorted(pieces, key=lambda piece: piece not in suspect)[:count]
+        firm = {piece for hold in self.holds.values() for piece in filter(hold.search(), suspect) if not hold.marks_any_instead(piece)}
+        chosen = sorted(pieces, key=lambda piece: (piece in suspect, piece in firm))[:count]
+        self.exchange_unnamed(chosen, self.holds.values(), onto=False)
         return chosen
 
     def held_by(self, hold, pieces, count):
