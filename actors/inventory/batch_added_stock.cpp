@@ -4,6 +4,7 @@
 #include <set>
 
 #include "actors/inventory/batch_waves.hpp"
+#include "actors/inventory/facts/losses.hpp"
 #include "actors/inventory/held/held_stock.hpp"
 #include "cluster/feature_level.hpp"
 
@@ -99,9 +100,10 @@ void resend_totals(step& s, std::string_view cursor) {
 }
 
 void hold_remaining_stock(step& s) {
-  const auto ignores_holds = [](const lot::EventUnion& event) {
+  const auto ignores_holds = [&s](const lot::EventUnion& event) {
     const auto* shipped = event.AsShipped();
-    return event.AsStockAdjusted() || (shipped && shipped->departed.is_positive());
+    return event.AsStockAdjusted() || as_booked_return(s, event) != nullptr ||
+           (shipped && shipped->departed.is_positive());
   };
   if (!in_force(s.ctx, feature::posting_order) || !held_quantity(s.next).is_positive()) return;
   const auto change = stock_total(s.next) - stock_total(s.before);

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 
+#include "actors/inventory/facts/losses.hpp"
 #include "actors/inventory/held/held_stock.hpp"
 #include "cluster/base/sha256.hpp"
 
@@ -101,6 +102,15 @@ bool is_booked_return(const step& s, const lot::PostMovementT& c) {
          s.ctx.from().speaks_for(System::erp) && in_force(s.ctx, feature::stock_facts);
 }
 
+/// With `any_location`, the return was booked before the ERP knew of a hold, or in spite of it.
+taking take_booked_return(step& s, const use& wanted) {
+  if (wanted.location != any_location) return take_despite_grants(s, wanted);
+  auto lines = lines_of_any_stock(s.next, wanted.quantity);
+  if (quantity_in(lines) == wanted.quantity) return {{}, std::move(lines)};
+  return {obstacle{lot::Refusal::short_stock,
+                   "Only " + text_of(quantity_in(lines), s.next) + " are there."}};
+}
+
 /// Why stock that a movement put elsewhere in the lot cannot go back.
 std::optional<obstacle> why_not_move_back(step& s, const lot::MovementRowT& row) {
   const auto type = row.put.front().type;
@@ -160,6 +170,14 @@ void as_restricted(const lot::StateT& state, std::vector<lot::StockLineT>& lines
   for (auto& line : lines) line.type = usable_type(state, line.type);
 }
 
+const lot::MovementPostedT* as_booked_return(const step& s, const lot::EventUnion& event) {
+  const auto* e = event.AsMovementPosted();
+  return e != nullptr && e->movement == "122" && e->hold.empty() &&
+                 s.ctx.from().speaks_for(System::erp) && in_force(s.ctx, feature::stock_facts)
+             ? e
+             : nullptr;
+}
+
 made post_movement(step& s, const lot::PostMovementT& c) {
   const auto quantity = issue_in_lot_unit(s, s.next.issued, c.quantity, c.unit);
   if (!quantity) return unit_refusal(s, c.unit);
@@ -186,8 +204,8 @@ made post_movement(step& s, const lot::PostMovementT& c) {
                    .blocks = !place && rule->to == blocked && c.to_location.empty(),
                    .unblocks = !place && from == blocked && rule->to.has_value(),
                    .as_sample = is_sample(s, c)};
-  const auto taken = is_booked_return(s, c) ? take_despite_grants(s, wanted)
-                                            : take_stock(s, wanted, c.hold, place);
+  const auto taken =
+      is_booked_return(s, c) ? take_booked_return(s, wanted) : take_stock(s, wanted, c.hold, place);
   if (taken.why_not) return refusal(*taken.why_not);
   lot::MovementPostedT event;
   event.posting = c.posting;

@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "actors/inventory/batch_waves.hpp"
-#include "actors/inventory/facts/facts.hpp"
+#include "actors/inventory/facts/losses.hpp"
 #include "actors/inventory/held/held_stock.hpp"
 #include "cluster/feature_level.hpp"
 
@@ -12,7 +12,6 @@ namespace {
 
 /// The lines that a loss reduces: the named one first. The ERP may know no locations, and it sees
 /// held stock as blocked, so the loss continues in the lines that it can mean.
-/// The location "*" stands for all stock of the lot: unrestricted stock first, blocked stock last.
 std::vector<lot::StockLineT> lines_of_loss(const lot::StateT& state, const lot::AdjustStockT& c,
                                            decimal quantity) {
   auto stock = state.stock;
@@ -26,7 +25,7 @@ std::vector<lot::StockLineT> lines_of_loss(const lot::StateT& state, const lot::
       deposit(out, line);
     }
   };
-  if (c.location == "*") {
+  if (c.location == any_location) {
     using lot::StockType;
     for (const auto type : {StockType::unrestricted, StockType::quality_inspection,
                             StockType::restricted, StockType::returns, StockType::blocked}) {
@@ -71,6 +70,12 @@ std::optional<made> why_not_counted(step& s, const lot::AdjustStockT& c, decimal
 }
 
 }  // namespace
+
+std::vector<lot::StockLineT> lines_of_any_stock(const lot::StateT& state, decimal quantity) {
+  lot::AdjustStockT loss;
+  loss.location = any_location;
+  return lines_of_loss(state, loss, quantity);
+}
 
 made adjust_stock(step& s, const lot::AdjustStockT& c) {
   const auto quantity = in_lot_unit(s, c.quantity, c.unit);

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "actors/inventory/batch_waves.hpp"
-#include "actors/inventory/facts/facts.hpp"
+#include "actors/inventory/facts/losses.hpp"
 #include "cluster/base/sha256.hpp"
 #include "cluster/feature_level.hpp"
 
@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::string_view found_prefix = "found-";
 
-/// Counts, departures and customer returns of this decision. A loss is negative.
+/// Counts, departures and returns of this decision. A loss is negative.
 std::vector<lot::StockLineT> unasked_changes(const step& s) {
   std::vector<lot::StockLineT> out;
   for (const auto& event : s.d.events) {
@@ -24,6 +24,9 @@ std::vector<lot::StockLineT> unasked_changes(const step& s) {
     if (const auto* e = event.AsReceived(); e && e->stock == lot::StockType::returns)
       out.push_back(stock_line_of(e->location, e->stock, e->quantity));
     if (const auto* e = event.AsShipped(); e && e->departed.is_positive())
+      for (const auto& line : e->taken)
+        out.push_back(stock_line_of(line.location, line.type, -line.quantity));
+    if (const auto* e = as_booked_return(s, event))
       for (const auto& line : e->taken)
         out.push_back(stock_line_of(line.location, line.type, -line.quantity));
   }

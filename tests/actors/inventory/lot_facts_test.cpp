@@ -51,6 +51,23 @@ BOOST_FIXTURE_TEST_CASE(a_departure_of_held_stock_is_an_escape, fact_floor) {
   BOOST_TEST(escapes("ALL") == 3u);
 }
 
+BOOST_FIXTURE_TEST_CASE(a_return_that_the_erp_has_booked_may_take_held_stock, fact_floor) {
+  const auto send_back = [&](System from, int n, const std::string& location) {
+    return outcome_of("batches/L/post-movement", from,
+                      "'posting':'" + fresh_id() + "','movement':'122','document':'D'," +
+                          amount(n, "'location':'" + location + "'"));
+  };
+  receive("L", 7, "'location':'STORE'");
+  receive("L", 3, "'location':'DOCK'");
+  hold("L", "PLACE", "'location':'DOCK'");
+  BOOST_TEST(send_back(System::erp, 1, "DOCK") == "batch.held");
+  BOOST_TEST(send_back(System::wms, 1, "*") == "batch.short_stock");
+  BOOST_TEST(send_back(System::erp, 11, "*") == "batch.short_stock");
+  BOOST_TEST(send_back(System::erp, 8, "*") == "ok");
+  BOOST_TEST(stock("L") == "DOCK=2");
+  BOOST_TEST(state<batch::schema>("L").holds.at(0).lost.to_string() == "1");
+}
+
 BOOST_FIXTURE_TEST_CASE(every_hold_of_many_learns_of_an_escape, fact_floor) {
   rules["work.page_size"] = "7";
   receive("L", 10);
