@@ -69,6 +69,18 @@ class plant_reader {
                                                          const std::string& /*subject*/) {
     return std::string();
   }
+  /// The child row with that key, as JSON; null if the row or its actor does not exist.
+  [[nodiscard]] virtual result<json_value> row(const std::string& /*kind*/,
+                                               const std::string& /*id*/,
+                                               const std::string& /*table*/,
+                                               const std::string& /*key*/) {
+    return error{"node.not_ready", "This needs a running plant."};
+  }
+  /// Whether an endpoint has committed a record with that `input_record::key`.
+  [[nodiscard]] virtual result<bool> has_committed(const std::string& /*endpoint*/,
+                                                   const std::string& /*record_key*/) {
+    return false;
+  }
 };
 
 struct input_command;

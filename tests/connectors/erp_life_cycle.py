@@ -140,6 +140,30 @@ class LifeCycle:
                     inputs=[{"batch": other, "quantity": "3", "unit": "EA", "already_issued": True}])
         self.assertEqual(self.unbooked(self.lot), gaps[:1])
 
+    def test_inputs_of_one_order_do_not_close_the_gap_of_another_that_fills_the_same_lot(self):
+        other, component = self.h.receive(20), self.h.products[0]
+        by_planner, by_mes, bare, short = (self.released_order(5) for _ in range(4))
+        self.h.planner_consumes(by_planner, other, 5)
+        made = self.h.planner_finishes(by_planner, 5)
+        self.site.catch_up()
+        self.h.mes_consumes(by_mes, other, 5)
+        self.wait_for_postings(by_mes, 1)
+        self.h.planner_consumes(short, other, 2)
+        self.h.erp.finish(by_mes.id, made, 5)
+        self.assertEqual(self.unbooked(self.lot), [])
+        for order in (bare, short):
+            self.h.erp.finish(order.id, made, 5)
+
+        def lacking():
+            return sorted(int(reason.partition("did not report ")[2].removesuffix(f" EA of {component}"))
+                          for reason in self.unbooked(self.lot))
+
+        self.assertEqual(lacking(), [3, 5])
+        for report, quantity, left in (("late", 5, 3), ("later", 3, 0)):
+            self.h.must("mes", f"batches/{made}/made-from", report=report,
+                        inputs=[{"batch": other, "quantity": str(quantity), "unit": "EA", "already_issued": True}])
+            self.assertEqual(sum(lacking()), left)
+
     def test_order_that_a_planner_enters_and_finishes_between_two_polls_with_too_few_inputs_is_a_gap(self):
         with self.disconnected():
             order = self.h.plan(self.h.products[0], 5)
@@ -239,6 +263,14 @@ class LifeCycle:
         self.assertTrue(self.h.move(self.lot, 5, Place.STOCK, Place.SUPPLIER))
         self.judge()
         self.assertEqual(self.site.recall(self.lot)["batches"][0]["balance"]["returned"], "5")
+
+    def test_return_to_the_supplier_that_is_read_after_a_hold_is_an_escape(self):
+        with self.disconnected():
+            self.assertTrue(self.h.move(self.lot, 6, Place.STOCK, Place.SUPPLIER))
+            hold = self.h.place_hold(self.lot)
+        self.assertEqual([one[2] for one in self.escapes(hold)], [6])
+        self.judge()
+        self.assertEqual(self.site.recall(self.lot)["batches"][0]["balance"]["returned"], "6")
 
     def test_movements_that_are_read_after_a_hold_or_a_release_leave_no_problem(self):
         with self.disconnected():

@@ -427,6 +427,38 @@ class Users(Steps, unittest.TestCase):
         self.assertEqual(self.erp.stock(housings, "STO"), 4)
         self.in_millrace("BACK", 4)
 
+    def gaps(self, batch):
+        return [re.sub(r"lot hamburg/(\S+) may.* did not report (\S+) .*", r"\1 \2", reason) for reason in self.recall(batch)["incomplete"]]
+
+    def test_backorder_may_use_only_what_its_earlier_parts_did_not_need(self):
+        self.erp.add_product("SHAFT")
+        shafts, _ = (self.stocked(name, 30, "SHAFT") for name in ("SPARE", "SPARE-2"))
+        gaps = []
+        for name, by_mes, lacking in (("ALL", 6, 0), ("SOME", 5, 1), ("NONE", 0, 2)):
+            production, order = self.order_of(6, "SHAFT")
+            if by_mes:
+                self.consume(order, "SPARE", str(by_mes), "SHAFT")
+                self.posted(order)
+            inputs = [] if by_mes else [self.erp.line("SHAFT", shafts, 4, "STO", "PROD")]
+            self.erp.finish(production, self.erp.new_lot("PUMP", f"{name}-1"), 4, *inputs, backorder=True)
+            self.erp.finish(self.clerk.find("mrp.production", name=order.replace("-", "/") + "-002"),
+                            self.erp.new_lot("PUMP", f"{name}-2"), 2)
+            gaps += [f"{name}-2 {lacking}"] * bool(lacking)
+            self.assertEqual(self.gaps("SPARE-2"), sorted(gaps))
+
+    def test_corrected_input_loses_its_link_and_gets_it_back(self):
+        self.erp.add_product("ROTOR")
+        first, second, _ = (self.stocked(name, product="ROTOR") for name in ("FIX-1", "FIX-2", "FIX-3"))
+        production, _ = self.order_of(6, "ROTOR")
+        self.erp.finish(production, self.erp.new_lot("PUMP", "FIX-P"), 6, self.erp.line("ROTOR", first, 6, "STO", "PROD"))
+        line = self.clerk.find("stock.move.line", lot_id=first, location_dest_id=self.erp.location("PROD"))
+        self.assertEqual(self.gaps("FIX-3"), [])
+        for values, linked, gaps in (({"lot_id": second}, ["FIX-2"], []), ({"quantity": 4}, ["FIX-2"], ["FIX-P 2"]),
+                                     ({"quantity": 0}, [], ["FIX-P 6"]), ({"lot_id": first, "quantity": 6}, ["FIX-1"], [])):
+            self.edit(line, **values)
+            self.assertEqual(self.gaps("FIX-3"), gaps)
+            self.assertEqual([name for name in ("FIX-1", "FIX-2") if len(self.recall(name)["batches"]) == 2], linked)
+
     def test_unbuild_and_a_partial_delivery_with_its_return(self):
         housings, (production, _) = self.stocked("UNDO", product="HOUSING"), self.order_of(6)
         pumps = self.erp.new_lot("PUMP", "UNDO-P")

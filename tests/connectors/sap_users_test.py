@@ -184,6 +184,30 @@ class Users(Connected, unittest.TestCase):
         self.clerk("641", 1, IssuingOrReceivingPlant="2020")
         self.assertIn("went to site/2020", str(self.recall()["incomplete"]))
 
+    def test_issue_that_is_returned_or_cancelled_after_the_receipt_is_a_gap(self):
+        self.receive()
+        self.sap.product(f"C{self.name}", "1010")
+        self.sap.order(self.name, "1010", "PUMP", 6, f"C{self.name}", OrderIsReleased="X")
+
+        def component(kind, lot, quantity, **fields):
+            return self.sap.clerk(kind, "1010", f"C{self.name}", f"{lot}{self.name}", quantity, **fields)
+
+        def recall(lot):
+            self.recall()
+            got = self.cluster.get(f"/v1/views/recall?plant=hamburg&batch={lot}{self.name}")
+            return len(got["batches"]), [reason.partition("did not report ")[2].partition(" ")[0] for reason in got["incomplete"]]
+
+        for lot in "ABC":
+            component("101", lot, 10)
+        wrong = component("261", "A", 2, ManufacturingOrder=self.name)
+        component("261", "B", 4, ManufacturingOrder=self.name)
+        self.sap.clerk("101", "1010", "PUMP", f"P{self.name}", 6, ManufacturingOrder=self.name)
+        self.assertEqual((recall("A"), recall("C")), ((2, []), (1, [])))
+        self.sap.cancel_document({name: wrong[name] for name in ("MaterialDocumentYear", "MaterialDocument")}, "CLERK")
+        self.assertEqual((recall("A"), recall("C")), ((1, ["2"]), (1, ["2"])))
+        component("262", "B", 1, ManufacturingOrder=self.name)
+        self.assertEqual((recall("B"), recall("C")), ((2, []), (1, ["3"])))
+
     def test_waiting_issue_of_a_user_is_linked_to_the_receipt_that_millrace_posts(self):
         self.receive()
         self.order(self.name)

@@ -3,11 +3,12 @@
 import contextlib
 import datetime
 import json
+import os
 import sqlite3
 import sys
 import unittest
 
-from millrace_cluster import PATIENCE_S, ROOT, eventually
+from millrace_cluster import PATIENCE_S, PREVIOUS, PROGRAM, ROOT, eventually
 
 sys.path.insert(0, str(ROOT / "tests/counterparts/tryton"))
 from connected_plant import PLANT, connected_plant  # noqa: E402
@@ -22,9 +23,11 @@ def days_from_now(days):
 
 
 class Steps:
+    program = PROGRAM
+
     @classmethod
     def setUpClass(cls):
-        cls.plant = cls.enterClassContext(connected_plant(1, overlap_s="15"))
+        cls.plant = cls.enterClassContext(connected_plant(1, program=cls.program, overlap_s="15"))
         cls.erp, cls.clerk, cls.cluster = cls.plant.erp, cls.plant.erp.clerk, cls.plant.cluster
 
     def new_lot(self, number, product="PUMP"):
@@ -332,6 +335,65 @@ class Edits(Steps, unittest.TestCase):
         self.assertRaises(Refused, self.erp.move, "PUMP", second, 1, "HOLD", "CUS")
         self.lift("LABEL-1")
 
+    @contextlib.contextmanager
+    def between_two_polls(self):
+        self.cluster.live.stop()
+        yield
+        self.cluster.start()
+
+    def test_sale_of_a_relabelled_held_lot_before_the_next_poll_is_an_escape(self):
+        """Part of the first lot is gone, so the receipt cannot be taken back. That must not keep the hold from following it."""
+        for name, sold_before in (("SLIP", 0), ("SLIP-PART", 2)):
+            first, second = self.stocked(name), self.new_lot(f"{name}-2")
+            if sold_before:
+                self.erp.move("PUMP", first, sold_before, "STO", "CUS")
+            self.recall(name)
+            self.place(name, "enforced_with_escapes" if sold_before else "enforced")
+            with self.between_two_polls():
+                self.clerk.call("stock.move.write", self.move_of(first, from_location="SUP"), {"lot": second})
+                self.erp.move("PUMP", second, 4, "STO", "CUS")
+            eventually("the sale is an escape", lambda: (f"{name}-2", "4") in [
+                (one["batch"], one["quantity"]) for one in self.plant.state(f"holds/{name}").get("escaped", [])])
+            eventually("the rest is blocked", lambda: self.erp.stock(second, "HOLD") == 6)
+            self.assertRaises(Refused, self.erp.move, "PUMP", second, 1, "HOLD", "CUS")
+        self.discard("Only 8")
+
+    def gaps(self, batch):
+        return [reason.partition("did not report ")[2].partition(";")[0] for reason in self.recall(batch)["incomplete"]]
+
+    def test_corrected_input_loses_its_link_and_gets_it_back(self):
+        first, second, _ = (self.stocked(name, product="HOUSING") for name in ("FIX-1", "FIX-2", "FIX-3"))
+        production, order = self.erp.start_pumps(6, first, self.new_lot("FIX-P"))
+        self.plant.wait_for(f"orders/{order}", life="released")
+        self.clerk.call("stock.move.write", self.move_of(first, to_location="PROD"), {"quantity": 3})
+        self.clerk.press("production", production, "assign_try", "run", "done")
+        for lot, linked, unlinked in ((first, "FIX-1", "FIX-2"), (second, "FIX-2", "FIX-1"), (first, "FIX-1", "FIX-2")):
+            self.clerk.call("stock.move.write", self.clerk.call("stock.move.search", [["production_input", "=", production]]), {"lot": lot})
+            self.assertEqual(self.complete_recall(linked)[0], [linked, "FIX-P"])
+            self.assertEqual(([one["batch"] for one in self.recall(unlinked)["batches"]], self.gaps("FIX-3")),
+                             ([unlinked], ["3 EA of HOUSING"]))
+        self.plant.send("qms", "batches/FIX-P/explain-difference", explanation="E", material="HOUSING", reason="three pumps have none",
+                        signature={"meaning": "approval", "reason": "reviewed"})
+
+    def test_unseen_production_with_one_input_done_and_an_equal_one_cancelled_is_judged_by_its_bom(self):
+        """The cancelled move is either the rest of the plan, or the whole plan that the done move has replaced."""
+        for code in ("SHAFT", "ROTOR", "NO-BOM"):
+            self.erp.add_product(code, "u")
+        self.erp.add_bom("ROTOR", {"SHAFT": 1})
+        shafts, _ = (self.stocked(name, 20, "SHAFT") for name in ("HALF-1", "HALF-2"))
+        with self.between_two_polls():
+            for product, made, used in (("ROTOR", 6, 3), ("ROTOR", 4, 4), ("NO-BOM", 2, 2)):
+                production = self.clerk.create(
+                    "production", quantity=made, warehouse=self.erp.locations["WH"], location=self.erp.locations["PROD"],
+                    inputs=[["create", [self.erp.line("SHAFT", lot, used, "STO", "PROD") for lot in (shafts, None)]]],
+                    outputs=[["create", [self.erp.line(product, self.new_lot(f"HALF-P{made}", product), made, "PROD", "STO")]]],
+                    **self.erp.products[product])
+                self.clerk.press("production", production, "wait")
+                rest = self.clerk.call("stock.move.search", [["production_input", "=", production], ["lot", "=", None]])
+                self.clerk.call("stock.move.cancel", rest)
+                self.assertEqual(self.clerk.press("production", production, "assign_try", "run", "done"), "done")
+        self.assertEqual(sorted(self.gaps("HALF-2")), ["2 EA of SHAFT", "3 EA of SHAFT"])
+
     def test_other_lot_on_a_posting_of_millrace_is_kept(self):
         first, second = self.stocked("OWN-1"), self.stocked("OWN-2")
         self.plant.send("wms", "batches/OWN-1/post-movement", posting="S", movement="551", quantity="1", unit="EA")
@@ -365,6 +427,36 @@ class Edits(Steps, unittest.TestCase):
         events = self.cluster.get(f"/v1/events?plant={PLANT}&actor=batch/TYPES")["items"]
         losses = [one["correlationid"] for one in events if "adjusted" in one["type"]]
         self.assertEqual((len(losses), len(set(losses))), (2, 1))
+
+
+@unittest.skipUnless(installed(), "Tryton is not installed (./mill setup test)")
+class Upgrade(Steps, unittest.TestCase):
+    program = os.environ.get("MILLRACE_PREVIOUS", PREVIOUS)
+    move_of = Edits.move_of
+
+    def test_lot_edits_of_moves_that_the_last_release_read(self):
+        lots = {name: self.stocked(name) for name in ("IN", "SOLD", "LOST", "SAME", "OTHER")}
+        for name, target in (("SOLD", "CUS"), ("LOST", "lost_found"), ("SAME", "CUS"), ("SAME", "lost_found")):
+            self.erp.move("PUMP", lots[name], 3, "STO", target)
+        eventually("the moves are booked", lambda: [self.stock(name) for name in ("SOLD", "LOST", "SAME")] == [7, 7, 4])
+        self.cluster.live.stop()
+        self.cluster.nodes[0].program = PROGRAM
+        self.cluster.start()
+        self.assertEqual(self.complete_recall("SAME")[1], [("SAME", "3")])
+        moves = [self.move_of(lots[name], **{side: code}) for name, side, code in (
+            ("IN", "from_location", "SUP"), ("SOLD", "to_location", "CUS"), ("LOST", "to_location", "lost_found"))]
+        self.clerk.call("stock.move.write", sum(moves, []), {"lot": lots["OTHER"]})
+        self.clerk.call("stock.move.write", self.move_of(lots["SAME"], to_location="CUS"), {"lot": lots["SAME"]})
+        self.recall("SAME")
+        path = "endpoints/erp/rejected"
+        for record in self.cluster.get(f"/v1/plants/{PLANT}/{path}")["items"]:  # only the real 0.2 leaves this question
+            self.assertIn(f"has changed stock.move,{moves[2][0]}", record["reason"])
+            content = json.loads(self.cluster.get(f"/v1/plants/{PLANT}/{path}/{record['id']}")["content"])
+            self.plant.send("ops", f"{path}/{record['id']}/correct", content=json.dumps(content | {"former_lot": "LOST"}))
+        self.assertEqual([self.stock(name) for name in lots], [0, 10, 10, 4, 14])
+        got = self.recall("IN")
+        self.assertEqual(([one["batch"] for one in got["batches"]], [one["batch"] for one in got["shipments"]]),
+                         (["IN", "OTHER"], ["OTHER"]))
 
 
 class Restore(Steps, unittest.TestCase):

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "actors/common/row_keys.hpp"
 #include "cluster/base/sha256.hpp"
 #include "nodes/adapters/kit/erp_keys.hpp"
 
@@ -84,18 +85,28 @@ bool add_key(erp_session& s, const std::string& key, json_value content, page_re
   return true;
 }
 
-void add_outputs(std::string_view model, const production_moves& all,
+// The value of an output's key counts its records, because a correction can bring back an earlier
+// list of inputs:  value := count ' ' read_at ' ' print
+void add_outputs(erp_session& s, std::string_view model, const production_moves& all,
                  const std::function<std::string(const json_value&)>& lot_of, page_records& out) {
   for (auto output : all.outputs) {
     if (has_come_back(output, all, lot_of)) continue;
     auto inputs = all.inputs;
     if (field(output, "own").truth())
       std::erase_if(inputs, [](const json_value& used) { return field(used, "own").truth(); });
-    if (inputs.empty()) continue;
-    const auto content = output.set("model", output_model).set("inputs", inputs).dump();
-    const auto source = reference_to(model, id_of(output));
-    out.push_back({"inputs of " + source + '@' + documents::fingerprint(content), content, source});
+    const auto source = reference_to(model, id_of(output)), key = "inputs of " + source;
+    const auto print =
+        documents::fingerprint(output.set("model", output_model).set("inputs", inputs).dump());
+    const auto known = s.need(value_of_key(s.endpoint(), key));
+    if (known.empty() ? inputs.empty() : known.ends_with(print)) continue;
+    const auto count = actors::number_key(leading_number<std::uint32_t>(known) + 1);
+    output.set("key", key).set("value", count + ' ' + s.server_time().to_string() + ' ' + print);
+    out.push_back({key + '@' + count + print, output.dump(), source});
   }
+}
+
+void admit_output(documents::translation& t, const json_value& content) {
+  bind_key(t, content.text("key"), content.text("value"));
 }
 
 void add_unbooked_inputs(erp_session& s, std::string_view model, const production_moves& all,

@@ -71,8 +71,10 @@ struct production_moves {
 /// Adds an `output_model` record for each output. The ERP does not say which input went into which
 /// output, so each goes into all of them. Millrace's orders link what the MES reported on both
 /// sides. `lot_of` is equal for movements of one lot.
-void add_outputs(std::string_view model, const production_moves& all,
+void add_outputs(erp_session& s, std::string_view model, const production_moves& all,
                  const std::function<std::string(const json_value&)>& lot_of, page_records& out);
+/// Call it first when mapping such a record, so that a late retry cannot undo a correction.
+void admit_output(documents::translation& t, const json_value& content);
 /// Adds the `unbooked_records` of each output that a user has booked.
 void add_unbooked_inputs(erp_session& s, std::string_view model, const production_moves& all,
                          const booked_production& made,

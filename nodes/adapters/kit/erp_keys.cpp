@@ -97,7 +97,13 @@ result<std::optional<input_record>> fact_record(const endpoint_context& endpoint
     const auto reading =
         documents::fingerprint(*known + print + state.value.dump()).substr(0, reading_digits);
     fact.set("state", state.value).set("changed_at", state.changed_at).set("reading", reading);
-    if (!known->empty() || !state.has_plain_key) record_key += '#' + reading;
+    if (known->empty() && state.has_plain_key) {
+      const auto committed = endpoint.reader->has_committed(endpoint.name, record_key);
+      if (!committed) return committed.error();
+      if (*committed) content.set("booked_earlier", true);
+    }
+    if (!known->empty() || !state.has_plain_key || content.has("booked_earlier"))
+      record_key += '#' + reading;
   }
   return std::optional(input_record{record_key, content.set("fact", fact).dump(), key});
 }

@@ -22,7 +22,8 @@ void bind_key(documents::translation& t, const std::string& key, const std::stri
 struct fact_state {
   json_value value = {};        // a small object
   std::string changed_at = {};  // RFC 3339 of fixed width
-  /// For a fact that a released version read without a state, and knows by its plain key.
+  /// For a fact that a released version read without a state, and knows by its plain key. If that
+  /// version has committed it, the record has "booked_earlier", and no previous state.
   bool has_plain_key = false;
 };
 

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "actors/common/written_off_inputs.hpp"
+#include "actors/common/row_keys.hpp"
 #include "nodes/adapters/kit/erp_commands.hpp"
 
 namespace millrace::connectors {
@@ -88,13 +88,18 @@ std::vector<input_command> escapes_of(translation& t, const erp_movement& m, boo
 
 void apply_arrival(translation& t, const erp_movement& m) {
   const bool is_new = m.lot.material.empty();
-  if (m.receipt.is_null() || (m.other_end == counterpart::unknown && !is_new))
+  const bool is_return = m.other_end == counterpart::customer && m.stock.empty();
+  const auto earlier = !is_new && (is_return || m.other_end == counterpart::unknown)
+                           ? receipt_in(t, m.lot.id, m.id)
+                           : json_value();
+  if (m.receipt.is_null() || (m.other_end == counterpart::unknown && !is_new && earlier.is_null()))
     return send_as_is(t, adjustment_of(m, m.quantity));
   auto body = posting_of(m).set("receipt", m.id);
   for (const auto& [name, value] : m.receipt.members()) body.set(name, value);
   // A return under a new number has no genealogy. As `returns` it becomes a gap in the recalls of
   // its material; an ERP without stock types can then use it at once.
-  const bool unlinked = m.other_end == counterpart::customer && is_new && m.stock.empty();
+  const auto* type = earlier.at("/lines/0/type");
+  const bool unlinked = is_return && (is_new || (type != nullptr && type->text() == "returns"));
   if (unlinked) body.set("stock", "returns");
   t.send(System::erp, "batch", m.lot.id, "receive", body);
   if (!unlinked) return;
@@ -123,8 +128,8 @@ void link_unposted_inputs(translation& t, const erp_movement& output) {
         t.state("batch", used->text("batch")).text("material").empty())
       continue;
     inputs.push_back({used->text("batch"), *quantity, used->text("unit"),
-                      "mes-" + documents::fingerprint(output.order + '\n' + used->text("report")),
-                      used->text("occurred_at")});
+                      output.order + '\n' + used->text("report"), output.order,
+                      input_origin::unposted, used->text("occurred_at")});
   }
   link_production(t, output.lot.id, output.document, inputs);
 }
@@ -159,6 +164,15 @@ void apply_loss(translation& t, const erp_movement& m) {
                        "batch.expired",        "batch.inspection_stock", "batch.genealogy_pending",
                        "batch.not_recognised", "batch.serials_mismatch"};
   back.fallback = {write_off(m)};
+  // The goods have left, so the return may take held stock; as a write-off they would be missing.
+  // It cannot name their place then, which matters only if the ERP knows several.
+  const auto is_elsewhere = [&](const auto& share) {
+    return share.second.on_hand.is_positive() && share.first != std::pair(m.location, m.stock);
+  };
+  if (!m.stock.empty() && std::ranges::any_of(m.lot.shares, is_elsewhere)) return;
+  auto from_any_stock = back;
+  from_any_stock.body.set("location", "*");
+  back.fallback = {std::move(from_any_stock)};
 }
 
 }  // namespace
@@ -175,6 +189,10 @@ void apply_movement(translation& t, const erp_movement& movement) {
   apply_loss(t, movement);
 }
 
+json_value receipt_in(translation& t, const std::string& lot, const std::string& movement_id) {
+  return t.row("batch", lot, "movements", actors::key_of("receipt", movement_id));
+}
+
 void take_back_movement(translation& t, erp_movement earlier, const std::string& erp_name) {
   earlier.inbound = !earlier.inbound;
   earlier.other_end = counterpart::explained;
@@ -186,7 +204,7 @@ void take_back_movement(translation& t, erp_movement earlier, const std::string&
 
 void link_former_lot(translation& t, const std::string& former, const erp_movement& arrival) {
   link_production(t, arrival.lot.id, arrival.document,
-                  {{former, arrival.quantity, arrival.unit, arrival.id, {}, "edit of a move"}});
+                  {{former, arrival.quantity, arrival.unit, arrival.id, "edit of a move"}});
 }
 
 void note_movement_elsewhere(translation& t, const erp_movement& movement,
@@ -225,30 +243,6 @@ std::vector<input_command> restatement_of(const erp_movement& movement, const js
 void restate_stock(translation& t, const erp_movement& movement, const json_value& from,
                    const json_value& to) {
   for (const auto& one : restatement_of(movement, from, to)) send_as_is(t, one);
-}
-
-void link_production(translation& t, const std::string& output, const std::string& document,
-                     const std::vector<production_input>& inputs) {
-  for (const auto& used : inputs) {
-    if (used.lot == output) continue;
-    const auto source = json_value::make_object({{"batch", used.lot},
-                                                 {"quantity", used.quantity.to_string()},
-                                                 {"unit", used.unit},
-                                                 {"already_issued", true}});
-    constexpr std::size_t order_bytes_max = 56;  // so that the report id fits
-    const auto report =
-        used.written_off_for.empty() || used.written_off_for.size() > order_bytes_max
-            ? used.id
-            : actors::written_off_report(documents::fingerprint(used.id).substr(0, 12),
-                                         used.written_off_for);
-    auto body = json_value::make_object(
-        {{"report", report}, {"inputs", json_value().push(source)}, {"document", document}});
-    set_given(body, "occurred_at", used.used_at);
-    auto& link = t.send(System::erp, "batch", output, "made-from", std::move(body));
-    link.key_suffix = report;
-    link.duplicate_on = {"batch.posting_differs"};  // linked before a part was returned
-    link.wait_on = {"command.unknown"};             // until the cluster is at feature level 4
-  }
 }
 
 }  // namespace millrace::connectors

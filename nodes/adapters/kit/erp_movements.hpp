@@ -2,6 +2,7 @@
 // and these functions choose the commands. docs/guides/write-a-connector.md has the table.
 #pragma once
 
+#include "nodes/adapters/kit/erp_links.hpp"
 #include "nodes/adapters/kit/plant_lot.hpp"
 #include "nodes/adapters/kit/translation.hpp"
 
@@ -44,7 +45,14 @@ struct erp_movement {
 
 void apply_movement(documents::translation& t, const erp_movement& movement);
 
-/// A user has edited a booked movement. Undoes `earlier`, the part that no longer applies.
+/// The lot's row for the receipt of that movement; null if it has none. The retry of a record finds
+/// the lot that its first attempt has created, and must still choose the same commands.
+[[nodiscard]] json_value receipt_in(documents::translation& t, const std::string& lot,
+                                    const std::string& movement_id);
+
+/// A user has edited a booked movement. Undoes `earlier`, the part that no longer applies. For an
+/// arrival, call it after `apply_movement`: it waits if the earlier stock is gone, and the new lot
+/// must be held meanwhile.
 void take_back_movement(documents::translation& t, erp_movement earlier,
                         const std::string& erp_name);
 /// The edit has given an arrival another lot. The goods are the same, so the holds and recalls of
@@ -65,20 +73,5 @@ void restate_stock(documents::translation& t, const erp_movement& movement, cons
 [[nodiscard]] std::vector<input_command> restatement_of(const erp_movement& movement,
                                                         const json_value& from,
                                                         const json_value& to);
-
-/// Stock that a production in the ERP has used. Its movement is applied separately.
-struct production_input {
-  std::string lot;
-  decimal quantity;
-  std::string unit;
-  std::string id;  // of its movement; at most 70 bytes
-  std::string used_at = {};
-  /// The order's id if a user booked the movement, which `apply_movement` has then written off.
-  std::string written_off_for = {};
-};
-
-/// Links an output lot to the inputs, so that holds and recalls reach it. Can be repeated.
-void link_production(documents::translation& t, const std::string& output,
-                     const std::string& document, const std::vector<production_input>& inputs);
 
 }  // namespace millrace::connectors

@@ -4,7 +4,10 @@
 // component, which recalls read:
 //
 //   key   := "unbooked " number " " material                       numbered from 1 without gaps
-//   value := {"lot", "order", "needed", "unit", "from", "to"}      the component was needed then
+//   value := {"lot", "order", "needed", "offset", "unit", "from", "to"}
+//
+// The component was needed between "from" and "to". The order has used "offset" more of it than the
+// output's links for that order show.
 #pragma once
 
 #include <map>
@@ -25,16 +28,19 @@ struct booked_production {
   struct component {
     decimal planned, cancelled;  // sums of its moves
     decimal booked;
+    decimal returned;  // of `booked`, by movements that change no link
   };
   std::string order;            // the id in Millrace
   std::string entered_at = {};  // RFC 3339, if known
   decimal planned = {};         // of the product; zero if not known
   decimal made = {};
   std::map<std::string, component> components = {};  // by material
+  std::string product = {};                          // its material, if known
+  /// Of a backorder or a split order. It may have used what these parts have booked and not needed.
+  std::vector<booked_production> earlier_parts = {};
 };
 
-/// The records for an output that a user has booked: one for each component that falls short. The
-/// plan of the order in Millrace comes first, because finishing a production can rewrite the ERP's.
+/// The records for an output that a user has booked: one for each component that falls short.
 /// `source` names the output's movement. Errors are temporary.
 [[nodiscard]] result<std::vector<input_record>> unbooked_records(plant_reader& plant,
                                                                  const booked_production& made,

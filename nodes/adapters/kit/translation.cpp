@@ -81,6 +81,15 @@ json_value::array translation::rows(const std::string& kind, const std::string& 
   return {};
 }
 
+json_value translation::row(const std::string& kind, const std::string& id,
+                            const std::string& table, const std::string& key) {
+  if (outage_ || !is_actor_id(id)) return {};
+  auto found = endpoint_.reader->row(kind, id, table, key);
+  if (found) return std::move(*found);
+  outage_ = found.error();
+  return {};
+}
+
 std::string translation::find(std::string_view kind, std::string_view field,
                               const std::string& value) {
   const auto ids = find_all(kind, field, value);

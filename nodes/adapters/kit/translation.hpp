@@ -47,6 +47,9 @@ class translation {
   /// All child rows of an actor's table.
   [[nodiscard]] json_value::array rows(const std::string& kind, const std::string& id,
                                        const std::string& table);
+  /// One of them; null if it does not exist.
+  [[nodiscard]] json_value row(const std::string& kind, const std::string& id,
+                               const std::string& table, const std::string& key);
   /// The id of the only actor whose indexed field has that value; empty if there is none.
   [[nodiscard]] std::string find(std::string_view kind, std::string_view field,
                                  const std::string& value);

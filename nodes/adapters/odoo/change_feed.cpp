@@ -263,27 +263,38 @@ std::string lot_of_line(const json_value& line) {
   return field(line, "product_id.id").text() + ' ' + field(line, "lot_id.id").text();
 }
 
+using moves_by_order = std::map<std::int64_t, production_moves>;
+
+std::int64_t group_of(const production_moves& moves) {
+  return moves.outputs.empty()
+             ? id_of(moves.inputs.front(), "move_id.raw_material_production_id.production_group_id")
+             : id_of(moves.outputs.front(), "move_id.production_id.production_group_id");
+}
+
+/// The ids of the orders from which this one was split off, or whose backorder it is.
+std::vector<std::int64_t> earlier_parts(const moves_by_order& by_order, std::int64_t order) {
+  const auto group = group_of(by_order.at(order));
+  std::vector<std::int64_t> out;
+  for (auto part = by_order.begin(); group != 0 && part->first < order; ++part)
+    if (group_of(part->second) == group) out.push_back(part->first);
+  return out;
+}
+
 /// When a planner splits an order or creates a backorder, its done inputs stay with the first part.
 /// So a part's output that a user books may also contain the earlier parts' inputs, unless that
 /// part has its own input of the product.
-rows inputs_of_earlier_parts(const std::map<std::int64_t, production_moves>& by_order,
-                             const json_value& output) {
-  const auto& order = field(output, "move_id.production_id");
-  const auto& own_inputs = by_order.at(id_of(order)).inputs;
+rows inputs_of_earlier_parts(const moves_by_order& by_order, std::int64_t order) {
   const auto product_of = [](const json_value& line) { return id_of(line, "product_id.id"); };
   rows out;
-  if (id_of(order, "production_group_id") == 0) return out;
-  for (auto part = by_order.begin(); part->first < id_of(order); ++part)
-    for (const auto& line : part->second.inputs)
-      if (id_of(line, "move_id.raw_material_production_id.production_group_id") ==
-              id_of(order, "production_group_id") &&
-          std::ranges::count(own_inputs, product_of(line), product_of) == 0)
+  for (const auto part : earlier_parts(by_order, order))
+    for (const auto& line : by_order.at(part).inputs)
+      if (std::ranges::count(by_order.at(order).inputs, product_of(line), product_of) == 0)
         out.push_back(line);
   return out;
 }
 
-booked_production booked_production_of(session& s, const json_value& order, const rows& outputs,
-                                       const rows& inputs) {
+booked_production booked_production_of(session& s, const json_value& order,
+                                       const production_moves& moves) {
   const auto id = s.need(value_of_key(s.endpoint(), lasting_key(production_model, order)));
   booked_production out{id.empty() ? order_id_of(order) : id, iso_of(order, "create_date"),
                         s.quantity(order, "product_uom_qty")};
@@ -293,32 +304,50 @@ booked_production booked_production_of(session& s, const json_value& order, cons
     (move.text("state") == "cancel" ? sums.cancelled : sums.planned) +=
         s.quantity(move, "product_qty");
   }
-  for (const auto& line : inputs)
+  for (const auto& line : moves.inputs)
     out.components[field(line, "product_id.default_code").text()].booked +=
         s.quantity(line, "quantity_product_uom");
-  for (const auto& line : outputs)
-    if (field(line, "is_product").truth()) out.made += s.quantity(line, "quantity_product_uom");
+  for (const auto& line : moves.outputs) {
+    if (!field(line, "is_product").truth()) continue;
+    out.made += s.quantity(line, "quantity_product_uom");
+    out.product = field(line, "product_id.default_code").text();
+  }
   return out;
 }
 
-/// The orders in which users have booked an output, with their plans.
-rows orders_of_users(session& s, const std::map<std::int64_t, production_moves>& by_order) {
+/// For the orders in which users have booked an output.
+void add_short_outputs(session& s, const moves_by_order& by_order, page_records& out) {
+  std::set<std::int64_t> of_users, wanted;
+  for (const auto& [id, moves] : by_order) {
+    if (std::ranges::all_of(moves.outputs,
+                            [](const json_value& line) { return field(line, "own").truth(); }))
+      continue;
+    of_users.insert(id);
+    wanted.insert(id);
+    for (const auto part : earlier_parts(by_order, id)) wanted.insert(part);
+  }
+  if (wanted.empty()) return;
   auto ids = list();
-  for (const auto& [id, moves] : by_order)
-    if (std::ranges::any_of(moves.outputs,
-                            [](const json_value& line) { return !field(line, "own").truth(); }))
-      ids.push(id);
-  if (ids.items().empty()) return {};
-  return s.all(production_model, list(list("id", "in", ids)),
-               "name create_date product_uom_qty " +
-                   prefixed("move_raw_ids.",
-                            "state product_qty scrap_id product_id.default_code "
-                            "product_id.is_storable"));
+  for (const auto id : wanted) ids.push(id);
+  std::map<std::int64_t, booked_production> booked;
+  for (const auto& order : s.all(production_model, list(list("id", "in", ids)),
+                                 "name create_date product_uom_qty " +
+                                     prefixed("move_raw_ids.",
+                                              "state product_qty scrap_id product_id.default_code "
+                                              "product_id.is_storable")))
+    booked[id_of(order)] = booked_production_of(s, order, by_order.at(id_of(order)));
+  for (const auto id : of_users) {
+    auto made = booked[id];
+    auto moves = by_order.at(id);
+    for (const auto part : earlier_parts(by_order, id)) made.earlier_parts.push_back(booked[part]);
+    std::ranges::move(inputs_of_earlier_parts(by_order, id), std::back_inserter(moves.inputs));
+    add_unbooked_inputs(s, line_model, moves, made, lot_of_line, out);
+  }
 }
 
 constexpr std::string_view linked_line_fields =
-    "quantity_product_uom create_date date product_id.default_code product_id.uom_id.name "
-    "lot_id.name lot_id.create_date ";
+    "quantity_product_uom create_date write_date date product_id.default_code "
+    "product_id.uom_id.name lot_id.name lot_id.create_date ";
 
 /// An unbuild order is a production in reverse: the recovered parts come from the unbuilt lot.
 void add_unbuilds(session& s, const rows& found, page_records& out) {
@@ -337,7 +366,7 @@ void add_unbuilds(session& s, const rows& found, page_records& out) {
     const bool is_input = field(line, "location_dest_id.usage").text() == "production";
     (is_input ? moves.inputs : moves.outputs).push_back(line);
   }
-  for (const auto& entry : by_unbuild) add_outputs(line_model, entry.second, lot_of_line, out);
+  for (const auto& entry : by_unbuild) add_outputs(s, line_model, entry.second, lot_of_line, out);
 }
 
 /// Reads all done lines of each order and its other parts, because a new one is linked to the
@@ -348,7 +377,7 @@ void add_links(session& s, const rows& found, page_records& out) {
     for (const auto* side : {"move_id.raw_material_production_id", "move_id.production_id"})
       if (id_of(line, side) != 0) orders.push(id_of(line, side));
   if (orders.items().empty()) return;
-  std::map<std::int64_t, production_moves> by_order;
+  moves_by_order by_order;
   auto domain = done_production_lines(s).push(list("quantity", ">", 0));
   domain.push("|").push("|").push("|");
   for (const std::string side : {"move_id.raw_material_production_id", "move_id.production_id"})
@@ -372,18 +401,11 @@ void add_links(session& s, const rows& found, page_records& out) {
     for (const auto& output : entry.second.outputs) {
       production_moves moves{entry.second.inputs, {output}};
       if (!field(output, "own").truth())
-        std::ranges::move(inputs_of_earlier_parts(by_order, output),
+        std::ranges::move(inputs_of_earlier_parts(by_order, entry.first),
                           std::back_inserter(moves.inputs));
-      add_outputs(line_model, moves, lot_of_line, out);
+      add_outputs(s, line_model, moves, lot_of_line, out);
     }
-  for (const auto& order : orders_of_users(s, by_order)) {
-    auto moves = by_order.at(id_of(order));
-    std::ranges::move(inputs_of_earlier_parts(by_order, moves.outputs.front()),
-                      std::back_inserter(moves.inputs));
-    add_unbooked_inputs(s, line_model, moves,
-                        booked_production_of(s, order, moves.outputs, moves.inputs), lot_of_line,
-                        out);
-  }
+  add_short_outputs(s, by_order, out);
 }
 
 }  // namespace

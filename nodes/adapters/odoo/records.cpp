@@ -245,13 +245,14 @@ class record_mapper : erp_mapper {
         std::ranges::all_of(std::array{"lot", "way", "other_end"},
                             [&](const char* name) { return before.text(name) == now.text(name); });
     const auto kept = same_way ? std::min(moved(before), moved(now)) : decimal();
-    if (const auto less = moved(before) - kept; less.is_positive())
-      take_back(before, movement_of(less, revision.suffix));
-    if (const auto more = moved(now) - kept; more.is_positive())
-      apply_line(now, movement_of(more, revision.suffix));
+    const auto less = moved(before) - kept, more = moved(now) - kept;
+    const bool arrives = now.text("way") == "in";
+    if (!arrives && less.is_positive()) take_back(before, movement_of(less, revision.suffix));
+    if (more.is_positive()) apply_line(now, movement_of(more, revision.suffix));
+    if (arrives && less.is_positive()) take_back(before, movement_of(less, revision.suffix));
     auto renamed = movement_of(std::min(moved(before), moved(now)), revision.suffix);
-    if (before.text("lot") == now.text("lot") || before.text("way") != "in" ||
-        now.text("way") != "in" || !renamed.quantity.is_positive())
+    if (before.text("lot") == now.text("lot") || before.text("way") != "in" || !arrives ||
+        !renamed.quantity.is_positive())
       return;
     renamed.lot = lot_of(field(row_, "lot_id"), row_);
     link_former_lot(t_, lot_with_key(before.text("lot"), "", row_).id, renamed);
@@ -262,19 +263,22 @@ class record_mapper : erp_mapper {
     const auto number =
         unbuild.empty() ? field(row_, "move_id.production_id.name").text() : unbuild;
     t_.summarize("Inputs of " + number);
-    const auto output = received(lot_of(field(row_, "lot_id"), row_));
+    admit_output(t_, row_);
+    const auto order_at = [&](const json_value& line, std::string_view side) {
+      return unbuild.empty() ? order_of(field(line, side)) : unbuild;
+    };
+    const production_output output{received(lot_of(field(row_, "lot_id"), row_)),
+                                   order_at(row_, "move_id.production_id"), number,
+                                   field(row_, "own").truth()};
     std::vector<production_input> inputs;
-    for (const auto& line : field(row_, "inputs").items()) {
-      const auto lot = received(lot_of(field(line, "lot_id"), line));
-      const auto order =
-          unbuild.empty() ? order_of(field(line, "move_id.raw_material_production_id")) : unbuild;
-      inputs.push_back(
-          {lot, amount(line, "quantity_product_uom"), unit_at(line, "product_id.uom_id"),
-           reference_to(line_model, id_of(line)) + '@' +
-               documents::fingerprint(lasting_key(line_model, line) + lot).substr(0, 6),
-           iso_of(line, "date"), field(line, "own").truth() ? "" : order});
-    }
-    link_production(t_, output, number, inputs);
+    for (const auto& line : field(row_, "inputs").items())
+      inputs.push_back({received(lot_of(field(line, "lot_id"), line)),
+                        amount(line, "quantity_product_uom"), unit_at(line, "product_id.uom_id"),
+                        lasting_key(line_model, line),
+                        order_at(line, "move_id.raw_material_production_id"),
+                        field(line, "own").truth() ? input_origin::posted : input_origin::user,
+                        iso_of(line, "date")});
+    if (!stopped()) relink_production(t_, output, inputs);
   }
 
   /// Components are read until the first is posted. From then on they show what is left.

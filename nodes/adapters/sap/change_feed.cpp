@@ -215,25 +215,27 @@ class sap_input final : public input {
         is_own_document);
   }
 
-  /// For a user's issue to an order, the order's receipts so far; for a receipt, its issues. The
-  /// order in Millrace has linked what Millrace posted on both sides.
+  /// For a user's issue to an order, and for any return, the order's receipts so far; for a
+  /// receipt, its issues. The order in Millrace has linked what Millrace posted on both sides.
   json_value other_side_of_order(const json_value& item) {
     const bool issue = item.text("GoodsMovementType") == "261", own = flagged(item, "own");
+    const bool is_return = item.text("GoodsMovementType") == "262";
     auto found = json_value::make_array();
     if (item.text("ManufacturingOrder").empty() || (issue && own) ||
-        !is_one_of(item.text("GoodsMovementType"), {"261", "101", "531"}))
+        !is_one_of(item.text("GoodsMovementType"), {"261", "262", "101", "531"}))
       return found;
     for (const auto& one :
          session_.find("A_MaterialDocumentItem",
                        documents::members_of(item, {"ManufacturingOrder", "Plant"}))) {
       const auto code = one.text("GoodsMovementType");
       if (flagged(one, "GoodsMovementIsCancelled") ||
-          (issue ? code != "101" && code != "531" : code != "261"))
+          (issue || is_return ? code != "101" && code != "531" : code != "261"))
         continue;
       // Only a user's issue has a bound key, which saves a request. One that is kept as waiting has
       // none yet, and does not know the receipts that came after it.
       const auto key = document_name(one) + '/' + unpadded(one.text("MaterialDocumentItem"));
-      const bool applied = !session_.need(value_of_key(session_.endpoint(), key)).empty();
+      const bool applied =
+          !is_return && !session_.need(value_of_key(session_.endpoint(), key)).empty();
       const bool by_user = !issue && (applied || is_by_user(one));
       if (own && !by_user) continue;
       found.push(documents::members_of(
@@ -244,7 +246,29 @@ class sap_input final : public input {
     return found;
   }
 
-  /// For a user's receipt from an order. `item` has its "other_side".
+  /// The keys of the issues that a return has cancelled.
+  json_value cancelled_issues(const json_value& item) {
+    auto keys = json_value::make_array();
+    for (const auto& one :
+         session_.find("A_MaterialDocumentItem",
+                       fields({{"MaterialDocumentYear", item.text("ReversedMaterialDocumentYear")},
+                               {"MaterialDocument", item.text("ReversedMaterialDocument")}})))
+      if (flagged(one, "GoodsMovementIsCancelled"))
+        keys.push(document_name(one) + '/' + unpadded(one.text("MaterialDocumentItem")));
+    return keys;
+  }
+
+  /// A return can leave the users' receipts short of a component.
+  void add_unbooked_after_return(const json_value& item, const std::string& key, input_page& page) {
+    for (auto receipt : items_of(item, "other_side")) {
+      if (!flagged(receipt, "by_user")) continue;
+      for (const auto* name : {"ManufacturingOrder", "Plant", "created_at"})
+        set_given(receipt, name, item.text(name));
+      add_unbooked_inputs(receipt.set("GoodsMovementType", "101"), key, page);
+    }
+  }
+
+  /// For a user's receipt from an order.
   void add_unbooked_inputs(const json_value& item, const std::string& key, input_page& page) {
     if (flagged(item, "own") || item.text("ManufacturingOrder").empty() ||
         !is_one_of(item.text("GoodsMovementType"), {"101", "531"}))
@@ -267,8 +291,12 @@ class sap_input final : public input {
     for (const auto& one :
          session_.find("A_MaterialDocumentItem",
                        documents::members_of(item, {"ManufacturingOrder", "Plant"}))) {
-      if (flagged(one, "GoodsMovementIsCancelled")) continue;
       const auto code = one.text("GoodsMovementType");
+      // A return's own cancellation is a further issue.
+      if (code == "262" && one.text("ReversedMaterialDocument").empty())
+        made.components[unpadded(one.text("Material"))].returned +=
+            quantity(one, "QuantityInBaseUnit");
+      if (flagged(one, "GoodsMovementIsCancelled")) continue;
       if (code == "101") made.made += quantity(one, "QuantityInBaseUnit");
       if (code == "261")
         made.components[unpadded(one.text("Material"))].booked +=
@@ -295,6 +323,10 @@ class sap_input final : public input {
               .set("own", is_own_document(original) &&
                               original.text("CreatedByUser") == header.text("CreatedByUser"));
       item.set("other_side", other_side_of_order(item));
+      const bool is_return = item.text("GoodsMovementType") == "262";
+      if (is_return && !items_of(item, "other_side").empty() &&
+          !item.text("ReversedMaterialDocument").empty())
+        item.set("cancels", cancelled_issues(item));
       if (!flagged(item, "own")) {
         item.set("batch", find_batch(session_, item));
         set_given(item, "created_at", created_at(header, session_.option("system_time_zone")));
@@ -313,6 +345,7 @@ class sap_input final : public input {
       else if (!flagged(item, "own"))  // the previous leader may not have renewed its block
         touched_.emplace(unpadded(item.text("Material")), item.text("Batch"));
       add_unbooked_inputs(item, key, page);
+      if (is_return) add_unbooked_after_return(item, key, page);
     }
   }
 

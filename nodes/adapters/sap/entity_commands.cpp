@@ -350,25 +350,29 @@ erp_movement movement_of(translation& t, const json_value& item, const plant_lot
 }
 
 /// An issue is linked to the order's receipts that Millrace has, and a receipt to its issues.
+/// The cancellation of an issue reverses its links.
 void link_order(translation& t, const json_value& item, const erp_movement& m) {
+  const auto order = unpadded(item.text("ManufacturingOrder")), document = "order " + order;
   const auto input_of = [&](const json_value& issue, const std::string& lot_id) {
     return production_input{
         lot_id,
         amount_in(t, issue, "QuantityInBaseUnit"),
         unit_in(t, issue, "MaterialBaseUnit"),
         document_name(issue) + '/' + unpadded(issue.text("MaterialDocumentItem")),
-        {},
-        flagged(issue, "by_user") || !m.inbound ? unpadded(item.text("ManufacturingOrder")) : ""};
+        order,
+        flagged(issue, "by_user") || !m.inbound ? input_origin::user : input_origin::posted};
   };
-  const auto document = "order " + unpadded(item.text("ManufacturingOrder"));
   std::set<std::string> outputs;
   for (const auto& other : items_of(item, "other_side")) {
     const auto id = other.text("lot");
     if (id.empty()) continue;
-    if (m.inbound)
+    const bool is_return = item.text("GoodsMovementType") == "262";
+    if (m.inbound && !is_return) {
       link_production(t, m.lot.id, document, {input_of(other, id)});
-    else if (outputs.insert(id).second)
-      link_production(t, id, document, {input_of(item, m.lot.id)});
+    } else if (outputs.insert(id).second) {
+      if (!is_return) link_production(t, id, document, {input_of(item, m.lot.id)});
+      for (const auto& issue : items_of(item, "cancels")) unlink_input(t, id, issue.text());
+    }
   }
 }
 
@@ -454,8 +458,8 @@ void read_movement(translation& t, const json_value& item, const plant_lot& lot,
       item.text("MaterialDocument") + '-' + unpadded(item.text("MaterialDocumentItem")) + suffix;
   m.shipment = mirrored_issue + unpadded(item.text("Delivery")) + '-' + line;
   if (code == "601") m.document = m.id;  // the shipment gets no erp_id, which would name a delivery
-  if (m.inbound &&
-      (code.ends_with('1') || is_one_of(code, {"653", "655", "657"}) || lot.material.empty()))
+  if (m.inbound && (code.ends_with('1') || is_one_of(code, {"653", "655", "657"}) ||
+                    lot.material.empty() || !receipt_in(t, lot.id, m.id).is_null()))
     m.receipt = receipt_fields(t, item);
   if (code == "601" && !lot.material.empty() && read_issue_of_shipment(t, item, m, line)) return;
   if (!m.inbound && m.other_end == counterpart::customer && code != "601")

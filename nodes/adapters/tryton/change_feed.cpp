@@ -5,6 +5,7 @@
 
 #include "nodes/adapters/kit/erp_keys.hpp"
 #include "nodes/adapters/kit/erp_locations.hpp"
+#include "nodes/adapters/tryton/earlier_moves.hpp"
 #include "nodes/adapters/tryton/holds.hpp"
 #include "nodes/adapters/tryton/moves.hpp"
 #include "nodes/adapters/tryton/production_links.hpp"
@@ -114,7 +115,7 @@ rows changed_moves(session& s, const sweep_window& window) {
       "lot.number lot.shelf_life_expiration_date lot.expiration_date to_location.type "
       "to_location.name to_location.warehouse to_location.warehouse.code from_location.type "
       "from_location.name from_location.warehouse from_location.warehouse.code lot.create_date "
-      "state production_output.number production_input.warehouse.code" +
+      "state write_uid production_output.number production_input.warehouse.code" +
           with_stamps(""),
       window.limit);
 }
@@ -294,7 +295,9 @@ change_feed::change_feed() : erp_feed(std::size(swept_models)) {}
 
 result<input_page> change_feed::poll(session& s, const std::string& cursor) {
   session_ = &s;
-  return erp_feed::poll(s, cursor);
+  auto page = erp_feed::poll(s, cursor);
+  if (page) note_upgrade(s, cursor, *page);
+  return page;
 }
 
 rows change_feed::read(std::size_t model, const sweep_window& window) {

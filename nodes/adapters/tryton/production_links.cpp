@@ -53,8 +53,11 @@ booked_production booked_production_of(session& s, const json_value& production,
     sums.planned += s.quantity(move, "internal_quantity");
     sums.booked += s.quantity(move, "internal_quantity");
   }
-  for (const auto& move : moves.outputs)
-    if (field(move, "is_product").truth()) out.made += s.quantity(move, "internal_quantity");
+  for (const auto& move : moves.outputs) {
+    if (!field(move, "is_product").truth()) continue;
+    out.made += s.quantity(move, "internal_quantity");
+    out.product = field(move, "product.code").text();
+  }
   return out;
 }
 
@@ -88,7 +91,7 @@ void add_production_links(session& s, const rows& moves, page_records& out) {
       by_production[id_of(move, "production_output")].outputs.push_back(json_value(move).set(
           "is_product", id_of(move, "product.id") == id_of(move, "production_output.product")));
   for (const auto& entry : by_production)
-    add_outputs("stock.move", entry.second, moved_lot_key, out);
+    add_outputs(s, "stock.move", entry.second, moved_lot_key, out);
   for (const auto& production :
        s.all("production", list(list("id", "in", ids)),
              "number create_date quantity product.default_uom inputs.state "

@@ -8,6 +8,7 @@
 #include "nodes/adapters/kit/erp_restores.hpp"
 #include "nodes/adapters/tryton/change_feed.hpp"
 #include "nodes/adapters/tryton/deliveries.hpp"
+#include "nodes/adapters/tryton/earlier_moves.hpp"
 #include "schemas/time_zone.hpp"
 
 namespace millrace::connectors::erp::tryton {
@@ -192,13 +193,41 @@ class record_mapper : erp_mapper {
     m.occurred_at = row_.text("version");
     if (m.inbound) m.receipt = receipt_fields();
     m.order = field(row_, "production_output.number").text();
-    auto earlier = m;
-    if (is_edit)
-      earlier.lot = lot_by_key(revision.previous.text("lot"), "", identifier(row_, "product.code"));
     if (stopped()) return;
-    if (is_edit) take_back_movement(t_, earlier, "Tryton");
+    if (is_edit)
+      return change_lot(
+          m, lot_by_key(revision.previous.text("lot"), "", identifier(row_, "product.code")));
+    if (row_.has("booked_earlier")) return map_earlier_move(m);
     apply_movement(t_, m);
-    if (is_edit && m.inbound) link_former_lot(t_, earlier.lot.id, m);
+  }
+
+  void change_lot(const erp_movement& m, plant_lot former) {
+    if (stopped()) return;
+    auto earlier = m;
+    earlier.lot = std::move(former);
+    if (!m.inbound) take_back_movement(t_, earlier, "Tryton");
+    apply_movement(t_, m);
+    if (!m.inbound) return;
+    take_back_movement(t_, earlier, "Tryton");
+    link_former_lot(t_, earlier.lot.id, m);
+  }
+
+  /// Version 0.2 has booked this move, so only another lot is news.
+  void map_earlier_move(erp_movement m) {
+    const auto former = available(lot_booked_earlier(t_, endpoint_, row_, m));
+    if (former == m.lot.id) return;
+    if (former.empty())
+      return t_.reject("A Tryton user has changed " + m.id + ", which now has " +
+                       m.quantity.to_string() + ' ' + m.unit + " of lot " + m.lot.id +
+                       ". Millrace 0.2 booked it and did not store its lot. If the lot is "
+                       "unchanged, discard this record. Otherwise correct it with \"former_lot\" "
+                       "and the id of the lot that the move had.");
+    auto lot = available(read_plant_lot(*endpoint_.reader, former));
+    if (lot.material != field(row_, "product.code").text())
+      return t_.reject("The plant has no lot " + former + " of this product.");
+    m.id += "#0";
+    m.shipment += "#0";
+    change_lot(m, std::move(lot));
   }
 
   json_value receipt_fields() {
@@ -214,18 +243,17 @@ class record_mapper : erp_mapper {
   void map_output() {
     const auto number = field(row_, "production_output.number").text();
     t_.summarize("Inputs of production " + number);
-    const auto output = received(moved_lot(row_));
+    admit_output(t_, row_);
+    const production_output output{received(moved_lot(row_)), number, "production " + number,
+                                   field(row_, "own").truth()};
     std::vector<production_input> inputs;
     for (const auto& move : field(row_, "inputs").items())
       inputs.push_back({received(moved_lot(move)), amount(move, "internal_quantity"),
                         code_of(field(move, "product.default_uom.")),
-                        reference_to("stock.move", id_of(move)) + '@' +
-                            documents::fingerprint(lasting_key("stock.move", move) +
-                                                   field(move, "lot.id").text())
-                                .substr(0, 6),
-                        iso_of(field(move, "write_date")),
-                        field(move, "own").truth() ? "" : number});
-    link_production(t_, output, "production " + number, inputs);
+                        lasting_key("stock.move", move), number,
+                        field(move, "own").truth() ? input_origin::posted : input_origin::user,
+                        iso_of(field(move, "write_date"))});
+    if (!stopped()) relink_production(t_, output, inputs);
   }
 
   /// The fields that `create` and `change` share.

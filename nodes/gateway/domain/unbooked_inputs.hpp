@@ -1,20 +1,32 @@
-// Reads the outputs that users booked in an ERP with too little of a component. The ERP's connector
+// Finds the outputs that users booked in an ERP with too little of a component. The ERP's connector
 // lists them in its endpoint's ledger: see nodes/adapters/kit/erp_unbooked_inputs.hpp.
 #pragma once
 
-#include "actors/production/unreported_inputs.hpp"
-#include "nodes/gateway/domain/read_group.hpp"
+#include <tuple>
+
+#include "nodes/gateway/domain/suspect_outputs.hpp"
+#include "nodes/gateway/domain/unreported_outputs.hpp"
 
 namespace millrace::gateway {
 
-struct unbooked_input {
-  actors::unreported_input need;  // before the output's links are subtracted
-  std::string order_id;
-  actors::period when;
-};
+/// Must outlive its reads.
+class unbooked_inputs {
+ public:
+  unbooked_inputs(read_group& reads, const unreported_query& query)
+      : reads_(reads), query_(query) {}
 
-/// Visits those of a material in one endpoint's ledger. An output can be listed more than once.
-void read_unbooked_inputs(read_group& reads, const address& ledger, const std::string& material_id,
-                          const read_group::visitor<unbooked_input>& visit);
+  /// Adds the reads of the plant's ledgers.
+  void read();
+  /// After the reads: one suspect for each output, recalled material and order.
+  void add_suspects(std::vector<suspect_output>& out) const;
+
+ private:
+  void read_entry(const address& ledger, const std::string& material_id, std::size_t number);
+  void take_entry(const json_value& entry, const std::string& material_id);
+
+  read_group& reads_;
+  const unreported_query& query_;
+  std::map<std::tuple<std::string, std::string, std::string>, suspect_output> found_;
+};
 
 }  // namespace millrace::gateway

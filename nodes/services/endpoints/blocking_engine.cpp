@@ -113,6 +113,28 @@ class engine_plant_reader final : public connectors::plant_reader {
     return input_ledger(engine_, plant_, endpoint).last_version(short_digest(subject));
   }
 
+  result<json_value> row(const std::string& kind, const std::string& id, const std::string& table,
+                         const std::string& key) override {
+    const auto& model = schema_model::built_in();
+    const auto* owner = model.kind(kind);
+    const auto* type = owner != nullptr ? owner->row(table) : nullptr;
+    if (type == nullptr || key.empty()) return json_value();
+    auto before = key;
+    --before.back();
+    const auto page = engine_.rows({plant_, kind, id}, table, before + '\xff', 1);
+    if (!page && page.error().code != "actor.unknown") return page.error();
+    if (!page || page->empty() || page->front().key != key) return json_value();
+    std::string text;
+    table_to_json(model, *type, page->front().row, text);
+    return json_value::parse(text);
+  }
+
+  result<bool> has_committed(const std::string& endpoint, const std::string& record_key) override {
+    const auto found = input_ledger(engine_, plant_, endpoint).record(id_of_record_key(record_key));
+    if (!found) return found.error();
+    return found->record && found->record->status == endpoint_input::Status::committed;
+  }
+
  private:
   result<connectors::changed_actors> head() {
     const auto all =

@@ -11,6 +11,10 @@ using rejected_record = endpoint_input::RejectedRowT;
 
 /// 32 hexadecimal digits of SHA-256.
 [[nodiscard]] std::string short_digest(std::string_view text);
+/// The id under which the ledger has the record with that key.
+[[nodiscard]] inline std::string id_of_record_key(const std::string& key) {
+  return short_digest("key\n" + key);
+}
 /// Valid UTF-8 of bounded length, for text from outside. A cut is marked with "...".
 [[nodiscard]] std::string display_text(std::string_view text);
 

@@ -31,7 +31,7 @@ bool has_same_commands(std::string_view earlier, std::string_view digest) {
 bool is_kept(Status status) { return status == Status::rejected || status == Status::waiting; }
 
 std::string record_id(const input_record& record) {
-  return short_digest(record.key.empty() ? record.content : "key\n" + record.key);
+  return record.key.empty() ? short_digest(record.content) : id_of_record_key(record.key);
 }
 
 /// Every new leader would read the record again, so it must not end the process.

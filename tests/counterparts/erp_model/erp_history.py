@@ -69,6 +69,8 @@ class History:
         self.log: list[str] = []
         for product in self.products:
             self.erp.add_product(product)
+        for component, product in itertools.pairwise(self.products):
+            self.erp.add_bom(product, component)
 
     def name(self, letter: str) -> str:
         return f"{self.prefix}{letter}{next(self.numbers)}"

@@ -76,6 +76,9 @@ class Erp(abc.ABC):
     def add_product(self, product: str) -> None:
         """A product that can be bought, made and sold."""
 
+    def add_bom(self, product: str, component: str) -> None:
+        """One piece of the component for each piece. Only needed if `finish` cancels planned inputs that `consume` has replaced."""
+
     # The clerk's actions. The caller never moves more than the source has.
 
     @abc.abstractmethod

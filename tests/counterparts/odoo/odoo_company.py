@@ -1,5 +1,6 @@
 """A pump maker's data in Odoo, and what its clerk does there. Nothing here talks to Millrace."""
 
+from collections.abc import Mapping
 from typing import Any
 
 from odoo_server import Refused, Server, User
@@ -29,8 +30,11 @@ class Company:
     def add_pumps(self) -> None:
         for code, unit in (("HOUSING", "Units"), ("OIL", "kg"), ("PUMP", "Units")):
             self.add_product(code, unit)
-        lines = [{"product_id": self.products[code], "product_qty": quantity} for code, quantity in BOM.items()]
-        self.admin.create("mrp.bom", product_tmpl_id=self.admin.read("product.product", self.products["PUMP"], "product_tmpl_id"),
+        self.add_bom("PUMP", BOM)
+
+    def add_bom(self, product: str, components: Mapping[str, float]) -> None:
+        lines = [{"product_id": self.products[code], "product_qty": quantity} for code, quantity in components.items()]
+        self.admin.create("mrp.bom", product_tmpl_id=self.admin.read("product.product", self.products[product], "product_tmpl_id"),
                           bom_line_ids=children(*lines))
 
     def add_product(self, code: str, unit: str = "Units", tracking: str = "lot") -> None:
@@ -117,16 +121,23 @@ class Company:
     def planned(self, order: int) -> list[dict[str, Any]]:
         """The inputs that are not booked."""
         domain = [["raw_material_production_id", "=", order], ["state", "not in", ["done", "cancel"]]]
-        return self.clerk.search("stock.move", domain, "product_id product_uom_qty")
+        return self.clerk.search("stock.move", domain, "product_id product_uom_qty move_line_ids")
 
-    def finish(self, order: int, lot: int, quantity: float, *inputs: dict[str, Any], backorder: bool = False) -> None:
-        """Press Mark as Done. It books these lines as the inputs, and `quantity` more of the product into the lot."""
+    def finish(self, order: int, lot: int, quantity: float, *inputs: dict[str, Any], backorder: bool = False,
+               keep_plan: bool = False) -> None:
+        """Press Mark as Done. It books these lines as the inputs, and `quantity` more of the product into the lot.
+
+        The demand for a component without a line is set to zero. With `keep_plan` it stays, and Odoo cancels that move.
+        """
         changes = []
         for move in self.planned(order):
             lines = [line | {"picked": True} for line in inputs if line["product_id"] == move["product_id"]]
-            changes.append([1, move["id"], {"move_line_ids": [[5], *children(*lines)]} | ({} if lines else {"product_uom_qty": 0})])
+            commands = [[2, reserved] for reserved in move["move_line_ids"]] + children(*lines)
+            changes.append([1, move["id"], {"move_line_ids": commands} | ({} if lines or keep_plan else {"product_uom_qty": 0})])
         self.clerk.write("mrp.production", order, move_raw_ids=changes, lot_producing_ids=[[6, 0, [lot]]],
                          qty_producing=quantity + self.clerk.read("mrp.production", order, "qty_produced"))
+        for move in self.planned(order) if keep_plan and not inputs else ():  # Odoo has filled in what the output should have used
+            self.clerk.write("stock.move", move["id"], quantity=0, picked=False)
         confirmed = {"skip_consumption": True, "skip_backorder": True, "mo_ids_to_backorder": [order] * backorder}
         self.clerk.call("mrp.production", "button_mark_done", order, context=confirmed)
         assert self.clerk.read("mrp.production", order, "state") == "done"

@@ -65,6 +65,9 @@ class OdooErp(Erp):
     def add_product(self, product: str) -> None:
         self.company.add_product(product)
 
+    def add_bom(self, product: str, component: str) -> None:
+        self.company.add_bom(product, {component: 1})
+
     def find(self, lot: str) -> tuple[str, int]:
         """Millrace creates the lots of the MES's outputs."""
         if lot not in self.lots:
@@ -137,7 +140,7 @@ class OdooErp(Erp):
     def finish(self, order: str, lot: str, quantity: int) -> None:
         product, key = self.orders[order]
         with refusals():
-            self.company.finish(key, self.lots[lot][1] if lot in self.lots else self.add_lot(product, lot), quantity)
+            self.company.finish(key, self.lots[lot][1] if lot in self.lots else self.add_lot(product, lot), quantity, keep_plan=True)
 
     def product_clause(self, products: Collection[str]) -> list[Any]:
         return ["product_id", "in", [self.company.products[code] for code in products]]

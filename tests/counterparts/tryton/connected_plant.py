@@ -12,7 +12,7 @@ from typing import Any
 
 import counterparts  # noqa: F401
 from erp_plant import PLANT, ErpPlant, exit_code, expect, tell
-from millrace_cluster import PATIENCE_S, Cluster, Request, Stub
+from millrace_cluster import PATIENCE_S, PROGRAM, Cluster, Request, Stub
 from pump_company import Company
 from tryton_server import DATABASE, DIRECT, PASSWORD, Server
 
@@ -50,7 +50,7 @@ class Plant(ErpPlant):
 
 
 @contextlib.contextmanager
-def connected_plant(nodes: int, proxy: Proxy | None = None, **settings: str) -> Iterator[Plant]:
+def connected_plant(nodes: int, proxy: Proxy | None = None, program: str = PROGRAM, **settings: str) -> Iterator[Plant]:
     with contextlib.ExitStack() as stack:
         directory = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="millrace-tryton-")))
         server = stack.enter_context(contextlib.closing(Server(directory)))
@@ -58,7 +58,7 @@ def connected_plant(nodes: int, proxy: Proxy | None = None, **settings: str) -> 
         if proxy:
             intercept: Proxy = proxy
             url = stack.enter_context(Stub(lambda request: intercept(request, lambda: forward(server, request)))).url
-        plant = Plant(stack.enter_context(Cluster(nodes, env={"MILLRACE_SECRET_TRYTON": PASSWORD})), server, erp)
+        plant = Plant(stack.enter_context(Cluster(nodes, program=program, env={"MILLRACE_SECRET_TRYTON": PASSWORD})), server, erp)
         plant.cluster.commission(PLANT, "UTC")
         plant.add_endpoint("erp", "tryton", url=url, database=DATABASE, username="millrace", password="tryton",
                            **{"poll_interval_ms": "1000"} | settings)

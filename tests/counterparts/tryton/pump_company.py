@@ -1,5 +1,6 @@
 """A pump maker's data in Tryton, and what its clerk does there. Nothing here talks to Millrace."""
 
+from collections.abc import Mapping
 from typing import Any
 
 from tryton_server import PASSWORD, Server, User
@@ -30,10 +31,14 @@ class Company:
         self.products: dict[str, dict[str, int]] = {}
         for code, unit in (("HOUSING", "u"), ("OIL", "kg"), ("PUMP", "u")):
             self.add_product(code, unit)
-        inputs = [self.products[code] | {"quantity": quantity} for code, quantity in BOM.items()]
-        self.bom = admin.create("production.bom", name="Pump", inputs=[["create", inputs]],
-                                outputs=[["create", [self.products["PUMP"] | {"quantity": 1}]]])
-        admin.create("product.product-production.bom", product=self.products["PUMP"]["product"], bom=self.bom)
+        self.bom = self.add_bom("PUMP", BOM)
+
+    def add_bom(self, product: str, components: Mapping[str, float]) -> int:
+        inputs = [self.products[code] | {"quantity": quantity} for code, quantity in components.items()]
+        bom = self.admin.create("production.bom", name=product.title(), inputs=[["create", inputs]],
+                                outputs=[["create", [self.products[product] | {"quantity": 1}]]])
+        self.admin.create("product.product-production.bom", product=self.products[product]["product"], bom=bom)
+        return bom
 
     def add_location(self, code: str, parent: str) -> None:
         self.locations[code] = self.admin.create("stock.location", name=code, code=code, type="storage", parent=self.locations[parent])

@@ -62,6 +62,9 @@ class TrytonErp(Erp):
     def add_product(self, product: str) -> None:
         self.company.add_product(product, "u")
 
+    def add_bom(self, product: str, component: str) -> None:
+        self.company.add_bom(product, {component: 1})
+
     def press(self, model: str, record: int, *buttons: str) -> None:
         try:
             for button in buttons:
