@@ -73,7 +73,7 @@ struct page_walk : std::enable_shared_from_this<page_walk> {
   }
   void take(const event_page& page) {
     for (const auto& e : page.events) {
-      if (!may_read(c->who, g.model.kind(e.kind))) continue;
+      if (!may_read_details(c->who, g.model.kind(e.kind))) continue;
       if (!items.empty()) items += ',';
       append_cloud_event(g.model, what.cursor[at].first, e, items);
     }
@@ -190,7 +190,7 @@ class sse final : public live_stream, public std::enable_shared_from_this<sse> {
     for (const auto& e : page.events) {
       auto& at = what_.cursor[at_].second;
       at = {e.generation, e.index, e.ordinal};
-      if (!may_read(call_->who, g_.model.kind(e.kind))) continue;
+      if (!may_read_details(call_->who, g_.model.kind(e.kind))) continue;
       const auto data = data_of(e);
       if (!data) {
         out_->write(std::move(text));

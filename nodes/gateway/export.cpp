@@ -52,7 +52,7 @@ struct export_walk : std::enable_shared_from_this<export_walk> {
   }
   void take(const event_page& page) {
     for (const auto& e : page.events) {
-      if (!may_read(c->who, g.model.kind(e.kind))) continue;
+      if (!may_read_details(c->who, g.model.kind(e.kind))) continue;
       append_cloud_event(g.model, cursor[at].first, e, lines);
       lines += '\n';
     }

@@ -15,6 +15,10 @@ std::string limit_key(const identity& caller) {
   return caller.who.name + '\n' + caller.who.on_behalf_of;
 }
 
+bool has_same_rights(const identity& a, const identity& b) {
+  return a.plants == b.plants && a.who.systems == b.who.systems && a.read_only == b.read_only;
+}
+
 }  // namespace
 
 error rate_decision::rejection() const {
@@ -91,7 +95,7 @@ result<std::shared_ptr<http::stream>> client_limits::open_stream(const identity&
     return error{"client.rate_limited", "This client is limited to " + std::to_string(limit) +
                                             " open streams. Close one, or raise its streams_max."};
   auto opened = on.open(std::move(head));
-  streams_.push_back({key, std::string(on.request().get("Authorization")), caller.plants, opened});
+  streams_.push_back({key, std::string(on.request().get("Authorization")), caller, opened});
   return opened;
 }
 
@@ -105,7 +109,7 @@ void client_limits::sweep(const authenticator& auth) {
   lock.unlock();
   for (const auto& one : open) {
     const auto caller = auth.header(one.authorization);
-    if (caller && caller->plants == one.plants) continue;
+    if (caller && has_same_rights(*caller, one.caller)) continue;
     if (const auto stream = one.stream.lock()) stream->close();
   }
 }

@@ -40,7 +40,7 @@ class client_limits {
   [[nodiscard]] result<std::shared_ptr<http::stream>> open_stream(const identity& caller,
                                                                   http::exchange& on,
                                                                   http::response head);
-  /// Closes streams whose token is no longer valid for the same plants, and drops idle buckets.
+  /// Closes streams whose token is no longer valid with the same rights, and drops idle buckets.
   void sweep(const authenticator& auth);
 
  private:
@@ -52,7 +52,7 @@ class client_limits {
   };
   struct client_stream {
     std::string client, authorization;
-    std::vector<std::string> plants;
+    identity caller;
     std::weak_ptr<http::stream> stream;
   };
   [[nodiscard]] std::size_t streams_max_of(const identity& caller) const;

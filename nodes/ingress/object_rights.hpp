@@ -24,6 +24,18 @@ namespace millrace::gateway {
   return false;
 }
 
+/// A correction replaces a record's whole content, so it needs the record with its secrets.
+[[nodiscard]] inline bool may_correct_records(const identity& caller) {
+  return !caller.read_only &&
+         (caller.who.systems & (1U << static_cast<unsigned>(System::ops))) != 0;
+}
+
+/// As `may_read`, for the events and rows of an actor.
+[[nodiscard]] inline bool may_read_details(const identity& caller, const kind_model* kind) {
+  return may_read(caller, kind) &&
+         (kind == nullptr || !api::keeps_raw_records(*kind) || may_correct_records(caller));
+}
+
 /// The checks of a command besides its plant and owner. Error: command.not_authorised.
 [[nodiscard]] inline result<void> check_client_command(const identity& caller,
                                                        std::string_view kind,

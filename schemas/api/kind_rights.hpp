@@ -27,6 +27,12 @@ enum class readers : std::uint8_t {
   return kind.domain == "system" && !topology ? readers::cluster_operators : readers::all;
 }
 
+/// True if the kind's rows and events hold rejected records as they arrived, with any secrets.
+/// They are only for clients that may correct such a record.
+[[nodiscard]] inline bool keeps_raw_records(const kind_model& kind) {
+  return kind.name == "endpoint_input";
+}
+
 /// True for a command in which a node records its own work, such as the outcome of an input record.
 /// Its owner is `ops`, but no client may send it, because Millrace trusts its content.
 [[nodiscard]] inline bool is_runtime_command(std::string_view kind, const table_model& command) {

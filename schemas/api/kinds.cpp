@@ -94,7 +94,7 @@ operation rows_operation(const kind_model& kind, const table_model& rows,
   std::ranges::replace(segment, '_', '-');
   return {.route = "GET " + actor + '/' + segment,
           .summary = rows.doc.empty() ? "List the " + segment + " rows by key" : rows.doc,
-          .needs = read_access(kind),
+          .needs = keeps_raw_records(kind) ? access::operator_write : read_access(kind),
           .plants = scope::path,
           .query = "...Paging",
           .response = "page<{key, row: " + component_name(*rows.object) + "}>",

@@ -92,7 +92,7 @@ class Authorization(unittest.TestCase):
     def test_read_only_token(self):
         self.assert_all("reader", "command.not_authorised", lambda method, path, op: method != "GET" and not path.endswith(READING_POSTS))
         denied = [path for method, path, op in self.operations if method == "GET" and self.at_lyon("reader", method, path).status == 403]
-        self.assertEqual([path for path in denied if "/backups" not in path], [])
+        self.assertEqual([path for path in denied if not re.search(r"/backups|/endpoint-inputs/\{id\}/", path)], [])
 
     def test_operator_routes_need_ops(self):
         self.assert_all("no-ops", "command.not_authorised", lambda method, path, op: op["x-access"].startswith("operator"))

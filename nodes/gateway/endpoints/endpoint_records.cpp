@@ -5,6 +5,7 @@
 #include "nodes/adapters/webhook_signature.hpp"
 #include "nodes/audit/audit_file.hpp"
 #include "nodes/gateway/endpoints/endpoint_handlers.hpp"
+#include "nodes/ingress/object_rights.hpp"
 #include "nodes/services/messages/message_secrets.hpp"
 #include "schemas/errors.hpp"
 #include "schemas/text.hpp"
@@ -43,12 +44,10 @@ endpoint_response reports_json(result<std::vector<endpoints::record_report>> rep
 }
 
 /// Hides the secrets in a kept record as the message log does. Only a caller who may correct the
-/// record sees it as it came, because a correction replaces the whole content.
+/// record sees it as it came.
 class record_mask {
  public:
-  explicit record_mask(const endpoint_call& in)
-      : is_exact_(!in.c->who.read_only &&
-                  (in.c->who.who.systems & endpoints::system_bit(System::ops)) != 0) {
+  explicit record_mask(const endpoint_call& in) : is_exact_(may_correct_records(in.c->who)) {
     if (is_exact_) return;
     if (const auto stored = in.read_endpoint())
       if (const auto resolved = in.inputs().factory.resolve(in.plant, *stored->definition))

@@ -49,9 +49,20 @@ result<void> authorize_scope(const call& c) {
   return route_denied("This operation concerns every plant, but this client is limited to some.");
 }
 
+bool asks_for_raw_records(const call& c) {
+  const auto& op = *c.matched;
+  if (op.kind == nullptr || op.table == nullptr || op.is_command) return false;
+  return api::keeps_raw_records(*op.kind) &&
+         (op.table != &op.kind->state || c.target.get("history") == "true");
+}
+
 }  // namespace
 
 result<void> authorize_route(const call& c) {
+  if (asks_for_raw_records(c) && !may_correct_records(c.who))
+    return route_denied(
+        "An input's rows and events can hold secrets, so they need an operator who is not "
+        "read-only. `millrace endpoint rejected` shows the records without secrets.");
   const auto needs = c.matched->needs;
   const bool writes = needs == api::access::write || needs == api::access::operator_write;
   const bool operates = needs == api::access::operator_read || needs == api::access::operator_write;
