@@ -26,6 +26,8 @@ struct wire_exchange {
   std::string response = {};
   std::vector<std::pair<std::string, std::string>> request_headers = {}, response_headers = {};
   bool is_cut = false;
+  bool sends_envelope =
+      false;  // `request` is the delivery's envelope, so the log need not render it
 
   [[nodiscard]] std::size_t bytes() const { return request.size() + response.size(); }
 };

@@ -193,10 +193,10 @@ void rest_transfer::conclude(outgoing& m, attempt_result verdict, rest_answer* r
   const connectors::transcript recording;
   if (lookup_) connectors::transcript::note(*lookup_);
   if (response != nullptr)
-    connectors::transcript::note({m.request.method, m.request.path, std::move(m.request.body),
-                                  status_text_of(*response), std::move(response->body),
-                                  std::exchange(request_headers_, {}),
-                                  std::exchange(response_headers_, {})});
+    connectors::transcript::note(
+        {m.request.method, m.request.path, std::move(m.request.body), status_text_of(*response),
+         std::move(response->body), std::exchange(request_headers_, {}),
+         std::exchange(response_headers_, {}), false, m.at->map == mapping::canonical()});
   m.end(std::move(verdict));
 }
 

@@ -1,6 +1,7 @@
 // Bodies are stored as they came. They become valid UTF-8 only when they are shown.
 #include "nodes/services/messages/message_format.hpp"
 
+#include <algorithm>
 #include <bit>
 #include <cstring>
 
@@ -18,8 +19,9 @@ static_assert(std::endian::native == std::endian::little);
 constexpr std::size_t frame_head_bytes = 8;
 
 template <class Number>
-void put_number(Number value, std::string& out) {
-  out.append(reinterpret_cast<const char*>(&value), sizeof value);
+char* put_number(Number value, char* to) {
+  std::memcpy(to, &value, sizeof value);
+  return to + sizeof value;
 }
 
 template <class Number>
@@ -76,11 +78,13 @@ json_value exchange_json(const stored_message& m, std::size_t exchange) {
 
 void append_frame(const new_message& message, std::string& out) {
   const auto start = out.size();
-  out.append(frame_head_bytes, '\0');
-  put_number(message.micros, out);
+  auto size = frame_head_bytes + sizeof message.micros;
+  for (const auto& text : message.texts) size += sizeof(std::uint32_t) + text.size();
+  out.resize(start + size);
+  char* next = put_number(message.micros, &out[start + frame_head_bytes]);
   for (const auto& text : message.texts) {
-    put_number(static_cast<std::uint32_t>(text.size()), out);
-    out += text;
+    next = put_number(static_cast<std::uint32_t>(text.size()), next);
+    if (!text.empty()) next = std::ranges::copy(text, next).out;
   }
   const auto payload = std::string_view(out).substr(start + frame_head_bytes);
   const std::uint32_t head[] = {static_cast<std::uint32_t>(payload.size()), checksum_of(payload)};

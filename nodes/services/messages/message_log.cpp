@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::chrono::milliseconds gather_pause{20};
 constexpr std::chrono::seconds prune_interval{60}, writer_wait_max{2}, search_time_max{2};
-constexpr std::size_t run_bytes_max = 256 << 10, gaps_max = 20;
+constexpr std::size_t run_bytes_max = 256 << 10, usual_frame_bytes_max = 2 << 10, gaps_max = 20;
 constexpr std::int64_t clock_step_micros = 1'000'000, gap_merge_micros = 60'000'000;
 constexpr std::int64_t unsynced_micros = 30'000'000;  // Linux keeps a write in memory this long
 
@@ -89,6 +89,7 @@ void message_log::work() {
 void message_log::write(std::span<queued> batch) {
   const auto bytes_max = std::min<std::uint64_t>(run_bytes_max, files_.file_bytes_max());
   frame_run run;
+  run.frames.reserve(std::min(batch.size() * usual_frame_bytes_max, 2 * run_bytes_max));
   const auto end_run = [&] {
     if (const auto written = files_.append(run); !written) {
       const std::lock_guard lock(mutex_);

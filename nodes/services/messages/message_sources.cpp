@@ -16,6 +16,7 @@ constexpr std::size_t message_overhead_bytes = 1'500;  // of a queued message, b
 constexpr std::size_t logged_note_bytes_max = 2'000;
 
 std::string logged_note(const secret_remover& remover, const std::string& text) {
+  if (text.empty()) return {};
   bool is_cut = false;
   return remover.from_body(connectors::kept_part(text, logged_note_bytes_max, is_cut));
 }
@@ -48,14 +49,14 @@ std::string links_of(const attempt& a, const table_model& type) {
 }
 
 void describe_exchange(connectors::wire_exchange& from, const secret_remover& remover,
-                       const std::string& envelope, new_message& to) {
+                       new_message& to) {
   const auto number = to.exchanges();
   to.texts.resize(to.texts.size() + new_message::part_count);
   const auto set = [&](part p, std::string text) {
     to.texts[new_message::index_of(number, p)] = std::move(text);
   };
   bool signs_in = false;
-  if (!envelope.empty() && from.request == envelope)
+  if (from.sends_envelope)
     set(part::sends_input, "yes");
   else
     set(part::request, remover.from_body(std::move(from.request), &signs_in));
@@ -72,6 +73,9 @@ void describe_exchange(connectors::wire_exchange& from, const secret_remover& re
 }
 
 struct logged_attempt {
+  logged_attempt(attempt a, std::string name, shared_secrets known)
+      : sent(std::move(a)), endpoint(std::move(name)), secrets(std::move(known)) {}
+
   attempt sent;
   std::string endpoint;
   shared_secrets secrets;
@@ -97,19 +101,26 @@ struct logged_attempt {
     to[field::correlation] = sent.correlation;
     to[field::actor] = sent.actor;
     if (wire.omitted > 0) to[field::omitted] = std::to_string(wire.omitted);
-    const auto& model = schema_model::built_in();
-    std::string envelope;
-    if (auto made = envelope_of(model, sent)) {
-      envelope = *std::move(made);
-      const auto& type = *model.kind(sent.kind)->delivery(sent.member);
+    if (auto envelope = take_envelope()) {
+      const auto& type = *schema_model::built_in().kind(sent.kind)->delivery(sent.member);
       bool is_cut = false;
       to[field::summary] = type.wire_name;
       to[field::links] = links_of(sent, type);
-      to[field::input] =
-          remover.from_body(connectors::kept_part(envelope, logged_input_bytes_max, is_cut));
+      if (envelope->size() > logged_input_bytes_max)
+        *envelope = connectors::kept_part(*envelope, logged_input_bytes_max, is_cut);
+      to[field::input] = remover.from_body(*std::move(envelope));
       if (is_cut) to[field::cut] = "cut";
     }
-    for (auto& one : wire.exchanges) describe_exchange(one, remover, envelope, to);
+    for (auto& one : wire.exchanges) describe_exchange(one, remover, to);
+  }
+
+  /// Renders the envelope only if no exchange has it. Marks the exchanges that sent it.
+  result<std::string> take_envelope() {
+    for (auto& one : wire.exchanges)
+      if (one.sends_envelope && !one.is_cut) return std::move(one.request);
+    auto made = envelope_of(schema_model::built_in(), sent);
+    for (auto& one : wire.exchanges) one.sends_envelope = made && one.request == *made;
+    return made;
   }
 };
 
@@ -152,8 +163,7 @@ std::function<void(attempt_result)> logging_callback(message_log& log, const att
                                                      std::string endpoint, shared_secrets secrets,
                                                      std::function<void(attempt_result)> next) {
   if (!log.is_on()) return next;
-  auto entry =
-      std::make_shared<logged_attempt>(logged_attempt{a, std::move(endpoint), std::move(secrets)});
+  auto entry = std::make_shared<logged_attempt>(a, std::move(endpoint), std::move(secrets));
   return [&log, kept = std::move(entry), finish = std::move(next)](attempt_result outcome) {
     kept->duration = std::chrono::steady_clock::now() - kept->started;
     kept->outcome = outcome;
