@@ -6,6 +6,8 @@
 #include <algorithm>
 
 #include "nodes/adapters/authoring/delivery_types.hpp"
+#include "nodes/adapters/authoring/mapping_secrets.hpp"
+#include "nodes/adapters/kit/named_secrets.hpp"
 #include "nodes/adapters/mapping_template.hpp"
 #include "schemas/model.hpp"
 
@@ -224,6 +226,12 @@ std::vector<finding> review_mapping(const mapping& map, System receiver) {
     for (std::size_t i = 0; i < rules->items().size(); ++i)
       review_commands("/inbound/rules/" + std::to_string(i) + "/commands",
                       rules->items()[i].find("commands"), findings);
+  for (const auto& at : mask_mapping(map.file()).pointers)
+    findings.push_back(
+        {at, map.file().at(at)->text().find(connectors::hidden_secret) != std::string::npos
+                 ? "An export has left out this credential, so [secret] would be used in its place."
+                 : "This looks like a credential. A mapping is journaled, and every client of the "
+                   "plant can read it. Use a secret setting, such as password or secret_headers."});
   return findings;
 }
 

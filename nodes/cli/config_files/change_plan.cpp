@@ -4,6 +4,9 @@
 
 #include <algorithm>
 
+#include "nodes/adapters/authoring/mapping_secrets.hpp"
+#include "nodes/adapters/authoring/mapping_starter.hpp"
+
 namespace millrace::cli::config_files {
 namespace {
 
@@ -29,7 +32,7 @@ void add_differences(const shown_values& before, const shown_values& after,
     if (!after.contains(name)) out.push_back("- " + name + " = " + value);
 }
 
-/// A JSON file by the places that differ.
+/// A JSON file by the places that differ, without its credentials.
 void add_file_differences(const std::string& name, const std::string& before,
                           const std::string& after, std::vector<std::string>& out) {
   const auto old = json_value::parse(comparable_content(before), 128),
@@ -37,8 +40,8 @@ void add_file_differences(const std::string& name, const std::string& before,
   const auto count = out.size();
   if (old && next) {
     shown_values a, b;
-    add_leaves(*old, name + ' ', a);
-    add_leaves(*next, name + ' ', b);
+    add_leaves(authoring::mask_mapping(*old).file, name + ' ', a);
+    add_leaves(authoring::mask_mapping(*next).file, name + ' ', b);
     add_differences(a, b, out);
   }
   if (out.size() == count) out.push_back("~ " + name + ": the content differs");
@@ -115,6 +118,26 @@ class planner {
     return kept;
   }
 
+  /// An export has "[secret]" for a credential in a mapping. The cluster's own value stays there.
+  void restore_secrets(item_change& change) {
+    const auto mapping_of = [](const config_item& item) {
+      const auto found = item.settings.find("mapping");
+      if (found == item.settings.end() || found->second.size() != 1) return json_value();
+      const auto parsed = json_value::parse(with_unix_lines(found->second.front()));
+      return parsed ? *parsed : json_value();
+    };
+    const auto given = mapping_of(change.after);
+    const auto restored = authoring::unmask_mapping(given, mapping_of(change.before));
+    if (restored.file != given)
+      change.after.settings["mapping"] = {authoring::indented_json(restored.file)};
+    for (const auto& at : restored.pointers)
+      plan_.obstacles.push_back(
+          {change.key.path(),
+           "the export has left out the credential at " + at +
+               " of the mapping. Write it into a copy of the mapping outside version control, "
+               "and name that copy as `mapping` in an --overlay"});
+  }
+
   void compare(const item_key& key, const config_item& wanted) {
     item_change change{key, change_action::add, {}, wanted};
     if (const auto* present = cluster_.config.find(key)) {
@@ -131,6 +154,7 @@ class planner {
     // A plant's name can be changed, but not cleared.
     if (key.type == item_type::plant && change.before.fields.contains("name"))
       change.after.fields.emplace("name", change.before.fields["name"]);
+    restore_secrets(change);
     const auto kept = merge_settings(change);
     add_differences(shown(change.before), shown(change.after), change.details);
     if (change.details.empty()) change.action = change_action::keep;

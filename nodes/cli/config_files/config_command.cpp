@@ -2,6 +2,7 @@
 // look. `apply` keeps no record of its progress: a second run compares again and does what is left.
 #include "nodes/cli/config_files/config_command.hpp"
 
+#include "nodes/adapters/authoring/mapping_secrets.hpp"
 #include "nodes/adapters/kit/guarded_client.hpp"
 #include "nodes/cli/config_files/change_calls.hpp"
 #include "nodes/cli/config_files/file_export.hpp"
@@ -46,11 +47,28 @@ json_value text_array(const Texts& texts) {
   return json_value::array(texts.begin(), texts.end());
 }
 
+void mask_mappings(configuration& config) {
+  for (auto& [key, item] : config.items) {
+    const auto found = item.settings.find("mapping");
+    if (found == item.settings.end()) continue;
+    for (auto& text : found->second) {
+      const auto file = json_value::parse(with_unix_lines(text));
+      if (!file) continue;
+      const auto masked = authoring::mask_mapping(*file);
+      if (masked.file != *file) text = masked.file.dump();
+      for (const auto& at : masked.pointers)
+        config.notes.push_back("The mapping of " + key.path() + " has a credential at " + at +
+                               ". The file has [secret] in its place.");
+    }
+  }
+}
+
 int run_export(api_session& api, const config_options& o) {
   const auto connectors = read_connectors(api);
   if (!connectors) return report_failure(api, connectors.error());
-  const auto cluster = read_cluster(api, {o.plants.empty(), o.selected()});
+  auto cluster = read_cluster(api, {o.plants.empty(), o.selected()});
   if (!cluster) return report_failure(api, cluster.error());
+  mask_mappings(cluster->config);
   const auto& config = cluster->config;
   for (const auto& plant : o.plants)
     if (!config.plants().contains(plant))
