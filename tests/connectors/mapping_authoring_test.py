@@ -230,6 +230,7 @@ class OnANode(WithFiles):
         unchecked = self.cli("mapping", "replay", self.file(unseen), "--endpoint", "mes")
         self.assertEqual(unchecked.returncode, 1)
         self.assertRegex(unchecked.stderr, f"(?s)cannot check the change of /deliveries/{PLACE}/document.*/inbound/records")
+        self.assertIn("would differ in what could be compared", unchecked.stdout)
         changed = copy.deepcopy(SHOP)
         changed["deliveries"][PLACE]["body"]["lot"] = {"$text": "LOT-{/data/batch}"}
         changed["inbound"]["key"] = "{/lot}/{/id}"
@@ -244,6 +245,14 @@ class OnANode(WithFiles):
         self.assertTrue(self.post("endpoints/mes/replay", {"mapping": changed, "limit": 1})["more"])
         self.assertEqual(self.cluster.command("ops", self.plant, "endpoints/mes/replay", {"mapping": "{}"}).status, 422)
         self.assertEqual((len(self.mes.requests), self.cluster.get("/v1/plants/replay/endpoints/mes")["input"]), before)
+
+    def test_a_replay_names_a_changed_constant_that_it_cannot_follow(self):
+        self.start("constant")
+        mapping = copy.deepcopy(SHOP) | {"constants": {"site": "1"}}
+        mapping["inbound"]["rules"][0] |= {"subject": {"$const": "site"}, "version": "{/n}"}
+        self.post("endpoints", self.definition(mapping=mapping))
+        report = self.post("endpoints/mes/replay", {"mapping": mapping | {"constants": {"site": "2"}}})
+        self.assertEqual(report["incomplete"], ["a replay cannot check how the change of /constants affects /inbound/rules/0/subject"])
 
     def test_rows_of_a_table_file_are_replayed(self):
         self.start("table")

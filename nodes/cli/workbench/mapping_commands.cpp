@@ -94,7 +94,9 @@ result<int> replay_mapping_file(const authoring_options& o) {
     if (changed > std::ssize(items))
       terminal::line("Only the newest " + std::to_string(items.size()) + " are shown.");
     terminal::line(std::to_string(changed) + " of " + report->text("replayed") +
-                   " messages would differ. Nothing was sent.");
+                   " messages would differ" +
+                   (value_at(*report, "/complete").truth() ? "" : " in what could be compared") +
+                   ". Nothing was sent.");
     if (value_at(*report, "/replayed").integer() == 0)
       terminal::note("The log has no message to replay, so the mapping was not tried.");
     if (value_at(*report, "/more").truth())

@@ -69,6 +69,19 @@ void note_unreplayed_changes(const json_value& saved, const json_value& changed,
       if (const auto& at = one.first;
           !before.contains(at) || !after.contains(at) || before.at(at) != after.at(at))
         gaps.insert("a replay cannot check the change of " + at);
+  // Of these parts, only `subject`, `version` and the signature members take templates.
+  const std::pair<std::string, std::vector<std::string>> readers[] = {
+      {"constants", {"\"$const\"", "\"$lua\""}},
+      {"tables", {"\"table\"", "\"$lua\""}},
+      {"script", {"\"$lua\""}}};
+  for (const auto& [shared, words] : readers) {
+    const auto *old = saved.find(shared), *next = changed.find(shared);
+    if (old != nullptr && next != nullptr ? *old == *next : old == next) continue;
+    for (const auto& [at, value] : after)
+      for (const auto& word : words)
+        if (value.dump().find(word) != std::string::npos)
+          gaps.insert("a replay cannot check how the change of /" + shared + " affects " + at);
+  }
 }
 
 /// An endpoint with one version of its mapping. It opens no output, so it cannot send.

@@ -1,7 +1,6 @@
 // What a test, a trial and a replay have found.
 import type { Post } from "../api/types";
 import { capitalize, count, label, number } from "../lib/format";
-import { Gaps } from "../messages/MessageList";
 import { type Message, messageHref, titleOf } from "../messages/model";
 import { Badge, type Tone } from "../ui/Badge";
 import { Card } from "../ui/layout";
@@ -81,12 +80,14 @@ export function Replay({
       title="Replay"
       badge={
         <Badge
-          tone={changed ? "warn" : replayed ? "good" : "plain"}
+          tone={changed || incomplete.length ? "warn" : replayed ? "good" : "plain"}
         >{`${number(changed)} of ${count(replayed, "message")} would differ`}</Badge>
       }
       note={notes.filter(Boolean).join(" ")}
     >
-      <Gaps incomplete={incomplete} />
+      {incomplete.length > 0 && (
+        <Notice tone="warn" title="This replay is incomplete" items={incomplete.map(capitalize)} />
+      )}
       {rows.length > 0 && (
         <div class="differences">
           <Table
