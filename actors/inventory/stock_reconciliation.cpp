@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "actors/common/ignored_delivery.hpp"
 #include "actors/inventory/stock_reconciliation_parts.hpp"
 #include "actors/policy/rules.hpp"
 #include "schemas/inventory/batch_kind.hpp"
@@ -251,7 +252,7 @@ decision<stock_reconciliation::schema> stock_reconciliation::on_delivered(
     const schema::state& state, const delivered& d, context& ctx) {
   reconciliations::step s{ctx, state, {}};
   const auto* source = reconciliations::find_source(state, d.system);
-  if (d.end == engine::DeliveryEnd::acknowledged || source == nullptr ||
+  if ((d.end == engine::DeliveryEnd::acknowledged && !is_ignored(d)) || source == nullptr ||
       d.tag != std::to_string(state.run) ||
       source->status != millrace::stock_reconciliation::SourceStatus::asked)
     return s.done();

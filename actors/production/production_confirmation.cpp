@@ -8,6 +8,7 @@
 #include <string>
 #include <utility>
 
+#include "actors/common/ignored_delivery.hpp"
 #include "actors/policy/dual_run.hpp"
 #include "actors/policy/plant_time.hpp"
 #include "cluster/feature_level.hpp"
@@ -463,7 +464,10 @@ decision<production_confirmation::schema> production_confirmation::on_delivered(
   made d;
   switch (in.end) {
     case engine::DeliveryEnd::acknowledged:
-      end(d, *t, PostingStatus::posted, std::string(in.document), why_no_document(in), ctx);
+      if (is_ignored(in))
+        end(d, *t, PostingStatus::cancelled, {}, std::string(in.detail), ctx);
+      else
+        end(d, *t, PostingStatus::posted, std::string(in.document), why_no_document(in), ctx);
       // A correction from below feature level 3 waits behind the delivery that is now booked.
       if (t->attempts > 1) withdraw(d, t->number, ctx);
       break;

@@ -7,6 +7,7 @@
 #include <list>
 #include <mutex>
 
+#include "actors/common/ignored_delivery.hpp"
 #include "nodes/adapters/mapping_check.hpp"
 #include "nodes/adapters/mapping_template.hpp"
 
@@ -152,7 +153,7 @@ result<mapped_request> mapping::apply(const json_value& envelope, mapping_contex
                                             ". Add one to \"deliveries\", then retry the delivery"};
   if (chosen->method.empty())
     return error{"mapping.ignored",
-                 "The mapping ignores " + type + ": " +
+                 std::string(actors::ignored_detail_start) + type + ": " +
                      file_.find("deliveries")->find(chosen->type)->text("ignore")};
   template_renderer render(file_, envelope, std::move(context));
   auto path = render.text(chosen->path, nullptr, template_renderer::escaping::url);
