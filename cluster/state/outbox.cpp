@@ -332,7 +332,7 @@ void outbox::verdict(std::uint64_t number, std::uint32_t attempt, const attempt_
     case attempt_result::verdict::acknowledged:
       on_recovery(e, now);
       e.gate.leave(true, now);
-      e.last_success = now;
+      if (!r.not_sent) e.last_success = now;  // it is shown as the last contact
       e.success_started = std::max(e.success_started, p.what->last_attempt);
       settle(number, *p.what, engine::DeliveryEnd::acknowledged, r, ended);
       return;

@@ -32,9 +32,11 @@ void declare_endpoint_reads(description& out) {
       filtered: integer, rejected: integer, waiting: integer, discarded: integer, cursor,
       last_received_at?: Time, error?, failing_since?: Time, unread?: map<integer>})";
   out.types["EndpointOutput"] = R"({breaker, paused: boolean, waiting: integer, dead: integer,
-      acknowledged: integer, last_error?})";
+      acknowledged: integer, last_success?: Time "Since the plant's leader took over",
+      last_failure?: Time, last_error?})";
   out.types["Endpoint"] = R"({...EndpointDefinition, input?: EndpointInput,
       output?: EndpointOutput, nodes?: map<string>, replaced_by?, problems: string[],
+      last_test?: {at: Time, result: `passed`|`failed`|`skipped`, detail?} "Of this version",
       warnings?: MappingFinding[] "Faults of the mapping that do not prevent saving it"})";
   out.types["EndpointList"] = R"({items: Endpoint[], problems: string[], complete: boolean,
       missing: string[]})";

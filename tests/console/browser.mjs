@@ -41,9 +41,9 @@ export async function eventually(probe) {
 }
 
 /** Calls the API without the console. */
-export async function api(path, body, system = "ops") {
+export async function api(path, body, system = "ops", method = body ? "POST" : "GET") {
   const options = {
-    method: body ? "POST" : "GET",
+    method,
     body: JSON.stringify(body),
     headers: { Authorization: `Bearer dev-${system}`, "Content-Type": "application/json", Connection: "close" },
   };

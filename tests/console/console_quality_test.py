@@ -18,6 +18,8 @@ class CountingSystems(Systems):
     cluster = None
 
     def handle(self, request):
+        if request.path.endswith("/down"):
+            return 503, {}
         if request.method == "POST" and "stock_query" in request.json.get("type", ""):
             threading.Thread(target=self.report, args=(*request.path.split("/")[1].split("-"), request.json["data"])).start()
         return super().handle(request)

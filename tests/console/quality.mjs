@@ -10,6 +10,11 @@ const holdStatus = async (id) => (await api(`views/holds/${id}`)).status;
 await run({
   async "In step needs every source"(user, page) {
     await user.signIn();
+    await user.sees(/may be unreachable: .*WMS \(no known contact\)/, user.card("lyon"));
+    await user.sees("Not fully checked", user.card("lyon"));
+    await user.inspect("overview-idle");
+    // A change of leader forgets the time of the last delivery, but not that of a test.
+    for (const name of ["erp", "mes", "wms"]) await api(`plants/lyon/endpoints/${name}/test`, {});
     await user.sees("In step", user.card("lyon"));
     await user.sees(/backup/, user.card("Cluster"));
     await user.inspect("overview-in-step");
@@ -22,6 +27,20 @@ await run({
       assert.equal(await page.getByText(/In step|Nothing needs attention/).count(), 0);
       await page.unroute(source);
     }
+  },
+
+  async "a failed test of an idle output is a risk"(user) {
+    const change = (settings) => api("plants/lyon/endpoints/wms", { settings }, "ops", "PATCH");
+    await change({ check_path: "/down" });
+    await api("plants/lyon/endpoints/wms/test", {});
+    await user.signIn();
+    await user.sees("The last test of wms failed", user.card("lyon"));
+    await user.sees("WMS failing", user.card("lyon"));
+    await user.inspect("overview-failed-test");
+    await user.open("/endpoints");
+    await user.sees(/Its last test failed/, user.card("lyon"));
+    await user.inspect("endpoints-failed-test");
+    await change({ check_path: null });
   },
 
   async "a drill holds nothing and leaves a signed report"(user, page) {

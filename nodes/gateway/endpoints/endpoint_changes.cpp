@@ -7,6 +7,7 @@
 #include "nodes/adapters/contract_checks.hpp"
 #include "nodes/gateway/command_parts.hpp"
 #include "nodes/gateway/endpoints/endpoint_handlers.hpp"
+#include "nodes/gateway/endpoints/last_test.hpp"
 #include "nodes/gateway/operator_request.hpp"
 #include "nodes/ingress/endpoint_rights.hpp"
 #include "schemas/platform/endpoint_set_kind.hpp"
@@ -233,16 +234,22 @@ endpoint_response test_endpoint(const endpoint_call& in) {
   const auto set_up = flag_in(*body, "set_up");
   if (!set_up) return set_up.error();
   connectors::directions sides{.out = true};
+  std::uint32_t revision = 0;
   const auto resolved = [&]() -> result<endpoints::resolved_endpoint> {
     if (in.file_system() != System::none)
       return in.g.endpoint_runtime->resolve_file_entry(in.plant, in.file_system());
     const auto stored = in.read_endpoint();
     if (!stored) return stored.error();
     sides = {stored->definition->input, stored->definition->output};
+    revision = stored->revision;
     return in.inputs().factory.resolve(in.plant, *stored->definition);
   }();
   if (!resolved) return error{resolved.error().code, endpoints::describe_error(resolved.error())};
-  return run_checks(*resolved, sides, *body);
+  auto report = run_checks(*resolved, sides, *body);
+  if (const auto saved = save_last_test(in, revision, report); !saved)
+    spdlog::warn("plant={} the test of endpoint {} was not recorded: {}", in.plant, in.name,
+                 saved.error().detail);
+  return report;
 }
 
 endpoint_response test_unsaved_endpoint(const endpoint_call& in) {

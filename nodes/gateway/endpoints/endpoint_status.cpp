@@ -6,6 +6,7 @@
 #include "nodes/common/wall_clock.hpp"
 #include "nodes/gateway/admin/cluster.hpp"
 #include "nodes/gateway/endpoints/endpoint_handlers.hpp"
+#include "nodes/gateway/endpoints/last_test.hpp"
 #include "nodes/services/endpoints/endpoint_files.hpp"
 
 namespace millrace::gateway {
@@ -70,12 +71,15 @@ class plant_endpoints {
         add_input(*ledger, stored.cursor_epoch);
       }
       if (d.output) add_output(d.system);
+      if (stored.version != 0)
+        if (auto added = add_last_test(stored.revision); !added) return added;
       check_secrets(d);
       if (auto warnings = mapping_warnings(d); !warnings.items().empty())
         item_.set("warnings", std::move(warnings));
       items.push(item_.set("problems", problems_));
     }
-    for (const auto system : set_.file_systems) append_file_binding(system, items);
+    for (const auto system : set_.file_systems)
+      if (auto appended = append_file_binding(system, items); !appended) return appended;
     return {};
   }
 
@@ -165,6 +169,8 @@ class plant_endpoints {
                                         {"waiting", q.waiting},
                                         {"dead", q.dead},
                                         {"acknowledged", q.acknowledged}});
+    if (q.last_success.given()) out.set("last_success", q.last_success.to_string());
+    if (q.last_failure.given()) out.set("last_failure", q.last_failure.to_string());
     if (!q.last_error.empty()) out.set("last_error", endpoints::display_text(q.last_error));
     const bool stuck =
         q.last_failure > q.last_success && q.oldest.plus_ms(failing_after_ms) < wall_clock();
@@ -176,6 +182,22 @@ class plant_endpoints {
       problems_.push("dead letters need attention: " + std::to_string(q.dead) +
                      ". See GET /v1/deadletters?plant=" + site_.plant);
     item_.set("output", std::move(out));
+  }
+
+  /// A failed test is a problem until the endpoint has worked again.
+  result<void> add_last_test(std::uint32_t revision) {
+    const auto test = read_last_test(in_.blocking(), site_.plant, item_.text("name"), revision);
+    if (!test) return test.error();
+    if (test->is_null()) return {};
+    const auto* worked =
+        item_.at(item_.has("output") ? "/output/last_success" : "/input/last_received_at");
+    const auto since = timestamp::parse(worked != nullptr ? worked->text() : "");
+    const auto at = timestamp::parse(test->text("at"));
+    if (test->text("result") == "failed" && !(since && at && *since > *at))
+      problems_.push("its last test failed (" + test->text("detail") + "). Correct that, and run " +
+                     command("test"));
+    item_.set("last_test", *test);
+    return {};
   }
 
   void check_secrets(const endpoints::definition& d) {
@@ -214,21 +236,23 @@ class plant_endpoints {
           command("remove"));
   }
 
-  void append_file_binding(System system, json_value& items) {
+  result<void> append_file_binding(System system, json_value& items) {
     endpoint_set::EndpointT shown;
     shown.definition = std::make_unique<endpoints::definition>();
     shown.definition->name = std::string(endpoints::file_endpoint_prefix) + EnumNameSystem(system);
     shown.definition->system = system;
     shown.definition->connector = "rest";
     shown.definition->output = true;
-    if (!start(shown)) return;
+    if (!start(shown)) return {};
     if (const auto* replacement = bindings::output_for(set_, system)) {
       item_.set("replaced_by", replacement->definition->name);
     } else {
       compare_files(system);
       add_output(system);
+      if (auto added = add_last_test(0); !added) return added;
     }
     items.push(item_.set("problems", problems_));
+    return {};
   }
 
   const endpoint_call& in_;

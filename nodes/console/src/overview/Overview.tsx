@@ -1,6 +1,6 @@
 import { type Query, useQuery } from "../api/query";
 import { useUser } from "../api/session";
-import { count, label, number } from "../lib/format";
+import { count, duration, label, number } from "../lib/format";
 import { href } from "../lib/router";
 import { sum } from "../lib/util";
 import { Badge, type Tone } from "../ui/Badge";
@@ -10,6 +10,7 @@ import { Empty, Loaded } from "../ui/states";
 import { Disclosure, Prose } from "../ui/values";
 import { Chart } from "./Chart";
 import { type ClusterHealth, loadClusterHealth } from "./clusterHealth";
+import { contactOf } from "./contact";
 import { type Finding, type Views, loadHealth, loadOpenHolds, toneOf } from "./health";
 import { type Judged, type Sources, gapOf, judge, worstFirst } from "./verdict";
 
@@ -77,12 +78,24 @@ function Findings({ findings, unchecked, shown }: { findings: Finding[]; uncheck
 function PlantCard({ plant, findings, unchecked, verdict, views, openHolds }: Judged) {
   const badge = <Badge tone={verdict[0]}>{verdict[1]}</Badge>;
   const systems = views?.queues.map(({ system, breaker, dead, paused }) => {
+    const own = views.endpoints.filter((one) => one.system === system);
+    const output = own.find((one) => one.output);
+    const contact = output && contactOf(output, views.now);
     const failing =
-      breaker !== "closed" || dead || views.endpoints.some((one) => one.system === system && one.input?.error);
-    const [tone, state] = failing ? ["bad", " failing"] : paused ? ["warn", " paused"] : ["good", ""];
+      breaker !== "closed" ||
+      dead ||
+      contact?.deliveryFailed ||
+      own.some((one) => one.input?.error || contactOf(one, views.now).testFailed);
+    const age = contact?.ageMs;
+    const seen = age === undefined ? "idle" : age < 60_000 ? "just now" : `${duration(age)} ago`;
+    const [tone, state] = failing
+      ? ["bad", "failing"]
+      : paused
+        ? ["warn", "paused"]
+        : [contact?.isFresh ? "good" : "plain", seen];
     return (
-      <a key={system} class={`connection ${tone}`} href={href("/endpoints", { plant })}>
-        {label(system) + state}
+      <a key={system} class={`connection ${tone}`} href={href("/endpoints", { plant })} title="Last contact">
+        {label(system)} {state}
       </a>
     );
   });

@@ -16,6 +16,8 @@ export interface ClusterHealth {
 
 /** Each plant's card lists these itself, with a link to their page. */
 const SHOWN_BY_PLANTS = ["dead_letters", "hold_unenforced", "records_kept"];
+const isShownByPlants = ({ code, detail }: Schemas["DoctorFinding"]) =>
+  SHOWN_BY_PLANTS.includes(code) || detail.includes(": its last test failed (");
 
 const fromDoctor = (rank: Rank) => (one: Schemas["DoctorFinding"]) => ({
   rank,
@@ -38,7 +40,7 @@ export async function loadClusterHealth(user: User): Promise<ClusterHealth> {
     if (!user.systems.includes("ops")) return { ...health, unchecked: ["The doctor's findings need operator rights."] };
     const { findings, warnings } = await get("/v1/cluster/doctor");
     const diagnosed = [
-      ...findings.filter(({ code }) => !SHOWN_BY_PLANTS.includes(code)).map(fromDoctor(Rank.delivery)),
+      ...findings.filter((one) => !isShownByPlants(one)).map(fromDoctor(Rank.delivery)),
       ...warnings.map(fromDoctor(Rank.release)),
     ];
     const isNews = ({ title }: Finding) => !diagnosed.some((one) => one.title.startsWith(title));

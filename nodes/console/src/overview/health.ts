@@ -7,6 +7,7 @@ import { type HoldSummary, holdHref } from "../holds/wholeHold";
 import { count, duration, label } from "../lib/format";
 import { actorHref, href } from "../lib/router";
 import { parseAddress, sum } from "../lib/util";
+import { contactOf } from "./contact";
 
 /** Worst first. Ranks below `serviceLevel` are critical. */
 export enum Rank {
@@ -104,10 +105,13 @@ function* endpointFindings({ plant, now, queues, endpoints }: Views): Iterable<F
       detail: "Holds and postings reach no ERP or MES",
       href: details,
     };
+  const reported = new Set<string | undefined>();
   for (const { system, dead, waiting, oldest, breaker, paused, pause_reason, last_error } of queues) {
     const name = label(system);
     const age = oldest ? now - Date.parse(oldest) : 0;
     const backlog = `${count(waiting, "delivery", "deliveries")} waiting`;
+    const isBehind = waiting > 0 && (breaker !== "closed" || age > BACKLOG_AGE_MS);
+    if (dead || paused || isBehind) reported.add(system);
     if (dead)
       yield {
         rank: Rank.delivery,
@@ -117,7 +121,7 @@ function* endpointFindings({ plant, now, queues, endpoints }: Views): Iterable<F
       };
     if (paused)
       yield { rank: Rank.release, title: `${name} is paused, ${backlog}`, detail: pause_reason, href: details };
-    else if (waiting && (breaker !== "closed" || age > BACKLOG_AGE_MS)) {
+    else if (isBehind) {
       yield {
         rank: Rank.delivery,
         title: `${name} is ${duration(Math.max(age, 0))} behind, ${backlog}`,
@@ -126,7 +130,18 @@ function* endpointFindings({ plant, now, queues, endpoints }: Views): Iterable<F
       };
     }
   }
-  for (const { name, input } of endpoints) {
+  for (const endpoint of endpoints) {
+    const { name, input, output, last_test } = endpoint;
+    const { testFailed, deliveryFailed } = contactOf(endpoint, now);
+    if (testFailed)
+      yield { rank: Rank.delivery, title: `The last test of ${name} failed`, detail: last_test?.detail, href: details };
+    else if (deliveryFailed && !reported.has(endpoint.system))
+      yield {
+        rank: Rank.exception,
+        title: `The last delivery through ${name} failed`,
+        detail: output?.last_error,
+        href: details,
+      };
     if (input?.error)
       yield { rank: Rank.delivery, title: `Input ${name} is failing`, detail: input.error, href: details };
     if (openRecords(input))
@@ -137,6 +152,16 @@ function* endpointFindings({ plant, now, queues, endpoints }: Views): Iterable<F
         href: problems,
       };
   }
+}
+
+/** The outputs that may be down unnoticed. */
+export function quietOutputs({ endpoints, now }: Views): string[] {
+  return endpoints.flatMap((one) => {
+    const { ageMs, isFresh, testFailed, deliveryFailed } = contactOf(one, now);
+    if (!one.output || one.output.paused || isFresh || testFailed || deliveryFailed) return [];
+    const since = ageMs === undefined ? "no known contact" : `last contact ${duration(ageMs)} ago`;
+    return [`${label(one.system ?? one.name)} (${since})`];
+  });
 }
 
 function* workFindings({

@@ -2,7 +2,7 @@
 import type { Query } from "../api/query";
 import type { Tone } from "../ui/Badge";
 import type { ClusterHealth } from "./clusterHealth";
-import { type Health, type OpenHolds, Rank, holdFindings, toneOf } from "./health";
+import { type Health, type OpenHolds, Rank, holdFindings, quietOutputs, toneOf } from "./health";
 
 export interface Sources {
   /** Why the plants' own views are out of date, if they are. */
@@ -24,6 +24,8 @@ function uncheckedOf({ plant, views }: Health, { stale, holds, cluster }: Source
   if (cluster.data?.elsewhere.includes(plant))
     gaps.push("The service levels are measured only on the plant's own nodes.");
   if (views?.levels.some(({ caught_up }) => !caught_up)) gaps.push("The service levels are still being measured.");
+  const quiet = views ? quietOutputs(views) : [];
+  if (quiet.length) gaps.push(`Idle, and may be unreachable: ${quiet.join(", ")}. Use Test under Endpoints to check.`);
   return [...gaps, ...(cluster.data?.unchecked ?? [])];
 }
 
@@ -53,6 +55,6 @@ export function judge(health: Health, sources: Sources) {
 export type Judged = ReturnType<typeof judge>;
 
 export function worstFirst(a: Judged, b: Judged) {
-  const worst = ({ findings }: Judged) => findings[0]?.rank ?? Rank.release + 1;
+  const worst = ({ findings, unchecked }: Judged) => findings[0]?.rank ?? Rank.release + (unchecked.length ? 1 : 2);
   return worst(a) - worst(b) || b.findings.length - a.findings.length;
 }

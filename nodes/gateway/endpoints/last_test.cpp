@@ -1,0 +1,43 @@
+// A test in which every check was skipped has not reached the system, so it has not passed.
+#include "nodes/gateway/endpoints/last_test.hpp"
+
+#include "nodes/common/wall_clock.hpp"
+
+namespace millrace::gateway {
+namespace {
+
+endpoints::input_ledger test_ledger(endpoints::blocking_engine& engine, const std::string& plant,
+                                    const std::string& name, std::string person = {}) {
+  return {engine, plant, "(test of " + name + ')', std::move(person)};
+}
+
+json_value test_outcome(const json_value& report) {
+  auto out = json_value::make_object({{"at", wall_clock().to_string()}, {"result", "skipped"}});
+  for (const auto& check : report.find("checks")->items()) {
+    if (check.text("result") == "failed")
+      return out.set("result", "failed")
+          .set("detail", check.text("name") + ": " + check.text("detail"));
+    if (check.text("result") == "passed") out.set("result", "passed");
+  }
+  return out;
+}
+
+}  // namespace
+
+result<void> save_last_test(const endpoint_call& in, std::uint32_t revision,
+                            const json_value& report) {
+  auto ledger = test_ledger(in.blocking(), in.plant, in.name, in.person());
+  const auto before = ledger.state();
+  if (!before) return before.error();
+  return ledger.move_cursor(test_outcome(report).dump(), revision, before->cursor_version);
+}
+
+result<json_value> read_last_test(endpoints::blocking_engine& engine, const std::string& plant,
+                                  const std::string& name, std::uint32_t revision) {
+  const auto kept = test_ledger(engine, plant, name).state();
+  if (!kept) return kept.error();
+  if (kept->cursor.empty() || kept->cursor_epoch != revision) return json_value();
+  return json_value::parse(kept->cursor);
+}
+
+}  // namespace millrace::gateway
