@@ -215,6 +215,14 @@ class WrongNumbers(Recalls):
         other.hold("F")
         self.assertEqual(other.state("batches/F")["allocatable"], "0")
 
+    def test_a_transfer_that_is_reported_after_a_hold_takes_the_hold_to_the_customer(self):
+        other = self.other_plant("C")
+        self.shop.receive("LATE", 10)
+        self.depart("LATE", 5, other)
+        self.shop.send("wms", "batches/LATE/place-hold", {"hold": "T", "type": "logistics", "reason": "test"})
+        self.shop.send("wms", "batches/LATE/transfer-plant", {"posting": "T", "plant": other.plant, "hold": "T"} | amount(10))
+        becomes(lambda: [one["customer"] for one in other.state("holds/T").get("escaped", [])], ["K"])
+
     def test_a_return_into_a_lot_that_never_shipped_is_a_gap_until_its_departure_is_reported(self):
         self.depart("L", 100)
         becomes(lambda: self.shop.state("batches/L")["shipped"], "100")
