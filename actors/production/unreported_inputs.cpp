@@ -100,11 +100,8 @@ bool has_chosen_lots(const order_state& state) {
 
 std::string unreported_value(const order_state& state, bool names_location) {
   const bool located = names_location || state.unreported.ends_with(at_named_location);
-  std::string value = may_lack_inputs(state)              ? "inputs"
-                      : located || has_chosen_lots(state) ? "lots"
-                                                          : "";
-  if (located) value += at_named_location;
-  return value;
+  if (!located) return may_lack_inputs(state) ? "inputs" : "";
+  return (may_lack_inputs(state) ? "inputs" : "lots") + std::string(at_named_location);
 }
 
 bool may_lack_inputs(const order_state& state) {

@@ -22,7 +22,8 @@ inline constexpr std::string_view backflush_doubt_rule = "recall.doubt_backflush
 /// Ends a value of the index `unreported` once a backflush has named its location. Most recalls
 /// need only those orders, and not every order that ever backflushed.
 inline constexpr std::string_view at_named_location = " at a location";
-/// The order's value in the index `unreported`: "inputs", "lots" or none, then `at_named_location`.
+/// The order's value in the index `unreported`: none, "inputs", or "inputs" or "lots" followed by
+/// `at_named_location`.
 [[nodiscard]] std::string unreported_value(const millrace::order::StateT& state,
                                            bool names_location = false);
 

@@ -97,6 +97,7 @@ class BackflushedLots(Recalls):
         self.order(10, flushed("C"))
         self.assemble()
         self.gaps()
+        becomes(lambda: self.shop.state("orders/O").get("unreported", ""), "")
         self.set_rule("everywhere")
         self.gaps(self.DOUBT.format(""))
         self.set_rule("nowhere")

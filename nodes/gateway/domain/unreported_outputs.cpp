@@ -24,7 +24,7 @@ class output_search : public std::enable_shared_from_this<output_search> {
   void run(std::function<void()> then) {
     auto& g = reads_.shared();
     // Older orders with a backflush are too many to remember, so `everywhere` reads all orders.
-    const auto known = is_wanted("lots") ? std::nullopt : g.unindexed_orders.find(query_.plant);
+    const auto known = doubts_everywhere() ? std::nullopt : g.unindexed_orders.find(query_.plant);
     const bool remember = !known && (!g.in_force || g.in_force(feature::mass_balance));
     reads_.collect_unreadable(unreadable_);
     const auto take = [this](const actor_view& v) { take_order(v); };
@@ -51,11 +51,10 @@ class output_search : public std::enable_shared_from_this<output_search> {
     std::map<std::string, actors::period> produced;  // by output lot
   };
 
+  [[nodiscard]] bool doubts_everywhere() const { return query_.doubt_backflush == "everywhere"; }
   /// Whether orders with that value of the index can concern this recall.
   [[nodiscard]] bool is_wanted(std::string_view value) const {
-    if (value.starts_with("inputs")) return true;
-    return value == "lots" ? query_.doubt_backflush == "everywhere"
-                           : query_.doubt_backflush != "nowhere";
+    return value.starts_with("inputs") || (!value.empty() && query_.doubt_backflush != "nowhere");
   }
 
   [[nodiscard]] std::set<std::string> recalled_in(const order::StateT& state) const {
@@ -85,12 +84,11 @@ class output_search : public std::enable_shared_from_this<output_search> {
   void take_order(const actor_view& view) {
     auto state = unpack_table<order::StateT>(view.state);
     const auto lacks = actors::unreported_value(state);
-    if (lacks.empty()) return;
     if (state.unreported.empty() && lacks == "inputs") unindexed_.push_back(view.where.id);
     const auto was_available = [&](const std::string& id) {
       return query_.materials.at(id).from <= view.stamp;
     };
-    if (!is_wanted(lacks)) return;
+    if (!is_wanted(lacks) && !(doubts_everywhere() && actors::has_chosen_lots(state))) return;
     if (std::ranges::none_of(recalled_in(state), was_available)) return;
     const auto [entry, is_new] = orders_.try_emplace(view.where.id);
     if (!is_new) return;
