@@ -15,7 +15,7 @@ from erp_books import Books
 from erp_history import History
 from erp_interface import Place
 from erp_judge import false_recall, verdicts
-from erp_site import connected_site
+from erp_site import ENDPOINT, connected_site
 from millrace_cluster import PATIENCE_S, eventually
 
 
@@ -121,8 +121,11 @@ class LifeCycle:
         self.assertFalse(self.sell(made, 4))
 
     def unbooked(self, lot):
+        """A poll that crosses a booking can read an output's links before its lot, and those records wait for a moment."""
         self.site.catch_up()
-        return sorted(reason.split(";")[0] for reason in self.site.recall(lot).get("incomplete", []))
+        eventually("no record waits for its lot", lambda: "not been received yet" not in str(self.site.cluster.get(f"{ENDPOINT}/rejected")))
+        recall = eventually("the input is current", lambda: (got := self.site.recall(lot))["inputs"][0]["current"] and got)
+        return sorted(reason.split(";")[0] for reason in recall.get("incomplete", []))
 
     def test_output_that_a_planner_books_with_too_few_inputs_is_a_gap(self):
         other, component = self.h.receive(10), self.h.products[0]

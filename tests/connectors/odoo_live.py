@@ -428,6 +428,9 @@ class Users(Steps, unittest.TestCase):
         self.in_millrace("BACK", 4)
 
     def gaps(self, batch):
+        """A poll that crosses a booking can read an output's links before its lot, and those records wait for a moment."""
+        self.recall(batch)
+        eventually("no record waits for its lot", lambda: "not been received yet" not in str(self.cluster.get(f"{ENDPOINT}/rejected")))
         return [re.sub(r"lot hamburg/(\S+) may.* did not report (\S+) .*", r"\1 \2", reason) for reason in self.recall(batch)["incomplete"]]
 
     def test_backorder_may_use_only_what_its_earlier_parts_did_not_need(self):

@@ -46,9 +46,9 @@ class Users(Connected, unittest.TestCase):
         self.must("qms", f"{self.lot}/place-hold", hold=self.name, type="quality", reason="test", **fields)
         self.wait_for(f"holds/{self.name}", status=status)
 
-    def recall(self, node=None):
+    def recall(self, node=None, batch=None):
         def current():
-            got = (node or self.cluster).request("GET", f"/v1/views/recall?plant=hamburg&batch={self.name}").json
+            got = (node or self.cluster).request("GET", f"/v1/views/recall?plant=hamburg&batch={batch or self.name}").json
             return got if got["inputs"][0]["current"] else None
 
         return eventually("the input catches up", current)
@@ -194,7 +194,7 @@ class Users(Connected, unittest.TestCase):
 
         def recall(lot):
             self.recall()
-            got = self.cluster.get(f"/v1/views/recall?plant=hamburg&batch={lot}{self.name}")
+            got = self.recall(batch=f"{lot}{self.name}")
             return len(got["batches"]), [reason.partition("did not report ")[2].partition(" ")[0] for reason in got["incomplete"]]
 
         for lot in "ABC":
