@@ -111,6 +111,36 @@ bool uncovers_a_quantity(const lot::StateT& left, const stock_lines& leaving) {
   return unnamed_part(left, unheld.unplaced) > quantity_in(unheld.lines);
 }
 
+/// A use under a hold takes stock of any type, unless it awaits a usage decision or is blocked
+/// already.
+bool may_take(const lot::StateT& state, const lot::StockLineT& line, const use& wanted,
+              bool stays) {
+  const bool undecided = line.type == lot::StockType::quality_inspection &&
+                         line.type != wanted.type && !stays && is_inspected(state);
+  return !undecided && !(wanted.blocks && line.type == lot::StockType::blocked);
+}
+
+/// The lines in which the named units were last reported. nullopt if that is not known of every
+/// unit, or if the use cannot take one of them from there.
+std::optional<stock_lines> lines_of_units(step& s, const lot::StateT& state, const use& wanted,
+                                          bool stays) {
+  if (wanted.serials.empty() || count_of(wanted.serials) != wanted.quantity) return std::nullopt;
+  constexpr auto piece = decimal::from_units(1);
+  auto lines = unheld_stock_of(state).lines;
+  stock_lines out;
+  for (const auto& unit : wanted.serials) {
+    const auto place = place_of(s, {&unit, 1});
+    const auto line = std::ranges::find_if(lines, [&](const auto& one) {
+      return one.type == place.type && one.location == place.location.value_or(one.location) &&
+             one.quantity >= piece && is_reachable(one, wanted.location);
+    });
+    if (line == lines.end() || !may_take(state, *line, wanted, stays)) return std::nullopt;
+    line->quantity -= piece;
+    deposit(out, stock_line_of(line->location, line->type, piece));
+  }
+  return out;
+}
+
 taking take_under(step& s, use wanted, const lot::HoldEntryT& hold, bool stays) {
   taking out{{}, {}, {wanted.serials.begin(), wanted.serials.end()}};
   if (auto why = name_units(s, hold, wanted.quantity, out.serials)) return {std::move(why)};
@@ -120,14 +150,12 @@ taking take_under(step& s, use wanted, const lot::HoldEntryT& hold, bool stays) 
                          ". Hold the others by their serial numbers."}};
   wanted.serials = out.serials;
   auto state = without_holds(s, hold, wanted.quantity, out.serials, stays);
+  auto units_lie_in = lines_of_units(s, state, wanted, stays);
   auto known = known_stock(state, hold);
   std::ranges::stable_partition(known, [&](const auto& line) { return line.type == wanted.type; });
   const auto share = share_of(hold, wanted.quantity, out.serials);
   for (auto line : known) {
-    const bool undecided = line.type == lot::StockType::quality_inspection &&
-                           line.type != wanted.type && !stays && is_inspected(state);
-    const bool done = wanted.blocks && line.type == lot::StockType::blocked;
-    if (undecided || done || !is_reachable(line, wanted.location)) continue;
+    if (!may_take(state, line, wanted, stays) || !is_reachable(line, wanted.location)) continue;
     line.quantity = std::min(line.quantity, share - wanted.from_own_hold);
     wanted.from_own_hold += line.quantity;
     if (line.quantity.is_positive()) out.lines.push_back(std::move(line));
@@ -157,6 +185,8 @@ taking take_under(step& s, use wanted, const lot::HoldEntryT& hold, bool stays) 
   });
   if (!more) return {std::move(why)};
   for (const auto& line : *more) deposit(out.lines, line);
+  // The sender sees held stock as blocked, but the lot's blocked stock may be other units.
+  if (units_lie_in) out.lines = std::move(*units_lie_in);
   return out;
 }
 

@@ -89,6 +89,21 @@ BOOST_FIXTURE_TEST_CASE(a_held_unit_that_is_counted_into_another_lot_stays_held,
   BOOST_TEST(ship("K", 1, "'serials':['9']") == "ok");
 }
 
+BOOST_FIXTURE_TEST_CASE(a_disposition_leaves_the_blocked_stock_of_other_units, unit_floor) {
+  BOOST_TEST(move("L", "344", 1, "'serials':['1']", System::wms) == "ok");
+  hold("L", "H", "'serials':['2','3','4']");
+  BOOST_TEST(move("L", "555", 2, "'serials':['2','3'],'hold':'H'") == "ok");
+  BOOST_TEST(stock("L") == "A:blocked=1 B=1");
+  batch::AssignReworkT assign;
+  assign.hold = "H";
+  assign.order = "O";
+  assign.quantity = decimal::from_units(1);
+  tell<batch::schema>("nonconformance/H", "L", assign);
+  order("O");
+  BOOST_TEST(consume("O", "L", 1, "'serials':['4']") == "ok");
+  BOOST_TEST(stock("L") == "A:blocked=1");
+}
+
 BOOST_FIXTURE_TEST_CASE(a_unit_that_left_under_another_number_can_return_once, unit_floor) {
   const auto comes_back = [&](const std::string& receipt) {
     return outcome_of("batches/L/receive", System::wms,
