@@ -8,9 +8,11 @@
 #include <string>
 #include <utility>
 
+#include "actors/common/ignored_delivery.hpp"
 #include "actors/policy/dual_run.hpp"
 #include "actors/policy/plant_time.hpp"
 #include "cluster/feature_level.hpp"
+#include "schemas/inventory/batch_kind.hpp"
 #include "schemas/production/order_kind.hpp"
 
 namespace millrace::actors {
@@ -348,6 +350,24 @@ void move_places(po::MovementT& movement, const std::string& location) {
   }
 }
 
+/// Has the lot book the movement at the corrected location too. Call before `move_places`.
+void relocate_stock(made& d, const pc::PostingT& posting, const pc::CorrectT& c) {
+  if (!posting.mirrored_for.empty()) return;
+  const bool issues =
+      posting.kind == ReportKind::consumption || posting.kind == ReportKind::reverse_production;
+  for (const auto& place : posting.movement->places) {
+    if (place.location == c.location) continue;
+    millrace::batch::TransferStockT move;
+    move.quantity = place.quantity;
+    move.unit = posting.movement->unit;
+    move.from_location = issues ? c.location : place.location;
+    move.to_location = issues ? place.location : c.location;
+    move.from_stock = move.to_stock = place.type;
+    move.reason = c.reason;
+    d.tell<millrace::batch::schema>(posting.movement->batch, move, Lane::confirmation);
+  }
+}
+
 made correct(const pc::StateT& state, const pc::CorrectT& c, context& ctx) {
   if (auto fault = posting_date_fault(c.posting_date))
     return made::refuse_with("request.invalid", *std::move(fault));
@@ -369,7 +389,10 @@ made correct(const pc::StateT& state, const pc::CorrectT& c, context& ctx) {
   };
   if (posting.confirmation) put(*posting.confirmation);
   if (posting.movement) put(*posting.movement);
-  if (posting.movement && !c.location.empty()) move_places(*posting.movement, c.location);
+  if (posting.movement && !c.location.empty()) {
+    relocate_stock(d, posting, c);
+    move_places(*posting.movement, c.location);
+  }
   pc::PostingCorrectedT event;
   event.number = t->number;
   event.posting = std::make_unique<pc::PostingT>(posting);
@@ -441,7 +464,10 @@ decision<production_confirmation::schema> production_confirmation::on_delivered(
   made d;
   switch (in.end) {
     case engine::DeliveryEnd::acknowledged:
-      end(d, *t, PostingStatus::posted, std::string(in.document), why_no_document(in), ctx);
+      if (is_ignored(in))
+        end(d, *t, PostingStatus::cancelled, {}, std::string(in.detail), ctx);
+      else
+        end(d, *t, PostingStatus::posted, std::string(in.document), why_no_document(in), ctx);
       // A correction from below feature level 3 waits behind the delivery that is now booked.
       if (t->attempts > 1) withdraw(d, t->number, ctx);
       break;

@@ -100,11 +100,8 @@ bool has_chosen_lots(const order_state& state) {
 
 std::string unreported_value(const order_state& state, bool names_location) {
   const bool located = names_location || state.unreported.ends_with(at_named_location);
-  std::string value = may_lack_inputs(state)              ? "inputs"
-                      : located || has_chosen_lots(state) ? "lots"
-                                                          : "";
-  if (located) value += at_named_location;
-  return value;
+  if (!located) return may_lack_inputs(state) ? "inputs" : "";
+  return (may_lack_inputs(state) ? "inputs" : "lots") + std::string(at_named_location);
 }
 
 bool may_lack_inputs(const order_state& state) {
@@ -163,6 +160,19 @@ std::vector<unreported_input> unreported_inputs(const order_state& state,
     }
   }
   return out;
+}
+
+bool may_have_used(const order_state& state, const input_lots& pending,
+                   const std::string& material_id, decimal tolerance_percent) {
+  if (state.delivery != millrace::order::Progress::partial)
+    return state.delivery == millrace::order::Progress::final;
+  return std::ranges::any_of(merged_lines(state, material_id), [&](const planned_line& line) {
+    reports_by_output reports;
+    add_reports(reports, line, pending);
+    auto others = line.consumed;
+    for (const auto& one : reports) others -= one.second;
+    return order_shortfall(state, line, others, tolerance_percent).is_positive();
+  });
 }
 
 period production_period(const order_state& state, const millrace::order::MovementT& production) {

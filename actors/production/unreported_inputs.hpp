@@ -22,7 +22,8 @@ inline constexpr std::string_view backflush_doubt_rule = "recall.doubt_backflush
 /// Ends a value of the index `unreported` once a backflush has named its location. Most recalls
 /// need only those orders, and not every order that ever backflushed.
 inline constexpr std::string_view at_named_location = " at a location";
-/// The order's value in the index `unreported`: "inputs", "lots" or none, then `at_named_location`.
+/// The order's value in the index `unreported`: none, "inputs", or "inputs" or "lots" followed by
+/// `at_named_location`.
 [[nodiscard]] std::string unreported_value(const millrace::order::StateT& state,
                                            bool names_location = false);
 
@@ -40,6 +41,13 @@ struct unreported_input {
 [[nodiscard]] std::vector<unreported_input> unreported_inputs(
     const millrace::order::StateT& state, const std::vector<millrace::order::InputLotT>& unposted,
     const std::string& material_id, decimal tolerance_percent);
+
+/// Whether the product that the order has delivered may contain `pending`, its consumptions for
+/// outputs that it has not reported. It may if the order is fully delivered, or if the other
+/// reports of `material_id` are too little for that product.
+[[nodiscard]] bool may_have_used(const millrace::order::StateT& state,
+                                 const std::vector<millrace::order::InputLotT>& pending,
+                                 const std::string& material_id, decimal tolerance_percent);
 
 /// A period of time. Without `to` it has not ended.
 struct period {

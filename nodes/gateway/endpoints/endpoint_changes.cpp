@@ -2,14 +2,17 @@
 // A definition reaches the journal only after this node has resolved its secrets and opened it.
 #include <spdlog/spdlog.h>
 
+#include "cluster/api/custom_kinds.hpp"
 #include "nodes/adapters/authoring/mapping_review.hpp"
 #include "nodes/adapters/contract_checks.hpp"
 #include "nodes/adapters/feed/feed_sink.hpp"
 #include "nodes/gateway/command_parts.hpp"
 #include "nodes/gateway/endpoints/endpoint_handlers.hpp"
+#include "nodes/gateway/endpoints/last_test.hpp"
 #include "nodes/gateway/operator_request.hpp"
 #include "nodes/ingress/endpoint_rights.hpp"
 #include "schemas/platform/endpoint_set_kind.hpp"
+#include "schemas/system/upgrade_kind.hpp"
 
 namespace millrace::gateway {
 namespace {
@@ -67,6 +70,20 @@ result<void> name_endpoint(const json_value& body, endpoints::definition& endpoi
   return {};
 }
 
+/// Any node can become the plant's leader, so every node must have a custom connector.
+result<void> check_connector_enabled(const endpoint_call& in, const std::string& name) {
+  if (in.g.cluster == nullptr || std::ranges::count(custom_connector_names(), name) == 0) return {};
+  const auto versions = in.blocking().state<millrace::upgrade::StateT>(
+      {std::string(system_plant), "upgrade", "cluster"});
+  if (!versions) return versions.error();
+  if (std::ranges::count(versions->kinds, std::string(custom_connector_prefix) + name) != 0)
+    return {};
+  return error{"upgrade.kind_not_enabled",
+               "The connector " + name +
+                   " is not enabled. Install it on every node, then run `millrace cluster upgrade "
+                   "--finish`."};
+}
+
 result<void> complete_definition(const endpoint_call& in, const json_value& body,
                                  endpoints::definition& endpoint) {
   if (auto merged = merge_definition(body, endpoint); !merged) return merged;
@@ -90,6 +107,7 @@ endpoint_response put_definition(const endpoint_call& in, const json_value& body
   command.reason = body.text("reason");
   auto outcome = check_may_define_endpoints(in.c->who);
   if (outcome) outcome = complete_definition(in, body, endpoint);
+  if (outcome) outcome = check_connector_enabled(in, endpoint.connector);
   if (outcome) outcome = change_set(in, command);
   if (!outcome) return outcome.error();
   return show_endpoint({in.g, in.c, in.plant, endpoint.name, {}});
@@ -221,16 +239,22 @@ endpoint_response test_endpoint(const endpoint_call& in) {
   const auto set_up = flag_in(*body, "set_up");
   if (!set_up) return set_up.error();
   connectors::directions sides{.out = true};
+  std::uint32_t revision = 0;
   const auto resolved = [&]() -> result<endpoints::resolved_endpoint> {
     if (in.file_system() != System::none)
       return in.g.endpoint_runtime->resolve_file_entry(in.plant, in.file_system());
     const auto stored = in.read_endpoint();
     if (!stored) return stored.error();
     sides = {stored->definition->input, stored->definition->output};
+    revision = stored->revision;
     return in.inputs().factory.resolve(in.plant, *stored->definition);
   }();
   if (!resolved) return error{resolved.error().code, endpoints::describe_error(resolved.error())};
-  return run_checks(*resolved, sides, *body);
+  auto report = run_checks(*resolved, sides, *body);
+  if (const auto saved = save_last_test(in, revision, report); !saved)
+    spdlog::warn("plant={} the test of endpoint {} was not recorded: {}", in.plant, in.name,
+                 saved.error().detail);
+  return report;
 }
 
 endpoint_response test_unsaved_endpoint(const endpoint_call& in) {
