@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "nodes/common/comma_list.hpp"
 #include "nodes/tables/split.hpp"
 #include "schemas/text.hpp"
 
@@ -38,12 +39,6 @@ std::string column_key(std::string_view name) {
 }
 
 std::string separator_name(char c) { return c == '\t' ? "a tab" : std::string{'"', c, '"'}; }
-
-std::string comma_list(const std::vector<std::string>& names) {
-  std::string out;
-  for (const auto& name : names) out += (out.empty() ? "" : ", ") + name;
-  return out;
-}
 
 candidate try_separator(std::string_view text, char separator, const layout& expected) {
   candidate out{separator};

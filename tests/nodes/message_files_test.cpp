@@ -91,6 +91,15 @@ BOOST_AUTO_TEST_CASE(values_under_the_name_of_a_credential_are_hidden_in_every_n
   BOOST_TEST(hidden(data) == data);
 }
 
+BOOST_AUTO_TEST_CASE(a_secret_is_found_wherever_it_lies_in_a_word_of_the_scan) {
+  for (std::size_t offset = 0; offset < 17; ++offset) {
+    const std::string before(offset, '\xBA');  // ':' with the high bit set
+    BOOST_TEST(hidden(before + "PWD=x") == before + "PWD=[secret]");
+    BOOST_TEST(hidden(before + R"("token":"x";<pwd>y</pwd>)") ==
+               before + R"("token":"[secret]";<pwd>[secret]</pwd>)");
+  }
+}
+
 BOOST_AUTO_TEST_CASE(known_secrets_headers_and_parameters_are_hidden) {
   const std::vector<std::string> known{"hunter 2/x"};
   const logged::secret_remover remover(known);

@@ -98,12 +98,6 @@ bool is_at_or_below(const std::string& path, const std::string& parent) {
   return path == parent || path.starts_with(parent + '/');
 }
 
-std::string comma_list(const std::set<std::string>& words) {
-  std::string out;
-  for (const auto& word : words) out += (out.empty() ? "" : ", ") + word;
-  return out;
-}
-
 field_map fields_of(const json_value& object, const std::set<std::string>& names) {
   field_map out;
   for (const auto& [name, value] : object.members()) {

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "nodes/common/comma_list.hpp"
 #include "nodes/common/json_value.hpp"
 
 namespace millrace::cli::config_files {
@@ -88,7 +89,6 @@ struct connector_catalogue {
 };
 
 [[nodiscard]] bool is_at_or_below(const std::string& path, const std::string& parent);
-[[nodiscard]] std::string comma_list(const std::set<std::string>& words);
 /// The members of `object` that are not a default; only those in `names`, if it has any.
 [[nodiscard]] field_map fields_of(const json_value& object,
                                   const std::set<std::string>& names = {});

@@ -1,6 +1,7 @@
 // GET /v1/messages and /v1/messages/{id}. See docs/operations/message-log.md.
 #include <algorithm>
 
+#include "nodes/gateway/lists/choice.hpp"
 #include "nodes/gateway/messages/message_search.hpp"
 #include "nodes/gateway/routes/route_table.hpp"
 #include "schemas/text.hpp"
@@ -9,19 +10,13 @@ namespace millrace::gateway {
 namespace {
 
 constexpr std::size_t message_parameter_bytes_max = 200;
+constexpr std::string_view message_outcomes = R"(`acknowledged`|`pending`|`not_sent`|`retry`|`dead`|
+    `committed`|`duplicate`|`filtered`|`rejected`|`waiting`)";
 
 error invalid_parameter(std::string_view name, const std::string& problem) {
   return {"request.invalid",
           "The parameter " + std::string(name) + ' ' + problem + '.',
           {{'/' + std::string(name), problem}}};
-}
-
-/// `choices` has a comma and a blank between its values.
-result<void> check_choice(const target& given, std::string_view name, const std::string& choices) {
-  const std::string value(given.get(name));
-  if (value.empty() || (", " + choices + ',').find(", " + value + ',') != std::string::npos)
-    return {};
-  return invalid_parameter(name, "must be one of " + choices);
 }
 
 result<void> read_period(const target& given, messages::message_query& query) {
@@ -46,11 +41,9 @@ result<messages::message_query> message_query_of(const call& c) {
       return error{"request.invalid", "A parameter has at most 200 bytes of UTF-8."};
   messages::message_query query{message_plants_of(c), std::string(trim_blanks(given.get("q")))};
   for (const auto& checked :
-       {check_choice(given, "direction", "in, out"), check_choice(given, "problems", "true, false"),
-        check_choice(given, "outcome",
-                     "acknowledged, pending, not_sent, retry, dead, committed, duplicate, "
-                     "filtered, rejected, waiting"),
-        read_period(given, query)})
+       {check_choice("direction", given.get("direction"), "`in`|`out`"),
+        check_choice("problems", given.get("problems"), "`true`|`false`"),
+        check_choice("outcome", given.get("outcome"), message_outcomes), read_period(given, query)})
     if (!checked) return checked.error();
   if (!given.get("system").empty() && !system_number(given.get("system")))
     return invalid_parameter("system", "must be a system such as erp or mes");
@@ -104,8 +97,7 @@ void show_message(core& g, const call_ptr& c) {
 }  // namespace
 
 void add_message_routes(route_table& routes) {
-  routes.type("MessageOutcome", R"(`acknowledged`|`pending`|`not_sent`|`retry`|`dead`|
-      `committed`|`duplicate`|`filtered`|`rejected`|`waiting`)");
+  routes.type("MessageOutcome", std::string(message_outcomes));
   routes.type("LoggedMessage", R"({id, at: Time, node: integer, plant, endpoint?, system?,
       direction: `in`|`out`, outcome: MessageOutcome,
       summary? "The type of a delivery, or what a record is about",

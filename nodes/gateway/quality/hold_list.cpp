@@ -2,6 +2,7 @@
 // A released hold stays in the list while its recall is open.
 #include <algorithm>
 
+#include "nodes/gateway/lists/choice.hpp"
 #include "nodes/gateway/lists/ordered_page.hpp"
 #include "nodes/gateway/quality/hold_search.hpp"
 #include "nodes/gateway/quality/quality_routes.hpp"
@@ -13,15 +14,6 @@ constexpr std::string_view hold_problem_names =
     "`not_enforced`|`recall_open`|`not_notified`|`release_unfinished`|`plant_unavailable`";
 constexpr std::string_view hold_selections = "`open`|`closed`|`all`";
 constexpr std::string_view hold_sort_fields = "`placed_at`|`hold`|`status`|`reason`";
-
-result<void> check_choice(const std::string& name, std::string_view value,
-                          const std::string& choices) {
-  if (value.empty() || (value.find('`') == std::string_view::npos &&
-                        choices.find('`' + std::string(value) + '`') != std::string::npos))
-    return {};
-  return error{
-      "request.invalid", name + " is one of " + choices + '.', {{'/' + name, "not one of them"}}};
-}
 
 bool is_selected(const whole_hold& whole, const found_holds& found, const call& c) {
   const auto& query = c.target;
@@ -62,8 +54,8 @@ void respond_with_holds(const call_ptr& c, const list_order& order, const found_
 void get_hold_list(core& g, const call_ptr& c, const std::shared_ptr<last_hold_search>& last) {
   const auto order = list_order_of(c->target, "placed", "-placed_at");
   if (!order) return c->fail(order.error());
-  for (const auto& ok : {check_choice("sort", order->field, std::string(hold_sort_fields)),
-                         check_choice("show", c->target.get("show"), std::string(hold_selections)),
+  for (const auto& ok : {check_choice("sort", order->field, hold_sort_fields),
+                         check_choice("show", c->target.get("show"), hold_selections),
                          check_choice("problem", c->target.get("problem"),
                                       "`any`|" + std::string(hold_problem_names))})
     if (!ok) return c->fail(ok.error());
