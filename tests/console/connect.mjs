@@ -141,6 +141,16 @@ await run({
     assert.deepEqual([settings.secret_headers, settings.mapping.includes("/work_orders")], [["mes-key"], true]);
   },
 
+  async "a replay says what it could not compare"(user, page) {
+    await user.signIn();
+    await user.open("/endpoints/hamburg/mes");
+    await page.getByLabel("Mapping rules").getByText('"/ticket"').first().dblclick();
+    await type(page, "number");
+    await user.press("Replay");
+    await user.sees(/cannot check the change of .*document/, user.card("Replay"));
+    await user.inspect("replay-incomplete");
+  },
+
   async "an edit survives a colleague's change"(user, page) {
     await user.signIn();
     await user.open("/endpoints/hamburg/mes");

@@ -69,21 +69,20 @@ export function Endpoints() {
   );
 }
 
-function Health({ plant, name, output, input, problems, warnings }: Endpoint) {
+/** Dead letters and rejected records have a page of their own. */
+const faultsOf = ({ problems }: Endpoint) => problems.filter((text) => !/^(dead letters|rejected records)/.test(text));
+
+function Faults(endpoint: Endpoint) {
+  const faults = endpoint.output?.paused ? [] : faultsOf(endpoint);
+  const items = faults.map((text) => <Prose text={capitalize(text)} />);
+  return items.length ? <Notice tone="bad" title={`Endpoint ${endpoint.name}`} items={items} /> : null;
+}
+
+function Health(endpoint: Endpoint) {
+  const { plant, name, output, input, warnings } = endpoint;
   const open = (output?.dead ?? 0) + openRecords(input);
-  const other = problems.filter((text) => !/^(dead letters|rejected records)/.test(text));
   if (output?.paused) return <Badge tone="warn">Paused</Badge>;
-  if (other.length)
-    return (
-      <>
-        <Badge tone="bad">Failing</Badge>
-        {other.map((text) => (
-          <p key={text}>
-            <Prose text={capitalize(text)} />
-          </p>
-        ))}
-      </>
-    );
+  if (faultsOf(endpoint).length) return <Badge tone="bad">Failing</Badge>;
   if (warnings && !open)
     return (
       <a href={href("/endpoints/{plant}/{name}", { plant, name })}>
@@ -114,6 +113,9 @@ function PlantEndpoints({ plant }: { plant: string }) {
                 ))}
               />
             )}
+            {items.map((endpoint) => (
+              <Faults key={endpoint.name} {...endpoint} />
+            ))}
             <Table
               rows={items}
               empty="No system is connected to this plant"
