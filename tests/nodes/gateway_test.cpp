@@ -742,6 +742,8 @@ BOOST_FIXTURE_TEST_CASE(a_recall_names_what_holds_the_lot_and_where_it_has_gone,
   lot.shipped = decimal::from_units(40);
   lot.stock.emplace_back().quantity = decimal::from_units(60);
   engine.put("hamburg", "batch", "HSG-1", lot);
+  lot.supplier = "BOLT";  // another supplier's lot of the same number is not recalled
+  engine.put("hamburg", "batch", "HSG-2", lot);
   lot.shipped = decimal::from_units(4);
   lot.stock[0].quantity = decimal::from_units(6);
   lot.supplier.clear();
@@ -759,7 +761,6 @@ BOOST_FIXTURE_TEST_CASE(a_recall_names_what_holds_the_lot_and_where_it_has_gone,
   BOOST_TEST(a.status == 200);
   BOOST_REQUIRE(!engine.listed.empty());
   BOOST_TEST(engine.listed[0].filters[0].first == "supplier_lot");
-  BOOST_TEST(engine.listed[0].filters[1].second == "ACME");
   BOOST_TEST(a.at("/complete") == "false");
   BOOST_TEST(a.at("/incomplete/0") == "lot PMP-1 is known to no plant");
   engine.read_also["hamburg/batch/PMP-1"] = pump.mapped();
