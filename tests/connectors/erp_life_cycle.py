@@ -15,7 +15,7 @@ from erp_books import Books
 from erp_history import History
 from erp_interface import Place
 from erp_judge import false_recall, verdicts
-from erp_site import ENDPOINT, connected_site
+from erp_site import ENDPOINT, PLANT, connected_site
 from millrace_cluster import PATIENCE_S, eventually
 
 
@@ -88,6 +88,42 @@ class LifeCycle:
             yield
         finally:
             self.site.intercept = self.site.faults
+
+    @contextlib.contextmanager
+    def paused(self):
+        """Deliveries wait, and the input goes on."""
+        path = f"/v1/endpoints/{PLANT}/erp/pause"
+        self.assertEqual(self.site.cluster.request("POST", path, {"until": "2090-01-01T00:00:00Z", "reason": "test"}).status, 200)
+        try:
+            yield
+        finally:
+            self.site.cluster.request("POST", path, {})
+
+    def refused_consumption(self, lot, quantity):
+        """The planner cancels the order before its release and the MES's report have reached the ERP."""
+        with self.paused():
+            order = self.released_order(quantity)
+            self.h.mes_consumes(order, lot, quantity)
+            self.h.cancel_order(order)
+        eventually("the posting is refused", lambda: [
+            row["status"] for row in self.site.rows(f"production-confirmations/{order.id}/transactions")] == ["refused"])
+
+    def test_posting_behind_the_release_of_a_cancelled_order_is_an_open_problem(self):
+        self.refused_consumption(self.lot, 4)
+        self.judge(routine=False)
+        self.assertEqual((self.site.stock(self.lot), self.stock(Place.STOCK)), (6, 10))
+
+    def test_hold_that_is_larger_than_the_lot_blocks_what_the_erp_has_of_a_refused_consumption(self):
+        self.refused_consumption(self.lot, 8)
+        used_up = self.h.receive(3)
+        self.site.catch_up()
+        self.refused_consumption(used_up, 3)
+        for lot in (used_up, self.lot):
+            hold = self.h.place_hold(lot, 3)
+            self.wait_for(f"holds/{hold.id}", status="enforced")
+            self.assertGreaterEqual(Books(self.h).stock[lot, Place.HOLD], 3)
+        self.assertFalse(self.h.move(used_up, 1, Place.HOLD, Place.CUSTOMER))
+        self.judge(routine=False)
 
     def test_order_is_changed_posted_and_finished_and_another_is_cancelled(self):
         order, other = self.released_order(4), self.released_order(1)

@@ -107,14 +107,17 @@ void add_stock_lines(rows& lines, const std::string& material, const counted_lot
                           {"quantity", quantity.to_string()}}));
     if (!theirs.unit.empty()) lines.back().set("unit", theirs.unit);
   };
-  auto rest = theirs.total - theirs.blocked;
+  // What is blocked for an uncovered hold has another stock type in Millrace, or is a surplus.
+  const auto blocked =
+      theirs.blocked - std::clamp(theirs.blocked - ours.blocked, decimal(), ours.uncovered);
+  auto rest = theirs.total - blocked;
   for (const auto& [type, quantity] : ours.other_types) {
     const auto share = std::clamp(rest, decimal(), quantity);
     add(type, share);
     rest -= share;
   }
   if (!rest.is_zero()) add("unrestricted", rest);
-  if (!theirs.blocked.is_zero()) add("blocked", theirs.blocked);
+  if (!blocked.is_zero()) add("blocked", blocked);
 }
 
 }  // namespace

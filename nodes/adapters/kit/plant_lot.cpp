@@ -6,6 +6,17 @@
 #include "schemas/json.hpp"
 
 namespace millrace::connectors {
+namespace {
+
+decimal uncovered_quantity(const batch::StateT& state) {
+  const auto unheld = actors::unheld_stock_of(state);
+  auto rest = unheld.unplaced;
+  for (const auto& line : unheld.lines)
+    if (actors::covers_unplaced_holds(line)) rest -= line.quantity;
+  return rest.is_positive() ? rest : decimal();
+}
+
+}  // namespace
 
 result<json_value> state_or_null(plant_reader& plant, std::string_view kind, std::string_view id) {
   auto state = plant.state(kind, id);
@@ -27,6 +38,7 @@ result<plant_lot> read_plant_lot(plant_reader& plant, const std::string& id) {
   auto state = unpack_table<batch::StateT>(*table);
   lot.expires = state.expires;
   lot.held_whole = actors::held_whole(state);
+  if (!lot.held_whole) lot.uncovered = uncovered_quantity(state);
   for (const auto type : batch::EnumValuesStockType()) {
     const auto quantity = actors::reconciliations::stock_as_seen(state, System::erp, type, {});
     lot.total += quantity;

@@ -25,8 +25,12 @@ struct plant_lot {
   /// Stock that is neither unrestricted nor blocked, by type.
   std::map<std::string, decimal> other_types = {};
   std::map<std::pair<std::string, std::string>, stock_share> shares = {};  // by location and type
+  decimal uncovered = {};  // what the holds on quantities ask for beyond the stock
 
-  [[nodiscard]] bool any_blocked() const { return held_whole || blocked.is_positive(); }
+  /// The ERP can have more of the lot than Millrace, as after a refused posting. That surplus must
+  /// not be free while a hold lacks stock, because a clerk would ship the held pieces for it.
+  [[nodiscard]] decimal to_block() const { return blocked + uncovered; }
+  [[nodiscard]] bool any_blocked() const { return held_whole || to_block().is_positive(); }
 };
 
 /// Errors are temporary.

@@ -14,13 +14,13 @@ namespace {
 
 std::string mark_of(const plant_lot& lot) {
   if (lot.held_whole) return std::string(whole_lot_mark);
-  return lot.blocked.is_positive() ? lot.blocked.to_string() : "";
+  return lot.any_blocked() ? lot.to_block().to_string() : "";
 }
 
 bool covers(const std::string& mark, const plant_lot& lot) {
   if (mark == whole_lot_mark || !lot.any_blocked()) return true;
   const auto quantity = decimal::parse(mark);
-  return !lot.held_whole && quantity && *quantity >= lot.blocked;
+  return !lot.held_whole && quantity && *quantity >= lot.to_block();
 }
 
 void write_mark(session& s, const linked_lot& lot) {
@@ -104,7 +104,7 @@ std::optional<stock_transfer> overdraft_of(const lot_stock& stock) {
 
 /// Returns the quantity in the hold location.
 decimal align_locations(session& s, const linked_lot& lot) {
-  const auto target = rounded_up(lot.ours.blocked, field(lot.product, "uom_id"));
+  const auto target = rounded_up(lot.ours.to_block(), field(lot.product, "uom_id"));
   delete_unfinished_transfers(s, lot);
   for (std::string last_version; s.ok();) {
     auto stock = read_lot_stock(s, lot);

@@ -137,7 +137,8 @@ bool stock_block::under_inspection() {
 
 void stock_block::block() {
   for (const auto& [at, here] : positions_) {
-    if (!(lot_.held_whole || here.held.is_positive()) || here.in_sap <= here.wanted) continue;
+    const bool is_held = lot_.held_whole || lot_.uncovered.is_positive() || here.held.is_positive();
+    if (!is_held || here.in_sap <= here.wanted) continue;
     if (at.second == "unrestricted" || (at.second == "quality_inspection" && !under_inspection()))
       transfer(at, here.in_sap - here.wanted);
   }

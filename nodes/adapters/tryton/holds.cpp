@@ -113,7 +113,7 @@ bool transfer_once(session& s, const linked_lot& lot, const lot_ledger& ledger,
   for (const auto& move : ledger.assigned)
     stock.reserved[{id_of(move, "lot"), id_of(move, "from_location")}] +=
         s.quantity(move, "internal_quantity");
-  const auto target = rounded_up(lot.ours.blocked, field(lot.product, "default_uom."));
+  const auto target = rounded_up(lot.ours.to_block(), field(lot.product, "default_uom."));
   const auto next = next_transfer(lot.ours, target, stock, blocked);
   if (next) relocate(s, lot, ledger, next->from, next->to, next->quantity);
   return next.has_value();

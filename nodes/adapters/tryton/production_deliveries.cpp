@@ -135,14 +135,22 @@ std::string note_once(session& s, const json_value& production, const std::strin
   return reference_to("ir.note", id);
 }
 
+/// An order with postings cannot be cancelled. They are queued behind its release, and must reach
+/// Tryton so that their rejection shows.
+bool may_yet_be_cancelled(session& s, const std::string& order) {
+  auto& plant = *s.endpoint().reader;
+  return !documents::is_one_of(s.need(state_or_null(plant, "order", order)).text("life"),
+                               {"cancelled", "technically_completed", "closed"}) &&
+         s.need(state_or_null(plant, "production_confirmation", order)).is_null();
+}
+
 }  // namespace
 
 std::string release_order(session& s, const delivery& d) {
   const auto production = find_production(s, d);
   if (production.text("state") == "cancelled") {
     // The planner's cancellation has crossed the release. The input will end the order.
-    const auto order = s.need(state_or_null(*s.endpoint().reader, "order", d.data.text("order")));
-    if (order.text("life") == "cancelled") return {};
+    if (!may_yet_be_cancelled(s, d.data.text("order"))) return {};
     // An endpoint without an input never ends it, so the wait has a limit.
     constexpr std::int64_t unread_ms_max = 86'400'000;
     if (const auto at = timestamp::parse(iso_of(field(production, "write_date")));

@@ -60,6 +60,8 @@ class S4(ODataServer):
     def require_released(self, number: str) -> None:
         if not self.rows(ORDERS, ManufacturingOrder=number, OrderIsReleased="X"):
             raise Fault("BS/007", f"Order {number} is not released")
+        if self.rows(ORDERS, ManufacturingOrder=number, OrderIsMarkedForDeletion="X"):
+            raise Fault("BS/013", f"System status DLFL is active (ORD {number})")
 
     def book(self, line: Row, change: Decimal) -> None:
         key = {name: line[name] for name in self.sets[STOCK].keys}
