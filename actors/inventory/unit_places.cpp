@@ -18,16 +18,20 @@ std::string source_key(lot::StockType type) {
   return key_of("unnamed from type", EnumNameStockType(type));
 }
 
+std::string blocking_key() { return key_of("unnamed into type", "blocked"); }
+
 unit_place place_of_unit(step& s, const std::string& unit) {
   const auto row = s.next.places_units ? s.ctx.row<lot::SerialRowT>("serials", unit) : std::nullopt;
   if (!row || !row->place || !row->order.empty() || !row->gone.empty()) return {};
-  const auto still_there = [&](const auto& source) {
-    const auto moved = s.ctx.row<lot::MovementRowT>("movements", source_key(source));
+  const auto unmarked = [&](const std::string& key) {
+    const auto moved = s.ctx.row<lot::MovementRowT>("movements", key);
     return !moved || moved->number < row->place->sequence;
   };
   unit_place out;
-  if (still_there(row->place->location)) out.location = row->place->location;
-  if (still_there(row->place->type)) out.type = row->place->type;
+  if (unmarked(source_key(row->place->location))) out.location = row->place->location;
+  if (unmarked(source_key(row->place->type))) out.type = row->place->type;
+  out.may_be_blocked =
+      row->place->type == lot::StockType::blocked || (!out.type && !unmarked(blocking_key()));
   return out;
 }
 
@@ -43,14 +47,18 @@ const serials* units_in(const lot::EventUnion& event) {
   return out;
 }
 
-template <class Source>
-void mark_sources(evolution& evo, const std::map<Source, decimal>& changes) {
+void mark(evolution& evo, const std::string& key) {
   lot::MovementRowT row;
   row.what = "unnamed";
   row.number = evo.sequence();
   row.at = evo.stamp();
+  evo.put_row("movements", key, row);
+}
+
+template <class Source>
+void mark_sources(evolution& evo, const std::map<Source, decimal>& changes) {
   for (const auto& [source, change] : changes)
-    if (change.is_negative()) evo.put_row("movements", source_key(source), row);
+    if (change.is_negative()) mark(evo, source_key(source));
 }
 
 }  // namespace
@@ -59,10 +67,11 @@ unit_place place_of(step& s, std::span<const std::string> units) {
   if (units.empty()) return {};
   auto common = place_of_unit(s, units.front());
   for (const auto& unit : units.subspan(1)) {
-    if (!common.location && !common.type) break;
+    if (!common.location && !common.type && common.may_be_blocked) break;
     const auto other = place_of_unit(s, unit);
     if (other.location != common.location) common.location.reset();
     if (other.type != common.type) common.type.reset();
+    common.may_be_blocked |= other.may_be_blocked;
   }
   return common;
 }
@@ -139,6 +148,7 @@ void put_unit_places(const std::vector<lot::StockLineT>& before, const lot::Stat
   if (units == nullptr && (!gains.empty() || event.AsStockAdjusted())) {
     mark_sources(evo, by_location);
     mark_sources(evo, by_type);
+    if (by_type[lot::StockType::blocked].is_positive()) mark(evo, blocking_key());
   }
   if (units == nullptr || gains.empty()) return;
   for (const auto& unit : *units) {

@@ -11,6 +11,8 @@ namespace millrace::actors::batches {
 struct unit_place {
   std::optional<std::string> location;
   std::optional<lot::StockType> type;
+  /// False if the unit was last reported in another type, and no unnamed stock was blocked since.
+  bool may_be_blocked = true;
 };
 
 /// The location and the type that all of the units have.

@@ -129,7 +129,10 @@ std::optional<stock_lines> lines_of_units(step& s, const lot::StateT& state, con
   auto lines = unheld_stock_of(state).lines;
   stock_lines out;
   for (const auto& unit : wanted.serials) {
-    const auto place = place_of(s, {&unit, 1});
+    auto place = place_of(s, {&unit, 1});
+    // A usage decision names no units.
+    if (!place.type && !place.may_be_blocked)
+      place.type = usable_type(state, lot::StockType::unrestricted);
     const auto line = std::ranges::find_if(lines, [&](const auto& one) {
       return one.type == place.type && one.location == place.location.value_or(one.location) &&
              one.quantity >= piece && is_reachable(one, wanted.location);

@@ -104,6 +104,23 @@ BOOST_FIXTURE_TEST_CASE(a_disposition_leaves_the_blocked_stock_of_other_units, u
   BOOST_TEST(stock("L") == "A:blocked=1");
 }
 
+BOOST_AUTO_TEST_CASE(a_disposition_after_a_usage_decision_leaves_other_blocked_units) {
+  testing::lot_floor f;
+  f.receive("L", 4, "'location':'A','serials':['1','2','3','4'],'stock':'quality_inspection'");
+  f.inspect("L", "accept");
+  BOOST_TEST(f.move("L", "344", 1, "'serials':['1']", System::wms) == "ok");
+  f.hold("L", "H", "'serials':['2']");
+  BOOST_TEST(f.move("L", "555", 1, "'serials':['2'],'hold':'H'") == "ok");
+  BOOST_TEST(f.stock("L") == "A:blocked=1 A=2");
+}
+
+BOOST_FIXTURE_TEST_CASE(a_unit_that_was_blocked_without_its_name_is_taken_as_blocked, unit_floor) {
+  BOOST_TEST(move("L", "344", 1, "'location':'A'", System::wms) == "ok");
+  hold("L", "H", "'serials':['2']");
+  BOOST_TEST(move("L", "555", 1, "'serials':['2'],'hold':'H'") == "ok");
+  BOOST_TEST(stock("L") == "A=1 B=2");
+}
+
 BOOST_FIXTURE_TEST_CASE(a_unit_that_left_under_another_number_can_return_once, unit_floor) {
   const auto comes_back = [&](const std::string& receipt) {
     return outcome_of("batches/L/receive", System::wms,
