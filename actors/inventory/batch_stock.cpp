@@ -335,6 +335,8 @@ made transfer_stock(step& s, const lot::TransferStockT& c) {
   event.reason = c.reason;
   event.by = by_whom(s.ctx);
   s.emit(std::move(event));
+  // The systems have blocked the stock where the lot had it before.
+  if (corrects_location(s) && held_whole(s.next)) resend_holds(s, {});
   return s.done();
 }
 

@@ -307,6 +307,8 @@ class OneNode(Postings):
         self.refuse("nothing")
         becomes(lambda: self.places_of("L"), {"DOCK": 10, "STORE": 6})
         self.assert_equal_stock("L")
+        becomes(lambda: {line["location"]: line["quantity"] for line in self.erp.data(self.site.plant, "quality.hold.place")[-1]["stock"]},
+                {"DOCK": "10", "STORE": "6"})
 
     def test_a_hold_that_overtakes_a_receipt_is_sent_again_before_it_is_enforced(self):
         self.refuse("STUCK")
