@@ -44,24 +44,25 @@ void put_parked(const schema_model& model, const kind_model* kind, const engine:
 }
 
 void put_events(const schema_model& model, const kind_model* kind, const engine::Record& r,
-                json_object& o) {
+                const filter& f, json_object& o) {
   if (r.events() == nullptr || r.events()->size() == 0) return;
   json_array all(o.key("events"));
   for (const auto* e : *r.events()) {
     const auto* type = kind != nullptr ? kind->event(e->type()) : nullptr;
     json_object one(all.next());
     one.text("type", type != nullptr ? std::string_view(type->wire_name) : "unknown");
-    put_table(model, type, e->body(), "data", one);
+    if (kind != nullptr && !f.kinds_without_data.contains(kind->name))
+      put_table(model, type, e->body(), "data", one);
   }
 }
 
 void put_what(const schema_model& model, const kind_model* kind, const engine::Record& r,
-              json_object& o) {
+              const filter& f, json_object& o) {
   if (const auto* s = r.signature()) {
     json_object x(o.key("signature"));
     x.text("meaning", text(s->meaning())).text("reason", text(s->reason()));
   }
-  put_events(model, kind, r, o);
+  put_events(model, kind, r, f, o);
   if (r.parked() != nullptr) put_parked(model, kind, *r.parked(), o);
   if (const auto* u = r.unparked()) {
     json_object x(o.key("resolved"));
@@ -77,7 +78,7 @@ void put_what(const schema_model& model, const kind_model* kind, const engine::R
 }
 
 std::string record_of(const schema_model& model, const chained_entry& e, std::uint32_t ordinal,
-                      const engine::Record& r, timestamp stamp) {
+                      const engine::Record& r, timestamp stamp, const filter& f) {
   const auto* kind = model.kind(split_local(text(r.actor())).first);
   const auto* command = kind != nullptr && r.command() != 0 ? kind->command(r.command()) : nullptr;
   std::string out;
@@ -95,7 +96,7 @@ std::string record_of(const schema_model& model, const chained_entry& e, std::ui
     o.some("code", text(r.code())).some("detail", text(r.detail()));
     o.some("correlation", correlation_id_of(text(r.correlation())))
         .some("causation", text(r.causation()));
-    put_what(model, kind, r, o);
+    put_what(model, kind, r, f, o);
   }
   return out;
 }
@@ -137,7 +138,7 @@ result<std::vector<std::string>> records_of(const schema_model& model, const cha
   const auto view = entry_view::verify(e.payload);
   if (!view) return view.error();
   for (auto it = view->begin(); it != view->end(); ++it)
-    if (wanted(**it, f)) out.push_back(record_of(model, e, it.ordinal(), **it, view->stamp()));
+    if (wanted(**it, f)) out.push_back(record_of(model, e, it.ordinal(), **it, view->stamp(), f));
   return out;
 }
 

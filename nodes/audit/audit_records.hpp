@@ -17,6 +17,7 @@ struct filter {
   std::string actor;      // "kind/id"
   std::string principal;  // who sent it, or the person on whose behalf
   std::set<std::string, std::less<>> hidden_kinds = {};  // left out in any case; not for files
+  std::set<std::string, std::less<>> kinds_without_data = {};  // their events show only the type
   [[nodiscard]] bool all() const { return actor.empty() && principal.empty(); }
 };
 

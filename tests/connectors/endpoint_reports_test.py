@@ -45,6 +45,9 @@ class OnANode(unittest.TestCase):
             for token in "reader", "auditor":
                 got = call(self.cluster.live, token, path)
                 self.assertEqual((got.status, stored in got.body), (403 if path.startswith(ledger) else 200, False), path)
+        for token in "dev-ops", "auditor":
+            trail = call(self.cluster.live, token, "/v1/audit?plant=raw&actor=endpoint_input/erp").body
+            self.assertEqual((b"content_stored" in trail.replace(b"-", b"_"), stored in trail), (True, token == "dev-ops"))
         self.assertEqual(call(self.cluster.live, "auditor", f"{ledger}/rejected").status, 403)
         self.assertEqual(call(self.cluster.live, "reader", ledger).json["state"]["rejected"], 1)
         for token in "dev-ops", "reader", "auditor":

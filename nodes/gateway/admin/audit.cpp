@@ -89,8 +89,10 @@ std::optional<stretch> take_stretch(core& g, const call_ptr& c, const entry_sour
   auto s = read_stretch(c);
   if (!s) return c->fail(s.error()), std::nullopt;
   if (unknown_plant(g, c, s->where.plant)) return std::nullopt;
-  for (const auto& kind : g.model.kinds())
+  for (const auto& kind : g.model.kinds()) {
     if (!may_read(c->who, &kind)) s->wanted.hidden_kinds.insert(kind.name);
+    if (!may_read_details(c->who, &kind)) s->wanted.kinds_without_data.insert(kind.name);
+  }
   return *std::move(s);
 }
 
