@@ -63,8 +63,12 @@ const connector* find_connector(std::string_view name) {
 }
 
 const feed_connector* find_feed(std::string_view connector_name) {
-  static const std::map<std::string_view, feed_connector> table = {{"sql_feed", sql_table_feed()},
-                                                                   {"kafka", kafka_feed()}};
+  static const auto table = [] {
+    std::map<std::string_view, feed_connector> feeds{{"sql_feed", sql_table_feed()},
+                                                     {"kafka", kafka_feed()}};
+    for (const auto& custom : custom_connectors()) feeds.erase(custom.name);
+    return feeds;
+  }();
   const auto found = table.find(connector_name);
   return found == table.end() ? nullptr : &found->second;
 }

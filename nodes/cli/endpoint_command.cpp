@@ -284,7 +284,8 @@ void add_endpoint_command(CLI::App& app, int& exit_code) {
   add_definition_options(*v, *f, false);
   v->add_option("--unset", f->unset, "Return a setting to its default (repeatable)")
       ->allow_extra_args(false);
-  v->add_flag("--reset-cursor", f->reset_cursor, "Read the source from the start again");
+  v->add_flag("--reset-cursor", f->reset_cursor,
+              "Read the source from the start again, or restart a feed at its setting `after`");
   v = verb("remove", "Remove an endpoint", endpoint_remove);
   add_reason_option(*v, f->reason);
   v = verb("test", "Check an endpoint; exit with 1 if a check fails", endpoint_test);

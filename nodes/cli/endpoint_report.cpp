@@ -2,6 +2,8 @@
 // Text from other systems is printed without control characters.
 #include "nodes/cli/endpoint_report.hpp"
 
+#include <algorithm>
+
 #include "nodes/cli/cluster_report.hpp"
 #include "nodes/tables/output.hpp"
 
@@ -33,17 +35,20 @@ std::string item_table(const json_value& list, std::string_view member,
 }
 
 std::string endpoint_table(const json_value& list) {
-  auto out = item_table(list, "items",
-                        {{"PLANT", "/plant"},
-                         {"NAME", "/name"},
-                         {"SYSTEM", "/system"},
-                         {"CONNECTOR", "/connector"},
-                         {"DIRECTION", "/direction"},
-                         {"VERSION", "/version"},
-                         {"RECEIVED", "/input/received"},
-                         {"REJECTED", "/input/rejected"},
-                         {"QUEUED", "/output/waiting"},
-                         {"BREAKER", "/output/breaker"}});
+  std::vector<std::pair<std::string, std::string>> layout{{"PLANT", "/plant"},
+                                                          {"NAME", "/name"},
+                                                          {"SYSTEM", "/system"},
+                                                          {"CONNECTOR", "/connector"},
+                                                          {"DIRECTION", "/direction"},
+                                                          {"VERSION", "/version"},
+                                                          {"RECEIVED", "/input/received"},
+                                                          {"REJECTED", "/input/rejected"},
+                                                          {"QUEUED", "/output/waiting"},
+                                                          {"BREAKER", "/output/breaker"}};
+  if (std::ranges::any_of(array_member(list, "items"),
+                          [](const auto& one) { return one.has("feed"); }))
+    layout.insert(layout.end(), {{"CAUGHT_UP", "/feed/caught_up"}, {"LAG_MS", "/feed/lag_ms"}});
+  auto out = item_table(list, "items", layout);
   for (const auto& line : endpoint_findings(list)) out += line + '\n';
   for (const auto& site : array_member(list, "missing"))
     out += site.text() + " is unavailable, so its endpoints are not listed\n";

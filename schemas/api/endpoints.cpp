@@ -35,7 +35,8 @@ void declare_endpoint_reads(description& out) {
       acknowledged: integer, last_success?: Time "Since the plant's leader took over",
       last_failure?: Time, last_error?})";
   out.types["EndpointFeed"] = R"({caught_up: boolean, copying: boolean, position?, lag_ms?: integer,
-      error?, failing_since?: Time, gap?: {after, resumed?, found_at?: Time}})";
+      unreadable?: integer, last_success?: Time, error?, failing_since?: Time,
+      gap?: {after, resumed?, found_at?: Time}})";
   out.types["Endpoint"] = R"({...EndpointDefinition, input?: EndpointInput,
       output?: EndpointOutput, feed?: EndpointFeed, nodes?: map<string>, replaced_by?,
       problems: string[],

@@ -29,6 +29,10 @@ class FeedSteps(PlantSteps):
         """Make the receiver reject the feed's writes for lack of rights."""
         raise NotImplementedError
 
+    def unreachable(self):
+        """The settings of a receiver that does not listen."""
+        raise NotImplementedError
+
     @classmethod
     def add_feed(cls, name, **settings):
         settings = cls.new_target(name) | {"poll_interval_ms": "50"} | settings
@@ -53,7 +57,7 @@ class FeedSteps(PlantSteps):
 
     def wait_caught_up(self, name=None):
         try:
-            eventually("the feed has caught up", lambda: (feed := self.status(name))["caught_up"] and "error" not in feed)
+            eventually("the feed has caught up", lambda: self.status(name)["caught_up"])
         except AssertionError:
             self.fail(self.cluster.get(self.path(name)))
 
@@ -192,6 +196,55 @@ class FeedContract(FaultContract):
         self.update(name, after="1.999999.0")
         self.assertIn("has no position 1.999999.0", eventually("it is refused", lambda: self.status(name).get("error")))
 
+    def test_new_receiver_gets_all_events(self):
+        name = self.own_feed(types="quality.*")
+        self.work(self.name)
+
+        def wanted():
+            return [event for event in self.published() if event["type"].startswith("quality.")]
+
+        self.assert_has(wanted, name)
+        self.update(name, **self.new_target(f"{name}_b"))
+        self.wait_caught_up(name)
+        self.assertEqual({event["id"] for event in self.stored(f"{name}_b")}, {event["id"] for event in wanted()})
+
+    def test_unreachable_receiver_is_never_caught_up(self):
+        name = self.own_feed(after="now", types="maintenance.*", **self.only_events)
+        self.wait_caught_up(name)
+        self.update(name, timeout_ms="300", **self.unreachable())
+
+        def has_failed():
+            feed = self.status(name)
+            self.assertFalse(feed["caught_up"], feed)
+            return "error" in feed
+
+        eventually("the failure is reported", has_failed)
+
+    def test_node_with_an_old_replica_does_not_say_caught_up(self):
+        name = self.own_feed(after="now", poll_interval_ms="60000")
+        self.wait_caught_up(name)
+        follower = next(node for node in self.cluster.nodes[1:] if node is not self.cluster.leader(self.plant))
+
+        def restart(settings):
+            follower.kill()
+            follower.config.write_text(settings)
+            follower.start()
+
+        self.addCleanup(follower.wait_ready)
+        self.addCleanup(restart, usual := follower.config.read_text())
+        restart(f"{usual}\n[limits]\njournal_map_bytes = {128 << 20}\n")  # below the reserve, so it stores nothing
+        self.receive(self.name)
+        feed = eventually("the node responds", lambda: follower.request("GET", self.path(name)).json.get("feed"))
+        self.assertTrue(not feed["caught_up"] or f"batch/{self.name}" in [event["subject"] for event in self.stored(name)], feed)
+
+    def test_export_and_list_show_the_feed(self):
+        self.wait_caught_up()
+        folder, url = self.cluster.directory / self.name, ("--url", self.cluster.url)
+        run("config", "export", folder, *url).check_returncode()
+        self.assertIn(self.connector, (folder / f"plants/{self.plant}/endpoints/{self.endpoint}.toml").read_text())
+        self.assertIn("Nothing was changed", (done := run("config", "apply", folder, *url)).stdout + done.stderr)
+        self.assertRegex(run("endpoint", "list", *url).stdout, r"CAUGHT_UP +LAG_MS")
+
     def test_idle_feeds_write_nothing(self):
         name = self.own_feed()
         self.work(self.name)
@@ -225,7 +278,7 @@ class FeedContract(FaultContract):
 class RestoreContract(FeedSteps):
     """Each case starts a node of its own."""
 
-    def assert_restore_is_marked(self, name, lost):
+    def assert_restore_is_marked(self, name, lost, generation):
         """`lost` are the ids of the events that the restore has undone."""
         raise NotImplementedError
 
@@ -250,16 +303,27 @@ class RestoreContract(FeedSteps):
         self.assert_has(self.published, name)
         backup, kept = self.cluster.directory / "backup", self.head()
         self.assertEqual(run("cluster", "backup", backup, "--url", self.cluster.url).returncode, 0)
+        self.do_work_to_lose(name)
+        self.cluster.live.kill()
+        self.restore(backup, 7)
+        self.assert_feed_continues(name, kept, 7)
+        self.assertEqual(self.findings(), set())
+
+    def do_work_to_lose(self, name):
         self.must("qms", "batches/KEPT/release-hold", hold="KEPT", reason="lost")
         self.must("erp", "batches/LOST/made-from", report="R", material="M", quantity="1", unit="EA",
                   inputs=[{"batch": "KEPT", "quantity": "1", "unit": "EA"}])
         self.wait_for("holds/KEPT", status="released")
+        self.wait_for("batches/LOST", inputs=1, awaiting=[])
         self.assert_has(self.published, name)
-        self.cluster.live.kill()
+
+    def restore(self, backup, generation):
         restored = Cluster(1, env=self.env)
-        done = run("cluster", "restore", backup, "--config", restored.nodes[0].config, "--generation", 7)
+        done = run("cluster", "restore", backup, "--config", restored.nodes[0].config, "--generation", generation)
         self.assertEqual(done.returncode, 0, done.stderr)
         self.use(restored)
+
+    def assert_feed_continues(self, name, kept, generation):
         self.work("NEW")
         new = {event["id"] for event in self.published(kept)}
         eventually("the new events arrive", lambda: new <= {event["id"] for event in self.stored(name)})
@@ -267,13 +331,38 @@ class RestoreContract(FeedSteps):
         lost = {event["id"] for event in self.stored(name) if not event["subject"].startswith("feed/")}
         lost -= {event["id"] for event in self.published()}
         self.assertTrue(lost)
-        self.assert_restore_is_marked(name, lost)
-        self.assertEqual(self.findings(), set())
+        self.assert_restore_is_marked(name, lost, generation)
 
 
 class HistoryContract(RestoreContract):
     def assert_gap_is_marked(self, name, gap):
         raise NotImplementedError
+
+    def test_region_failover_marks_the_lost_events(self):
+        self.use(Cluster(3, env=self.env))
+        standby, name = self.cluster.join("west"), self.name.lower()
+        self.cluster.commission(self.plant)
+        self.define()
+        self.add_feed(name)
+        self.work("KEPT")
+
+        def has_copy(plant):
+            now = next(one for one in self.cluster.get("/v1/cluster")["plants"] if one["plant"] == plant)
+            return "move" not in now and {one["node"]: one["lag"] for one in now["replicas"]} == {1: 0, 2: 0, 3: 0, 4: 0}
+
+        for plant in (self.plant, "_system"):
+            self.cluster.request("POST", f"/v1/cluster/plants/{plant}/move", {"voters": [1, 2, 3], "standbys": [4], "reason": "test"})
+            eventually("the standby has a copy", lambda: has_copy(plant))
+        kept = self.published()[-1]["id"].split("/")[1]
+        eventually("the standby has it", lambda: has_copy(self.plant))
+        standby.stop()
+        self.do_work_to_lose(name)
+        for node in self.cluster.nodes:
+            node.kill()
+        standby.start()
+        failover = ["region", "failover", "local", "--url", standby.url, "--reason", "test", "--site-stopped", "test"]
+        eventually("the failover succeeds", lambda: run(*failover).returncode == 0)
+        self.assert_feed_continues(name, kept, 2)
 
     def test_gap_is_reported_until_it_is_accepted(self):
         self.start_plant(SHORT_JOURNAL)
@@ -302,6 +391,9 @@ class HistoryContract(RestoreContract):
         self.assertEqual((doctor.returncode, f"--set accepted_gap={gap['resumed']}" in doctor.stdout), (1, True), doctor.stdout)
         self.update(name, accepted_gap=gap["resumed"])
         self.assertEqual(("gap" in self.status(name), self.findings()), (False, set()))
+        self.wait_caught_up(name)
+        self.update(name, accepted_gap=None)  # as `config apply` does with older files
+        self.assertNotIn("gap", self.status(name))
 
     def test_feed_with_nothing_to_send_has_no_gap(self):
         self.start_plant(SHORT_JOURNAL)

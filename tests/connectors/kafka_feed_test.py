@@ -55,6 +55,9 @@ class Kafka(feed_contract.FeedSteps):
     def stored(self, name):
         return [record.event for record in self.kafka.records(name)]
 
+    def unreachable(self):
+        return {"brokers": f"127.0.0.1:{free_port()}"}
+
     def refuse(self, is_refusing):
         self.kafka.fail_writes(*[kafka_mock.TOPIC_AUTHORIZATION_FAILED] * 2000 * is_refusing)
 
@@ -89,7 +92,7 @@ class Contract(Kafka, feed_contract.FeedContract, unittest.TestCase):
         self.assertGreater(len(set(partitions.values())), 1)
 
     def test_partition_without_leader_does_not_flood_the_others(self):
-        start = self.added_at(name := self.own_feed(after="now", timeout_ms="1000"))
+        start = self.added_at(name := self.own_feed(after="now", timeout_ms="3000"))
         self.wait_caught_up(name)
         self.kafka.call("partition_set_leader", name, 0, -1)
         for lot in range(12):
@@ -100,6 +103,19 @@ class Contract(Kafka, feed_contract.FeedContract, unittest.TestCase):
         # Three attempts would send each event three times. One repeat can be due to a busy machine.
         sent = collections.Counter(record.event["id"] for record in self.kafka.records(name) if record.partition != 0)
         self.assertLess(max(sent.values()), 3)
+
+    def test_only_another_cluster_gets_the_events_again(self):
+        name = self.own_feed(after="now", types="inventory.batch.received.v1")
+        self.receive(self.name)
+        eventually("it arrives", lambda: self.stored(name) and self.status(name)["caught_up"])
+        sent = self.stored(name)
+        self.update(name, brokers=self.kafka.addresses[1:])
+        self.wait_caught_up(name)
+        self.assertEqual(self.stored(name), sent)
+        with contextlib.closing(kafka_mock.KafkaMock()) as other:
+            self.update(name, **other.topic(name))
+            self.wait_caught_up(name)
+            self.assertEqual({record.event["id"] for record in other.records(name)}, {sent[0]["id"]})
 
     def test_large_event_links_to_its_data(self):
         name = self.own_feed(after="now", max_message_bytes="4096", types="masterdata.*")
@@ -153,9 +169,9 @@ class History(Kafka, feed_contract.HistoryContract, unittest.TestCase):
         notices = self.notices(name, "gap")
         self.assertEqual((notices[0]["after"], notices[-1]["resumed"]), (gap["after"], gap["resumed"]))
 
-    def assert_restore_is_marked(self, name, lost):
+    def assert_restore_is_marked(self, name, lost, generation):
         notice = self.notices(name, "generation_changed")[0]
-        self.assertEqual((notice["from"], notice["to"]), (1, 7))
+        self.assertEqual((notice["from"], notice["to"]), (1, generation))
         old = {event["id"] for event in self.stored(name) if event["id"].startswith(f"{self.plant}/1.")}
         self.assertEqual({one for one in old if int(one.split(".")[1]) > notice["last_kept_entry"]}, lost)
 

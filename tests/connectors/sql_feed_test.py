@@ -9,19 +9,24 @@ import select
 import socket
 import socketserver
 import subprocess
+import sys
 import threading
 import unittest
 import urllib.parse
 
 import feed_contract
 import sql_faults_test
-from millrace_cluster import ROOT, eventually, free_port
+from millrace_cluster import ROOT, eventually, free_port, run
 from sql_plant import Postgres
+from stocked_plant import SHORT_JOURNAL, wait_truncated
+
+sys.path.append(str(ROOT / "tests/recovery"))
+from damage import ACTORS, damage  # noqa: E402
 
 # Columns whose field has another name.
 FIELDS = {"orders": {"start_at": "start", "due_at": "due"}, "lots": {"order_id": "order", "expires_at": "expires"},
           "holds": {"lot_id": "batch"}}
-VIEWS = ("orders", "lots", "stock", "holds", "lot_holds", "genealogy", "status")
+VIEWS = ("orders", "lots", "stock", "holds", "lot_holds", "genealogy", "unreadable", "status")
 
 
 class Relay(socketserver.ThreadingTCPServer):
@@ -130,6 +135,9 @@ class OnPostgres(Tables):
         return {"host": "127.0.0.1", "port": cls.relay.port, "tls": "false", "database": "postgres", "username": "millrace",
                 "table_prefix": f"{name}_"}
 
+    def unreachable(self):
+        return {"port": free_port()}
+
     def select(self, table, where="TRUE"):
         return self.objects(f"SELECT to_json(t) FROM {table} t WHERE {where}")
 
@@ -227,6 +235,16 @@ class Contract(Tables, feed_contract.FaultContract):
         eventually("the table is back", lambda: self.columns(f"{name}_events"))
         self.assert_has(self.published, name)
         self.assert_views_equal(name)
+        self.database.run(f"DROP VIEW {name}_holds")
+        eventually("the view is back, although the plant is idle", lambda: self.columns(f"{name}_holds"))
+
+    def test_lot_that_was_unreadable_is_copied_in_full(self):
+        self.work(self.name)
+        self.assert_views_equal(name := self.own_feed())
+        self.database.run(f"""DELETE FROM {name}_lot_hold_rows WHERE lot_id = '{self.name}';
+            INSERT INTO {name}_unreadable_rows VALUES ('{self.plant}', 'batch', '{self.name}', 0)""")
+        self.update(name, page_size="400")  # the feed counts these rows when it connects
+        self.assert_views_equal(name)
 
     def test_second_feed_of_a_plant_needs_its_own_tables(self):
         self.wait_caught_up()
@@ -241,6 +259,29 @@ class PostgresContract(OnPostgres, Contract, feed_contract.FeedContract, unittes
         self.work(self.name)
         self.assert_has(self.published, name := self.own_feed(host=None, odbc="dsn"))
         self.assert_views_equal(name)
+
+    def test_changed_secret_leads_to_another_database(self):
+        def store(database):
+            dsn = self.env["MILLRACE_SECRET_DSN"].replace("Database=postgres", f"Database={database}")
+            self.assertEqual(self.cluster.request("POST", "/v1/secrets/moving", {"value": dsn}).status, 200)
+
+        store("postgres")
+        eventually("the secret is there", lambda: self.cluster.command("ops", self.plant, "test-endpoint", {
+            "name": "x", "system": "ops", "connector": "sql_feed", "settings": {"odbc": "moving"}}).status == 200)
+        self.wait_caught_up(name := self.own_feed(host=None, odbc="moving"))
+        self.database.run("CREATE DATABASE moved OWNER millrace")
+        store("moved")
+        self.assertTrue(eventually("it is written", lambda: self.database.run(
+            f"\\connect moved\nSELECT 1 FROM pg_tables WHERE tablename = '{name}_events'")))
+
+    def test_failed_test_ends_with_the_next_write(self):
+        self.refuse(True)
+        self.addCleanup(self.refuse, False)
+        self.assertEqual(self.endpoint_test().returncode, 1)
+        self.assertIn("its last test failed", str(self.cluster.get(self.path())["problems"]))
+        self.refuse(False)
+        self.work(self.name)
+        eventually("no problem is left", lambda: not self.cluster.get(self.path())["problems"])
 
     def test_bad_settings(self):
         good = self.new_target("bad")
@@ -267,9 +308,28 @@ class History(Tables, feed_contract.RestoreContract):
         self.assertIn(gap["resumed"], [row["resumed_position"] for row in rows])
         self.assert_views_equal(name)
 
-    def assert_restore_is_marked(self, name, lost):
+    def assert_restore_is_marked(self, name, lost, generation):
         self.assertEqual({event["id"] for event in self.stored(name) if event["superseded"]}, lost)
         self.assert_views_equal(name)
+
+    def test_unreadable_lot_stops_nothing(self):
+        self.start_plant(SHORT_JOURNAL)
+        self.work("BAD")
+        for lot in range(60):
+            self.receive(f"B-{lot}")
+        node = self.cluster.live
+        wait_truncated(node, self.plant)  # the node can no longer rebuild the lot
+        node.stop()
+        damage(node, "state", ACTORS, "value", f"{self.plant}\0batch/BAD".encode())
+        self.cluster.start()
+        name = self.own_feed(after="now")
+        eventually("the copy ends", lambda: (feed := self.status(name)).get("unreadable") == 1 and not feed["copying"])
+        self.receive("LAST")
+        eventually("the feed continues", lambda: self.select(f"{name}_lots", "lot_id = 'LAST'"))
+        self.assertEqual(self.select(f"{name}_unreadable"), [{"plant": self.plant, "kind": "batch", "actor_id": "BAD"}])
+        self.assertEqual(len(self.select(f"{name}_lots")), 61)
+        self.assertFalse(self.select(f"{name}_status")[0]["views_complete"] or self.status(name)["caught_up"])
+        self.assertIn("feed_lagging", self.findings())
 
     def test_nul_character_stops_nothing(self):
         self.start_plant()
@@ -302,6 +362,41 @@ class PostgresHistory(OnPostgres, History, feed_contract.HistoryContract, unitte
         self.refuse(False)
         self.assert_has(self.published, name)
         self.assert_views_equal(name)
+
+    def test_earlier_generation_is_refused_and_the_manual_repairs_a_trial_restore(self):
+        self.start_plant()
+        name, live, backup = self.name.lower(), self.cluster, self.cluster.directory / "backup"
+        self.add_feed(name)
+        self.work("KEPT")
+        self.wait_caught_up(name)
+        run("cluster", "backup", backup, "--url", live.url).check_returncode()
+        self.do_work_to_lose(name)
+        self.restore(backup, 7)
+        self.work("TRIAL")
+        eventually("the first is refused", lambda: "later generation 7" in live.get(self.path(name))["feed"].get("error", ""))
+        self.assert_views_equal(name)
+        self.cluster.live.kill()
+        type(self).cluster = live
+        repair = re.search(r"^    (DELETE.*\n.*;)", (ROOT / "docs/connectors/sql-feed.md").read_text(), re.M)[1]
+        self.database.run(repair.replace("millrace_", f"{name}_").replace("hamburg", self.plant).replace("GENERATION", "7"))
+        self.assert_has(self.published, name)
+        self.assert_views_equal(name)
+        self.assertEqual(self.select(f"{name}_events", "superseded"), [])
+
+    def test_later_backup_makes_superseded_events_valid_again(self):
+        self.start_plant()
+        name, folder = self.name.lower(), self.cluster.directory
+        self.add_feed(name)
+        self.work("KEPT")
+        self.wait_caught_up(name)
+        run("cluster", "backup", folder / "early", "--url", self.cluster.url).check_returncode()
+        self.do_work_to_lose(name)
+        run("cluster", "backup", folder / "late", "--url", self.cluster.url).check_returncode()
+        for generation, backup in ((7, "early"), (9, "late")):
+            kept = self.published()[0]["id"].split("/")[1]
+            self.cluster.live.kill()
+            self.restore(folder / backup, generation)
+            self.assert_feed_continues(name, kept, generation)
 
     def test_plants_share_the_tables(self):
         self.start_plant()

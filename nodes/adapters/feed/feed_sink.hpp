@@ -46,10 +46,13 @@ struct feed_batch {
 class feed_source {
  public:
   virtual ~feed_source() = default;
-  /// One State for each id; null if the actor does not exist.
-  [[nodiscard]] virtual result<json_value::array> states(const std::string& kind,
-                                                         std::span<const std::string> ids) = 0;
-  /// Up to `limit` child rows after a key, as members named by their keys.
+  /// One State for each id: null if the actor does not exist, nothing if it is quarantined or
+  /// damaged.
+  using state_list = std::vector<std::optional<json_value>>;
+  [[nodiscard]] virtual result<state_list> states(const std::string& kind,
+                                                  std::span<const std::string> ids) = 0;
+  /// Up to `limit` child rows after a key, as members named by their keys. The error is
+  /// actor.quarantined if only this actor cannot be read.
   [[nodiscard]] virtual result<json_value::object> rows(const std::string& kind,
                                                         const std::string& id,
                                                         const std::string& table,
@@ -62,18 +65,34 @@ struct feed_identity {
   std::string start;   // changes whenever an operator restarts the feed at a position
 };
 
+/// What a sink finds when it connects. From either member, the feed learns that it has to repeat
+/// events.
+struct receiver_state {
+  /// Of the last stored batch; empty if there is none of this start. Nothing = it stores none.
+  std::optional<std::string> position = {};
+  /// Names a receiver that stores no position. Another name is a receiver without any events.
+  std::string name = {};
+};
+
+/// The sink's copy of the plant's state.
+struct copy_state {
+  bool is_running = false;
+  std::int64_t unreadable = 0;  // actors whose copy is missing or out of date
+  bool operator==(const copy_state&) const = default;
+};
+
 /// One thread at a time. Calls may block, and each needs a timeout. After any error, the next call
 /// is `open`.
 class feed_sink {
  public:
   virtual ~feed_sink() = default;
-  /// Connects. A sink that stores the position of its last batch returns it, or an empty text if it
-  /// has none of this start. The feed then repeats whatever the sink has lost.
-  [[nodiscard]] virtual result<std::optional<std::string>> open(const feed_identity& feed) = 0;
+  /// Connects. `generation` is the plant's current one.
+  [[nodiscard]] virtual result<receiver_state> open(const feed_identity& feed,
+                                                    std::uint32_t generation) = 0;
   /// Succeeds once all of the batch is stored. Events of earlier batches may come again.
   [[nodiscard]] virtual result<void> write(const feed_batch& batch) = 0;
-  /// Called after each read of the journal. True while the sink is still copying the plant's state.
-  [[nodiscard]] virtual result<bool> maintain() { return false; }
+  /// Called after each read of the journal.
+  [[nodiscard]] virtual result<copy_state> maintain() = 0;
 };
 
 /// What a connector needs besides its descriptor to receive the feed.

@@ -19,12 +19,14 @@ class kafka_sink final : public feed_sink {
         batch_bytes_max_(static_cast<std::size_t>(context_.settings.integer("max_message_bytes")) -
                          kafka::batch_overhead_bytes) {}
 
-  result<std::optional<std::string>> open(const feed_identity&) override {
+  result<receiver_state> open(const feed_identity&, std::uint32_t) override {
     producer_.reset();
     auto connected = kafka::producer::connect(context_);
     if (!connected) return connected.error();
     producer_ = std::move(*connected);
-    return std::optional<std::string>();
+    const auto name = producer_->cluster_id() + '/' + context_.settings.text("topic");
+    if (std::exchange(receiver_, name) != name) acknowledged_.clear();
+    return receiver_state{.name = name};
   }
 
   result<void> write(const feed_batch& batch) override {
@@ -37,9 +39,9 @@ class kafka_sink final : public feed_sink {
     return sent;
   }
 
-  result<bool> maintain() override {
+  result<copy_state> maintain() override {
     producer_->poll();
-    return false;
+    return copy_state();
   }
 
  private:
@@ -75,6 +77,7 @@ class kafka_sink final : public feed_sink {
   endpoint_context context_;
   std::size_t batch_bytes_max_;
   std::unique_ptr<kafka::producer> producer_;
+  std::string receiver_;
   std::vector<kafka::message> waiting_;
   std::vector<std::string> waiting_ids_;
   std::size_t waiting_bytes_ = 0;

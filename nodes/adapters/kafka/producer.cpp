@@ -20,6 +20,7 @@ std::map<std::string, std::string> producer_options(const setting_values& given)
   std::map<std::string, std::string> options{
       {"bootstrap.servers", brokers},
       {"client.id", "millrace"},
+      {"allow.auto.create.topics", "false"},  // a deleted topic must fail, not start empty
       {"security.protocol", std::string(signs_in ? "sasl_" : "") + (tls ? "ssl" : "plaintext")},
       {"enable.idempotence", "true"},  // implies acks=all
       {"enable.gapless.guarantee", "true"},
@@ -156,6 +157,14 @@ result<void> producer::send(std::span<message> messages) {
 }
 
 void producer::poll() { rd_kafka_poll(handle_, 0); }
+
+std::string producer::cluster_id() const {
+  char* id = rd_kafka_clusterid(handle_, timeout_ms_);
+  if (id == nullptr) return {};
+  std::string out = id;
+  rd_kafka_mem_free(handle_, id);
+  return out;
+}
 
 error producer::failure(const std::string& what, int code) {
   poll();

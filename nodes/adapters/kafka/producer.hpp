@@ -39,6 +39,8 @@ class producer {
   [[nodiscard]] result<void> send(std::span<message> messages);
   /// Takes the errors that librdkafka has queued meanwhile. Call it regularly.
   void poll();
+  /// Empty if the brokers report none.
+  [[nodiscard]] std::string cluster_id() const;
 
  private:
   result<void> start(const setting_values& given);

@@ -1,6 +1,7 @@
 // Each transaction first replaces the token in the plant's row of the table `feeds`. It fails if
 // another node has taken the feed over, or if the database has lost a commit. A former leader
-// therefore cannot overwrite newer state.
+// therefore cannot overwrite newer state. Nor can a region that returns after a failover, because
+// an earlier generation never takes the row over.
 //
 // Events alone cannot bring the views up to date at the start, after a gap or after a restore. The
 // sink then copies every actor under a new run number, and finally deletes the rows of other runs.
@@ -14,7 +15,7 @@
 namespace millrace::connectors::sql_feed {
 namespace {
 
-constexpr int polls_per_idle_check = 10;
+constexpr int polls_per_check = 10, unreadable_per_check = 100;
 
 class table_sink final : public feed_sink {
  public:
@@ -22,17 +23,19 @@ class table_sink final : public feed_sink {
       : plant_(context.plant),
         endpoint_(context.name),
         with_views_(context.settings.boolean("views") ? 1 : 0),
-        idle_check_interval_(polls_per_idle_check * context.settings.integer("poll_interval_ms")),
+        check_interval_(polls_per_check * context.settings.integer("poll_interval_ms")),
         reader_(context.reader),
         source_(source),
         database_(context),
-        feeds_(database_.name_of(tables().feeds)) {}
+        feeds_(database_.name_of(tables().feeds)),
+        unreadable_of_plant_(" FROM " + database_.name_of(tables().unreadable) +
+                             " WHERE plant = ?") {}
 
-  result<std::optional<std::string>> open(const feed_identity& feed) override {
+  result<receiver_state> open(const feed_identity& feed, std::uint32_t generation) override {
     auto outcome = database_.connect();
     if (outcome) outcome = database_.create_missing();
     if (!outcome) return outcome.error();
-    const auto row = take_over(feed);
+    const auto row = take_over(feed, generation);
     if (!row) return row.error();
     start_ = feed.start;
     const bool continues = row->text("start_id") == start_;
@@ -40,13 +43,15 @@ class table_sink final : public feed_sink {
     copy_run_ = json_value(row->text("copy_run")).integer();
     copy_after_ = row->text("copy_after");
     if (!continues || json_value(row->text("with_views")).integer() != with_views_) restart_copy();
-    if (outcome = commit(); !outcome) return outcome.error();
-    return std::optional(position_);
+    if (outcome = commit(); outcome) outcome = count_unreadable();
+    if (!outcome) return outcome.error();
+    return receiver_state{.position = position_};
   }
 
   result<void> write(const feed_batch& batch) override {
     if (batch.gap || batch.generation) restart_copy();
-    if (auto added = views().add(batch.changes); !added) return added;
+    auto writer = views();
+    if (auto added = writer.add(batch.changes); !added) return added;
     if (batch.gap)
       database_.add_row(tables().gaps, {plant_, batch.gap->after, batch.gap->resumed,
                                         batch.gap->found_at.to_string()});
@@ -59,40 +64,60 @@ class table_sink final : public feed_sink {
                          e.on_behalf_of, event.data(), false});
     }
     position_ = batch.position;
-    return commit();
+    if (auto committed = commit(); !committed) return committed;
+    return writer.unreadable().empty() ? result<void>() : count_unreadable();
   }
 
-  result<bool> maintain() override {
-    const auto outcome = !copy_after_.empty()                              ? copy_some()
-                         : std::chrono::steady_clock::now() >= next_check_ ? check_token()
-                                                                           : result<void>();
+  result<copy_state> maintain() override {
+    result<void> outcome;
+    if (!copy_after_.empty()) {
+      outcome = copy_some();
+    } else if (std::chrono::steady_clock::now() >= next_check_) {
+      outcome = check_tables();
+      if (outcome && unreadable_ > 0) outcome = retry_unreadable();
+      next_check_ = std::chrono::steady_clock::now() + check_interval_;
+    }
     if (!outcome) return outcome.error();
-    return !copy_after_.empty();
+    return copy_state{!copy_after_.empty(), unreadable_};
   }
 
  private:
   /// Returns the plant's row, which no other node can change afterwards without taking it over.
-  result<json_value> take_over(const feed_identity& feed) {
+  result<json_value> take_over(const feed_identity& feed, std::uint32_t generation) {
     token_ = gateway::make_correlation();
     database_.add_row(tables().feeds, {plant_, endpoint_, feed.stream, {}, {}, {}, {}, 0, 0, {}});
     database_.add_statement({"BEGIN"});
     if (const auto inserted = database_.run_collected(); !inserted) return inserted.error();
-    auto ran = database_.run(
-        {"UPDATE " + feeds_ + " SET write_token = ? WHERE plant = ? AND " + "stream_id = ?",
-         {token_, plant_, feed.stream}});
-    if (!ran) return ran.error();
-    const auto found = database_.run(
-        {"SELECT " + column_list(tables().feeds) + " FROM " + feeds_ + " WHERE plant = ?",
-         {plant_}});
+    const auto found = database_.run({"SELECT " + column_list(tables().feeds) + " FROM " + feeds_ +
+                                          " WHERE plant = ? FOR UPDATE",
+                                      {plant_}});
     if (!found) return found.error();
-    if (ran = database_.run({"COMMIT"}); !ran) return ran.error();
-    if (found->rows.empty()) return changed_elsewhere();
-    const auto& row = found->rows.front();
-    if (row.text("stream_id") == feed.stream) return row;
+    const auto allowed = found->rows.empty() ? result<void>(changed_elsewhere())
+                                             : may_take_over(found->rows.front(), feed, generation);
+    if (allowed)
+      database_.add_statement(
+          {"UPDATE " + feeds_ + " SET write_token = ? WHERE plant = ?", {token_, plant_}});
+    database_.add_statement({"COMMIT"});
+    if (const auto committed = database_.run_collected(); !committed) return committed.error();
+    if (!allowed) return allowed.error();
+    return found->rows.front();
+  }
+
+  [[nodiscard]] result<void> may_take_over(const json_value& row, const feed_identity& feed,
+                                           std::uint32_t generation) const {
+    if (row.text("stream_id") != feed.stream)
+      return error{
+          "config.invalid",
+          "Another feed, named " + row.text("endpoint") + ", has written a plant " + plant_ +
+              " to these tables. Set another table_prefix. If that feed was this plant's " +
+              "and has been removed, delete its row from " + feeds_ + '.'};
+    const auto last = row.text("last_position");
+    const auto writer = last.substr(0, last.find('.'));
+    if (json_value(writer).integer() <= generation) return {};
     return error{"config.invalid",
-                 "Another feed, named " + row.text("endpoint") + ", has written a plant " + plant_ +
-                     " to these tables. Set another table_prefix. If that feed was this plant's " +
-                     "and has been removed, delete its row from " + feeds_ + '.'};
+                 "The later generation " + writer + " of this plant has written to these tables. " +
+                     "If that is a trial restore, stop it and repair the tables as " +
+                     "docs/connectors/sql-feed.md describes under Restores."};
   }
 
   [[nodiscard]] error changed_elsewhere() const {
@@ -121,29 +146,61 @@ class table_sink final : public feed_sink {
     }
     if (auto written = database_.run_collected(); !written) return written;
     if (ran = database_.run({"COMMIT"}); !ran) return ran.error();
-    next_check_ = std::chrono::steady_clock::now() + idle_check_interval_;
     return {};
   }
 
-  /// Notices a restored or unreachable database while the plant is idle.
-  result<void> check_token() {
+  /// Notices a restored or unreachable database, and a dropped table or view, without a write.
+  result<void> check_tables() {
+    const auto missing = database_.missing_names();
+    if (!missing) return missing.error();
+    if (!missing->empty()) return error{"client.connection", missing->front() + " was dropped."};
     const auto found = database_.run(
         {"SELECT plant FROM " + feeds_ + " WHERE plant = ? AND write_token = ?", {plant_, token_}});
     if (!found) return found.error();
-    next_check_ = std::chrono::steady_clock::now() + idle_check_interval_;
     return found->rows.empty() ? changed_elsewhere() : result<void>();
   }
 
-  /// A restore from a later backup can make superseded events valid again.
-  void mark_superseded(const generation_change& change) {
-    const auto from = std::to_string(change.from);
-    const auto is_lost =
-        "(generation > " + from + " OR entry > " + std::to_string(change.last_kept) + ')';
-    database_.add_statement(
-        {"UPDATE " + database_.name_of(tables().events) + " SET superseded = " + is_lost +
-             " WHERE plant = ? AND generation >= " + from + " AND generation < " +
-             std::to_string(change.to) + " AND superseded <> " + is_lost,
+  result<void> count_unreadable() {
+    const auto found =
+        database_.run({"SELECT COUNT(*) AS actors" + unreadable_of_plant_, {plant_}});
+    if (!found) return found.error();
+    unreadable_ = json_value(found->rows.at(0).text("actors")).integer();
+    return {};
+  }
+
+  /// The end of a quarantine is no event, so these actors are read again in turn.
+  result<void> retry_unreadable() {
+    if (retry_offset_ >= unreadable_) retry_offset_ = 0;
+    const auto found = database_.run(
+        {"SELECT kind, actor_id" + unreadable_of_plant_ + " ORDER BY kind, actor_id LIMIT " +
+             std::to_string(unreadable_per_check) + " OFFSET " + std::to_string(retry_offset_),
          {plant_}});
+    if (!found) return found.error();
+    retry_offset_ += unreadable_per_check;
+    feed_changes actors;
+    for (const auto& row : found->rows) actors[{row.text("kind"), row.text("actor_id")}];
+    auto writer = views();
+    if (auto added = writer.add(actors); !added) return added;
+    for (const auto& [actor, events] : actors)
+      if (!writer.unreadable().contains(actor))
+        database_.add_statement({"DELETE" + unreadable_of_plant_ + " AND kind = ? AND actor_id = ?",
+                                 {plant_, actor.first, actor.second}});
+    if (auto committed = commit(); !committed) return committed;
+    return count_unreadable();
+  }
+
+  /// Each statement can use an index, so the number of older events does not matter.
+  void mark_superseded(const generation_change& change) {
+    const auto from = std::to_string(change.from), last_kept = std::to_string(change.last_kept);
+    const auto mark = [&](const std::string& value, const std::string& which) {
+      database_.add_statement({"UPDATE " + database_.name_of(tables().events) +
+                                   " SET superseded = " + value + " WHERE plant = ? AND " + which,
+                               {plant_}});
+    };
+    mark("TRUE", "generation = " + from + " AND entry > " + last_kept);
+    mark("TRUE", "generation > " + from + " AND generation < " + std::to_string(change.to));
+    // A restore from a later backup makes superseded events valid again.
+    mark("FALSE", "superseded = TRUE AND generation = " + from + " AND entry <= " + last_kept);
   }
 
   [[nodiscard]] view_writer views() {
@@ -173,18 +230,19 @@ class table_sink final : public feed_sink {
         database_.add_statement(
             {"DELETE FROM " + database_.name_of(*one) + " WHERE plant = ? AND copy_run <> ?",
              {plant_, copy_run_}});
-    return commit();
+    if (auto committed = commit(); !committed) return committed;
+    return copy_after_.empty() ? count_unreadable() : result<void>();
   }
 
   std::string plant_, endpoint_;
   int with_views_;
-  std::chrono::milliseconds idle_check_interval_;
+  std::chrono::milliseconds check_interval_;
   std::shared_ptr<plant_reader> reader_;
   feed_source& source_;
   session database_;
-  std::string feeds_;
+  std::string feeds_, unreadable_of_plant_;
   std::string token_, start_, position_;
-  std::int64_t copy_run_ = 0;
+  std::int64_t copy_run_ = 0, unreadable_ = 0, retry_offset_ = 0;
   std::string copy_after_;  // "kind/id" of the last copied actor; empty once the copy is complete
   std::chrono::steady_clock::time_point next_check_;
 };

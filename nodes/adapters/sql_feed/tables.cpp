@@ -79,6 +79,7 @@ void define_view_tables(feed_tables& out) {
       {"order_id", text, "/link/order"}, {"operation", text, "/link/operation"},
       {"report", text, "/link/report"}, {"basis", name, "/link/basis"},
       {"linked_at", time, "/link/at"}, {"removed_at", time, "/removed_at"}});
+  out.unreadable = view_table("unreadable_rows", 3, {{"kind", name}, {"actor_id", name}});
   // clang-format on
 }
 
@@ -162,10 +163,12 @@ std::vector<view> views(const std::string& prefix) {
        "SELECT plant, lot_id, COALESCE(input_plant, plant) AS input_plant, input_lot_id, "
        "input_material, quantity, unit, order_id, operation, report, basis, linked_at" +
            from(t.links) + " WHERE removed_at IS NULL"},
+      {"unreadable", select(t.unreadable) + from(t.unreadable)},
       {"status",
-       "SELECT plant, endpoint, last_position, written_at, (with_views = 1 AND copy_after IS NULL) "
-       "AS views_complete" +
-           from(t.feeds)}};
+       "SELECT plant, endpoint, last_position, written_at, (with_views = 1 AND copy_after IS NULL "
+       "AND NOT EXISTS (SELECT 1" +
+           from(t.unreadable) + " x WHERE x.plant = f.plant)) AS views_complete" + from(t.feeds) +
+           " f"}};
 }
 
 std::string column_list(const table& of) { return joined_names(of.columns); }
@@ -182,6 +185,10 @@ std::vector<std::string> create_table(const table& which, const std::string& pre
   if (&which == &tables().links)
     out.push_back("CREATE INDEX IF NOT EXISTS " + full_name + "_input ON " + full_name +
                   " (input_lot_id)");
+  // Without it, a restore of the plant would scan all events within one statement's time limit.
+  if (&which == &tables().events)
+    out.push_back("CREATE INDEX IF NOT EXISTS " + full_name + "_superseded ON " + full_name +
+                  (form == dialect::postgres ? " (plant) WHERE superseded" : " (superseded)"));
   return out;
 }
 

@@ -26,10 +26,10 @@ struct table {
 struct feed_tables {
   table feeds, events, gaps;
   /// Behind the views. They start with `plant` and end with `copy_run`.
-  table orders, lots, stock, lot_holds, holds, links;
+  table orders, lots, stock, lot_holds, holds, links, unreadable;
 
   [[nodiscard]] std::vector<const table*> of_views() const {
-    return {&orders, &lots, &stock, &lot_holds, &holds, &links};
+    return {&orders, &lots, &stock, &lot_holds, &holds, &links, &unreadable};
   }
   [[nodiscard]] std::vector<const table*> all() const;
 };

@@ -36,31 +36,43 @@ result<void> view_writer::add_actors(const std::string& kind, std::span<const st
                                      const feed_changes& changes) {
   const auto states = source_.states(kind, ids);
   if (!states) return states.error();
+  for (std::size_t i = 0; i < ids.size(); ++i)
+    if (!(*states)[i]) add_unreadable(kind, ids[i]);
   if (kind == "batch") return add_lots(ids, *states, changes);
   for (std::size_t i = 0; i < ids.size(); ++i)
-    if (!(*states)[i].is_null())
-      add_row(kind == "order" ? tables().orders : tables().holds, {ids[i]}, (*states)[i]);
+    if (const auto& state = (*states)[i]; state && !state->is_null())
+      add_row(kind == "order" ? tables().orders : tables().holds, {ids[i]}, *state);
   return {};
 }
 
 result<void> view_writer::add_lots(std::span<const std::string> ids,
-                                   const json_value::array& states, const feed_changes& changes) {
+                                   const feed_source::state_list& states,
+                                   const feed_changes& changes) {
   const auto stored = stored_lots(ids);
   if (!stored) return stored.error();
+  std::vector<std::string> lots;  // those that were read
+  std::vector<const json_value*> lot_states;
   for (std::size_t i = 0; i < ids.size(); ++i) {
-    if (states[i].is_null()) continue;
-    auto added = add_links_and_holds(ids[i], states[i], changes.at({"batch", ids[i]}), *stored);
+    const auto& state = states[i];
+    if (!state || state->is_null()) continue;
+    auto added = add_links_and_holds(ids[i], *state, changes.at({"batch", ids[i]}), *stored);
+    if (!added && added.error().code == "actor.quarantined") {
+      add_unreadable("batch", ids[i]);
+      continue;
+    }
     if (added) added = commit_if_large();
     if (!added) return added;
+    lots.push_back(ids[i]);
+    lot_states.push_back(&*state);
   }
+  if (lots.empty()) return {};
   // No commit comes between the old stock and the new one.
-  database_.add_statement(for_lots("DELETE FROM " + database_.name_of(tables().stock), ids));
-  for (std::size_t i = 0; i < ids.size(); ++i) {
-    if (states[i].is_null()) continue;
-    if (const auto* stock = states[i].find("stock"))
+  database_.add_statement(for_lots("DELETE FROM " + database_.name_of(tables().stock), lots));
+  for (std::size_t i = 0; i < lots.size(); ++i) {
+    if (const auto* stock = lot_states[i]->find("stock"))
       for (std::size_t line = 0; line < stock->items().size(); ++line)
-        add_row(tables().stock, {ids[i], line}, stock->items()[line]);
-    add_row(tables().lots, {ids[i]}, states[i]);
+        add_row(tables().stock, {lots[i], line}, stock->items()[line]);
+    add_row(tables().lots, {lots[i]}, *lot_states[i]);
   }
   return {};
 }
@@ -89,13 +101,13 @@ result<void> view_writer::add_links_and_holds(const std::string& id, const json_
                                               const std::set<std::string>& events,
                                               const link_counts& stored) {
   const auto known = stored.find(id);
-  const bool is_new = known == stored.end();
+  const bool in_full = known == stored.end() || events.empty();
   const std::uint32_t links_kept =
-      is_new || has_event(events, "traceability.batch.input_unlinked.") ? 0 : known->second;
+      in_full || has_event(events, "traceability.batch.input_unlinked.") ? 0 : known->second;
   result<void> added;
   if (json_value(state.text("inputs")).integer() > links_kept)
     added = add_child_rows(tables().links, id, "genealogy_up", actors::number_key(links_kept));
-  if (added && (is_new || has_event(events, "inventory.batch.hold_")))
+  if (added && (in_full || has_event(events, "inventory.batch.hold_")))
     added = add_child_rows(tables().lot_holds, id, "holds", {});
   return added;
 }
@@ -125,6 +137,11 @@ void view_writer::add_row(const table& into, json_value::array keys, const json_
   }
   values.emplace_back(copy_run_);
   database_.add_row(into, std::move(values));
+}
+
+void view_writer::add_unreadable(const std::string& kind, const std::string& id) {
+  unreadable_.emplace(kind, id);
+  add_row(tables().unreadable, {kind, id}, {});
 }
 
 result<void> view_writer::commit_if_large() {

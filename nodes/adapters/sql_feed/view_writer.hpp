@@ -22,8 +22,12 @@ class view_writer {
         commit_(std::move(commit)) {}
 
   /// Collects the rows of these actors. A lot's links and holds are read as far as its events can
-  /// have changed them, or in full if the current copy run has not written the lot yet.
+  /// have changed them. They are read in full if no event is named, or if the current copy run has
+  /// not written the lot yet. An actor that cannot be read keeps its rows, and gets one in the
+  /// table `unreadable`.
   [[nodiscard]] result<void> add(const feed_changes& changes);
+  /// The actors that `add` could not read, by kind and id.
+  [[nodiscard]] const std::set<feed_changes::key_type>& unreadable() const { return unreadable_; }
 
  private:
   /// By lot: how many links the current copy run has written.
@@ -31,7 +35,7 @@ class view_writer {
   result<void> add_actors(const std::string& kind, std::span<const std::string> ids,
                           const feed_changes& changes);
   result<link_counts> stored_lots(std::span<const std::string> ids);
-  result<void> add_lots(std::span<const std::string> ids, const json_value::array& states,
+  result<void> add_lots(std::span<const std::string> ids, const feed_source::state_list& states,
                         const feed_changes& changes);
   [[nodiscard]] sql::statement for_lots(const std::string& start,
                                         std::span<const std::string> ids) const;
@@ -40,6 +44,7 @@ class view_writer {
   result<void> add_child_rows(const table& into, const std::string& lot, const std::string& rows,
                               std::string after);
   void add_row(const table& into, json_value::array keys, const json_value& from);
+  void add_unreadable(const std::string& kind, const std::string& id);
   result<void> commit_if_large();
 
   session& database_;
@@ -47,6 +52,7 @@ class view_writer {
   std::string plant_;
   std::int64_t copy_run_;
   std::function<result<void>()> commit_;
+  std::set<feed_changes::key_type> unreadable_;
 };
 
 }  // namespace millrace::connectors::sql_feed

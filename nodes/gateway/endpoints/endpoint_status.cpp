@@ -72,11 +72,12 @@ class plant_endpoints {
         add_input(*ledger, stored.cursor_epoch);
       }
       if (d.output) add_output(d.system);
-      if (stored.version != 0)
-        if (auto added = add_last_test(stored.revision); !added) return added;
-      const auto feed = feeds::feed_status(in_.blocking(), site_.plant, stored, problems_);
+      const auto feed =
+          feeds::feed_status(in_.blocking(), site_.plant, site_.commit, stored, problems_);
       if (!feed) return feed.error();
       if (!feed->is_null()) item_.set("feed", *feed);
+      if (stored.version != 0)
+        if (auto added = add_last_test(stored.revision); !added) return added;
       check_secrets(d);
       if (auto warnings = mapping_warnings(d); !warnings.items().empty())
         item_.set("warnings", std::move(warnings));
@@ -193,8 +194,9 @@ class plant_endpoints {
     const auto test = read_last_test(in_.blocking(), site_.plant, item_.text("name"), revision);
     if (!test) return test.error();
     if (test->is_null()) return {};
-    const auto* worked =
-        item_.at(item_.has("output") ? "/output/last_success" : "/input/last_received_at");
+    const auto* worked = item_.at(item_.has("output") ? "/output/last_success"
+                                  : item_.has("feed") ? "/feed/last_success"
+                                                      : "/input/last_received_at");
     const auto since = timestamp::parse(worked != nullptr ? worked->text() : "");
     const auto at = timestamp::parse(test->text("at"));
     if (test->text("result") == "failed" && !(since && at && *since > *at))

@@ -20,9 +20,13 @@ std::string feed_cursor::text() const {
                                       {"start", identity.start},
                                       {"after", after},
                                       {"origin", origin.text()},
-                                      {"at", at.text()}});
+                                      {"at", at.text()},
+                                      {"revision", revision}});
   if (written) out.set("written", written->text());
-  if (copying) out.set("copying", true);
+  if (written_at.given()) out.set("written_at", written_at.to_string());
+  if (!receiver.empty()) out.set("receiver", receiver);
+  if (copy.is_running) out.set("copying", true);
+  if (copy.unreadable > 0) out.set("unreadable", copy.unreadable);
   if (gap)
     out.set("gap", json_value::make_object({{"after", gap->after},
                                             {"resumed", gap->resumed},
@@ -43,7 +47,10 @@ std::optional<feed_cursor> feed_cursor::parse(const std::string& text) {
   out.origin = *first;
   out.at = *last;
   if (stored->has("written")) out.written = *last_written;
-  out.copying = stored->has("copying");
+  if (const auto time = timestamp::parse(stored->text("written_at"))) out.written_at = *time;
+  out.receiver = stored->text("receiver");
+  out.revision = static_cast<std::uint32_t>(json_value(stored->text("revision")).integer());
+  out.copy = {stored->has("copying"), json_value(stored->text("unreadable")).integer()};
   if (const auto* lost = stored->find("gap")) {
     const auto found_at = timestamp::parse(lost->text("found_at"));
     out.gap = {lost->text("after"), lost->text("resumed"), found_at ? *found_at : timestamp()};

@@ -11,11 +11,14 @@ namespace millrace::gateway::feeds {
 
 struct feed_cursor {
   connectors::feed_identity identity;
-  std::string after;                        // the setting with which it started
-  position origin;                          // where that was
-  position at;                              // the sink has everything up to here
-  std::optional<position> written;          // of the last batch, which can be before `at`
-  bool copying = false;                     // the sink's copy of the state is incomplete
+  std::string after;                // the setting with which it started
+  position origin;                  // where that was
+  position at;                      // the sink has everything up to here
+  std::optional<position> written;  // of the last batch, which can be before `at`
+  timestamp written_at;             // of the last batch
+  std::string receiver;             // as the sink names it
+  std::uint32_t revision = 0;       // of the last settings with which the sink has worked
+  connectors::copy_state copy;
   std::optional<connectors::feed_gap> gap;  // all gaps that an operator has not accepted
 
   [[nodiscard]] std::string text() const;

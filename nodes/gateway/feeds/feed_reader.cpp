@@ -17,6 +17,11 @@ result<json_value> json_of(const table_model& type, const bytes& table) {
   return json_value::parse(connectors::well_formed(std::move(text)));
 }
 
+/// Whether other actors of the plant can still be read.
+bool concerns_one_actor(const error& why) {
+  return !why.code.starts_with("node.") && !why.code.starts_with("plant.");
+}
+
 }  // namespace
 
 position start_of(const event_page& page) {
@@ -82,6 +87,12 @@ result<position> feed_reader::resolve(const std::string& after, std::uint32_t re
                                      ". Set `after` to 0, now, or the position of an event."};
 }
 
+result<std::uint32_t> feed_reader::current_generation() {
+  const auto past_the_end = read({0, INT64_MAX, 0}, 1);
+  if (!past_the_end) return past_the_end.error();
+  return past_the_end->generation;
+}
+
 result<bool> feed_reader::is_in_history(position at) {
   const auto page = read(at, 1);
   if (page || page.error().code == "cursor.expired") return true;
@@ -102,10 +113,10 @@ result<std::uint64_t> feed_reader::last_kept(position from, position to) {
 }
 
 /// The reads run together, because each waits for a turn of the plant.
-result<json_value::array> feed_reader::states(const std::string& kind,
-                                              std::span<const std::string> ids) {
+result<feed_reader::state_list> feed_reader::states(const std::string& kind,
+                                                    std::span<const std::string> ids) {
   using views = std::vector<std::optional<result<actor_view>>>;
-  if (ids.empty()) return json_value::array();
+  if (ids.empty()) return state_list();
   const auto found = engine_.call<views>([&](engine_api& api, auto cb) {
     const auto all = std::make_shared<views>(ids.size());
     const auto missing = std::make_shared<std::atomic<std::size_t>>(ids.size());
@@ -117,15 +128,19 @@ result<json_value::array> feed_reader::states(const std::string& kind,
                });
   });
   if (!found) return found.error();
-  json_value::array out;
+  state_list out;
   for (std::size_t i = 0; i < ids.size(); ++i) {
     const auto& view = *(*found)[i];
     auto state = view ? json_of(schema_model::built_in().kind(kind)->state, view->state)
                       : result<json_value>(view.error());
-    if (!state && state.error().code != "actor.unknown")
-      return error{state.error().code,
-                   "Cannot read " + kind + '/' + ids[i] + ": " + state.error().detail};
-    out.push_back(state ? std::move(*state) : json_value());
+    if (state)
+      out.emplace_back(std::move(*state));
+    else if (state.error().code == "actor.unknown")
+      out.emplace_back(std::in_place);
+    else if (concerns_one_actor(state.error()))
+      out.emplace_back();
+    else
+      return state.error();
   }
   return out;
 }
@@ -134,6 +149,8 @@ result<json_value::object> feed_reader::rows(const std::string& kind, const std:
                                              const std::string& table, const std::string& after,
                                              std::uint32_t limit) {
   const auto page = engine_.rows({plant_, kind, id}, table, after, limit);
+  if (!page && concerns_one_actor(page.error()))
+    return error{"actor.quarantined", page.error().detail};
   if (!page) return page.error();
   json_value::object out;
   for (const auto& one : *page) {

@@ -29,13 +29,13 @@ class feed_reader final : public connectors::feed_source {
   /// The position that the setting `after` names. `now` is the event that made that revision of the
   /// plant's endpoints, so nothing is missed until the feed starts.
   [[nodiscard]] result<position> resolve(const std::string& after, std::uint32_t revision);
+  [[nodiscard]] result<std::uint32_t> current_generation();
   /// False if a restore has given the position's entry to another generation.
   [[nodiscard]] result<bool> is_in_history(position at);
   /// The last entry of the generation of `from` that the plant has kept. `to` is in a later one.
   [[nodiscard]] result<std::uint64_t> last_kept(position from, position to);
 
-  result<json_value::array> states(const std::string& kind,
-                                   std::span<const std::string> ids) override;
+  result<state_list> states(const std::string& kind, std::span<const std::string> ids) override;
   result<json_value::object> rows(const std::string& kind, const std::string& id,
                                   const std::string& table, const std::string& after,
                                   std::uint32_t limit) override;

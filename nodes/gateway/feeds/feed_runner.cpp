@@ -15,6 +15,7 @@ namespace {
 using std::chrono::milliseconds;
 
 constexpr milliseconds follower_pause{500}, save_interval_max{1'000}, report_interval{10'000};
+constexpr milliseconds secret_check_interval{1'000};
 constexpr milliseconds backoff_min{250};  // doubles five times
 constexpr std::uint64_t unsaved_entries_max = 100;
 constexpr std::size_t reports_per_outage_max = 10;
@@ -78,13 +79,10 @@ milliseconds feed_runner::step() {
 }
 
 result<bool> feed_runner::advance() {
-  result<void> outcome;
-  if (!is_open_) {
-    outcome = load_cursor();
-    if (outcome) outcome = open_sink();
-    if (!outcome) return outcome.error();
-    is_open_ = true;
-  }
+  auto outcome = is_open_ ? check_secrets() : load_cursor();
+  if (outcome && !is_open_) outcome = open_sink();
+  if (!outcome) return outcome.error();
+  is_open_ = true;
   auto page =
       reader_.read(cursor_.at, static_cast<std::uint32_t>(feed_.settings.integer("page_size")));
   if (!page && page.error().code != "cursor.expired") return page.error();
@@ -98,14 +96,15 @@ result<bool> feed_runner::advance() {
   } else {
     outcome = forward(*page);
   }
-  const auto copying = outcome ? sink_->maintain() : outcome.error();
-  if (!copying) return copying.error();
-  must_save_ |= std::exchange(cursor_.copying, *copying) != *copying;
+  const auto copy = outcome ? sink_->maintain() : outcome.error();
+  if (!copy) return copy.error();
+  must_save_ |= std::exchange(cursor_.copy, *copy) != *copy;
+  must_save_ |= std::exchange(cursor_.revision, revision()) != revision();
   must_save_ |= cursor_.at.index > saved_index_ + unsaved_entries_max;
   if (must_save_ && steady::now() >= next_save_)
     if (outcome = save(); !outcome) return outcome.error();
   note_success();
-  return *copying || !page || !page->at_head || cursor_.at != end_of(*page);
+  return copy->is_running || !page || !page->at_head || cursor_.at != end_of(*page);
 }
 
 /// A new start is saved before the sink is contacted, so a gap also counts if the sink is down.
@@ -118,6 +117,8 @@ result<void> feed_runner::load_cursor() {
   if (auto stored = feed_.cursor_in(*ledger)) {
     cursor_ = std::move(*stored);
     saved_index_ = cursor_.at.index;
+    // It must not return when `config apply` removes the setting.
+    if (!feed_.has_open_gap(cursor_)) cursor_.gap.reset();
     return {};
   }
   const auto& endpoint = feed_.endpoint;
@@ -131,7 +132,7 @@ result<void> feed_runner::load_cursor() {
   cursor_.identity = {former ? former->identity.stream : make_correlation(), make_correlation()};
   cursor_.after = after;
   cursor_.origin = cursor_.at = *origin;
-  cursor_.copying = feed_.filter.follows_any();
+  cursor_.copy.is_running = feed_.filter.follows_any();
   return save();
 }
 
@@ -142,9 +143,23 @@ result<void> feed_runner::open_sink() {
   if (!sink_ || now->secrets != resolved_.secrets)
     sink_ = feed_.feed.make_sink(now->context, reader_);
   resolved_ = std::move(*now);
-  const auto stored = sink_->open(cursor_.identity);
-  if (!stored) return stored.error();
-  return *stored ? rewind_to(**stored) : result<void>();
+  const auto generation = reader_.current_generation();
+  if (!generation) return generation.error();
+  const auto found = sink_->open(cursor_.identity, *generation);
+  if (!found) return found.error();
+  const auto former = std::exchange(cursor_.receiver, found->name);
+  if (!former.empty() && former != found->name) return rewind_to({});
+  return found->position ? rewind_to(*found->position) : result<void>();
+}
+
+/// An open connection would outlive its password, and an ODBC string also names the database.
+result<void> feed_runner::check_secrets() {
+  if (steady::now() < next_secret_check_) return {};
+  next_secret_check_ = steady::now() + secret_check_interval;
+  const auto now = factory_.resolve(plant_, *feed_.endpoint.definition);
+  if (!now) return now.error();
+  if (now->secrets == resolved_.secrets) return {};
+  return error{"client.connection", "A secret has changed, so the feed connects again."};
 }
 
 /// The sink has lost batches if it was restored, emptied or replaced.
@@ -156,10 +171,13 @@ result<void> feed_runner::rewind_to(const std::string& stored) {
   if (!is_usable) return is_usable.error();
   cursor_.at = *is_usable ? *has : cursor_.origin;
   cursor_.written.reset();
-  if (*is_usable) cursor_.written = *has;
-  cursor_.copying |= stored.empty() && feed_.filter.follows_any();
-  spdlog::warn("plant={} endpoint={} the receiver has lost events; the feed repeats from {}",
-               plant_, feed_.endpoint.definition->name, cursor_.at.text());
+  if (*is_usable)
+    cursor_.written = *has;
+  else
+    cursor_.gap.reset();  // it is found again, from the origin on
+  cursor_.copy.is_running |= stored.empty() && feed_.filter.follows_any();
+  spdlog::warn("plant={} endpoint={} the receiver lacks events; the feed repeats from {}", plant_,
+               feed_.endpoint.definition->name, cursor_.at.text());
   return save();
 }
 
@@ -218,7 +236,7 @@ result<void> feed_runner::jump(position to, bool is_gap) {
     if (feed_.has_open_gap(cursor_)) batch.gap->after = cursor_.gap->after;
     cursor_.gap = batch.gap;
   }
-  cursor_.copying = feed_.filter.follows_any();
+  cursor_.copy.is_running = feed_.filter.follows_any();
   return save();
 }
 
@@ -226,6 +244,7 @@ result<void> feed_runner::write(connectors::feed_batch& batch, position to) {
   batch.position = to.text();
   if (auto written = sink_->write(batch); !written) return written;
   cursor_.written = cursor_.at = to;
+  cursor_.written_at = wall_clock();
   must_save_ = true;
   return {};
 }

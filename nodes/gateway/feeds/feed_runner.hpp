@@ -25,6 +25,8 @@ class feed_runner {
   result<bool> advance();
   result<void> load_cursor();
   result<void> open_sink();
+  result<void> check_secrets();
+  /// `stored` is the position of the receiver's last batch; empty if it has none.
   result<void> rewind_to(const std::string& stored);
   [[nodiscard]] result<bool> is_current();
   result<void> forward(event_page& page);
@@ -49,7 +51,7 @@ class feed_runner {
   feed_cursor cursor_;
   std::uint64_t cursor_version_ = 0, saved_index_ = 0;
   bool must_save_ = false;
-  steady::time_point next_save_, next_report_;
+  steady::time_point next_save_, next_report_, next_secret_check_;
   unsigned failures_ = 0;
   bool is_failure_reported_ = false;
   std::set<std::string> reported_;  // in this outage, without their numbers

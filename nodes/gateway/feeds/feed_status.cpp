@@ -12,15 +12,21 @@ namespace {
 constexpr std::array<std::uint32_t, 4> scanned_pages{20, 1000, 1000, 1000};
 
 struct backlog {
-  std::optional<timestamp> since;  // nothing = no event waits
+  std::optional<timestamp> since;  // nothing = this node knows of no waiting event
   bool is_overtaken = false;       // retention has passed the cursor
+  bool is_empty = false;           // nothing waits on the leader either
 };
 
-/// If a long run of filtered events follows the cursor, the last one that is read stands in.
-result<backlog> backlog_of(feed_reader& reader, const feed_definition& feed, position after) {
+/// If a long run of filtered events follows the cursor, the last one that is read stands in. The
+/// events come from this node's replica, which can be behind the leader's entry `committed`.
+result<backlog> backlog_of(feed_reader& reader, const feed_definition& feed, position cursor,
+                           std::uint64_t committed) {
   backlog out;
+  auto after = cursor;
   for (const auto limit : scanned_pages) {
     const auto page = reader.read(after, limit);
+    // The replica has not reached the cursor's generation.
+    if (!page && page.error().code == "cursor.superseded") return out;
     if (!page && page.error().code != "cursor.expired") return page.error();
     if (!page) {
       const auto oldest = reader.oldest();
@@ -33,7 +39,11 @@ result<backlog> backlog_of(feed_reader& reader, const feed_definition& feed, pos
       out.since = event.stamp;
       if (out.is_overtaken || feed.filter.passes(event) || feed.filter.follows(event)) return out;
     }
-    if (page->at_head) return backlog{{}, out.is_overtaken};
+    if (page->at_head)  // a new generation has to be reported, even if it has no event
+      return backlog{{},
+                     out.is_overtaken,
+                     !out.is_overtaken && page->next_index >= committed &&
+                         page->generation == cursor.generation};
     after = end_of(*page);
   }
   if (!out.since) out.since = wall_clock();
@@ -62,7 +72,8 @@ void add_gap(const feed_definition& feed, const feed_cursor& cursor, bool is_ove
 }  // namespace
 
 result<json_value> feed_status(endpoints::blocking_engine& engine, const std::string& plant,
-                               const endpoint_set::EndpointT& endpoint, json_value& problems) {
+                               std::uint64_t committed, const endpoint_set::EndpointT& endpoint,
+                               json_value& problems) {
   if (connectors::find_feed(endpoint.definition->connector) == nullptr) return json_value();
   const feed_definition feed(endpoint);
   const auto which = endpoint.definition->name + " --plant " + plant;
@@ -70,14 +81,19 @@ result<json_value> feed_status(endpoints::blocking_engine& engine, const std::st
   if (!ledger) return ledger.error();
   const auto cursor = feed.cursor_in(*ledger);
   feed_reader reader(engine, plant);
-  const auto waiting = cursor ? backlog_of(reader, feed, cursor->at) : backlog{endpoint.at};
+  const auto waiting =
+      cursor ? backlog_of(reader, feed, cursor->at, committed) : backlog{endpoint.at};
   // A damaged entry must not hide the other endpoints.
   if (!waiting && waiting.error().code != "journal.damaged") return waiting.error();
-  const bool copying = cursor && cursor->copying;
+  const auto copy = cursor ? cursor->copy : connectors::copy_state();
+  // Until the sink has worked with the current settings, the cursor may be another receiver's.
+  const bool works = cursor && cursor->revision == endpoint.revision && ledger->failure.empty();
   auto out = json_value::make_object(
-      {{"caught_up", waiting && !waiting->since && !waiting->is_overtaken && !copying},
-       {"copying", copying}});
+      {{"caught_up", works && waiting && waiting->is_empty && copy == connectors::copy_state()},
+       {"copying", copy.is_running}});
+  if (copy.unreadable > 0) out.set("unreadable", copy.unreadable);
   if (cursor) out.set("position", cursor->at.text());
+  if (cursor && cursor->written_at.given()) out.set("last_success", cursor->written_at.to_string());
   const auto lag_ms =
       waiting && waiting->since
           ? std::max<std::int64_t>((wall_clock().micros() - waiting->since->micros()) / 1000, 0)
@@ -92,6 +108,10 @@ result<json_value> feed_status(endpoints::blocking_engine& engine, const std::st
     problems.push("its feed lags by " + std::to_string(lag_ms / 1000) +
                   " s. If that does not fall, check the receiver's load");
   }
+  if (copy.unreadable > 0)
+    problems.push(
+        "its feed lags for quarantined or damaged actors: " + std::to_string(copy.unreadable) +
+        ". The view `unreadable` lists them. Their rows follow once they are repaired");
   if (cursor) add_gap(feed, *cursor, waiting && waiting->is_overtaken, which, out, problems);
   return out;
 }

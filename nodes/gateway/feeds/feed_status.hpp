@@ -7,9 +7,9 @@
 namespace millrace::gateway::feeds {
 
 /// The member `feed` of the endpoint's status; null if it is no feed. Appends to `problems`.
-/// Blocks.
+/// `committed` is the last entry of the plant's leader; 0 on a single node. Blocks.
 [[nodiscard]] result<json_value> feed_status(endpoints::blocking_engine& engine,
-                                             const std::string& plant,
+                                             const std::string& plant, std::uint64_t committed,
                                              const endpoint_set::EndpointT& endpoint,
                                              json_value& problems);
 
