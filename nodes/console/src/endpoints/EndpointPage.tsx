@@ -15,13 +15,22 @@ import { WithPlants } from "../ui/filters";
 import { Card, Page } from "../ui/layout";
 import { ErrorNotice, Loaded, Notice } from "../ui/states";
 import { Prose } from "../ui/values";
-import { type Connector, type Draft, type Endpoint, SYSTEMS, changesOf, draftOf, settingsOf } from "./draft";
+import {
+  type Connector,
+  type Draft,
+  ENDPOINT,
+  type Endpoint,
+  SYSTEMS,
+  changesOf,
+  draftOf,
+  isFeed,
+  settingsOf,
+} from "./draft";
+import { FeedStatus } from "./Feed";
 import { MappingEditor } from "./MappingEditor";
 import { ask, loadPreview, previewFields } from "./preview";
 import { Checks, Replay } from "./Results";
 import { SettingsForm } from "./SettingsForm";
-
-const ENDPOINT = "/v1/plants/{plant}/endpoints/{name}";
 
 interface Editing {
   draft: Draft;
@@ -83,6 +92,8 @@ async function saveForm(editing: Editing, onStored: (endpoint: Endpoint, draft?:
           <Prose text={detail} />
         ))}
       />
+    ) : isFeed(connector) ? (
+      "A filter applies from the feed's position on. A new receiver, or a new value of After, gets all events from After."
     ) : (
       "This applies to the next delivery attempt and the next record."
     ),
@@ -268,11 +279,12 @@ function Editor({ initial, stored, connectors }: { initial: Draft; stored?: Endp
       badge={saved && (isChanged ? <Badge tone="warn">Not saved</Badge> : <Badge>Version {saved.version}</Badge>)}
       note={
         saved
-          ? `${label(draft.system)} in ${plant}, through ${connector.name}`
+          ? `${saved.feed ? "Event feed" : label(draft.system)} in ${plant}, through ${connector.name}`
           : "Fill in the settings, test them, and save."
       }
-      actions={saved && messages}
+      actions={saved && !saved.feed && messages}
     >
+      {saved?.feed && <FeedStatus plant={plant} name={name} />}
       <Card title="Connection" note={connector.summary}>
         <div class="padded stack">
           {!saved && (

@@ -13,6 +13,7 @@ import { Card, Page } from "../ui/layout";
 import { Loaded, Notice } from "../ui/states";
 import { Table } from "../ui/Table";
 import { Prose } from "../ui/values";
+import { FeedActions, feedProgress } from "./Feed";
 
 type Endpoint = Item<"/v1/plants/{plant}/endpoints">;
 
@@ -72,17 +73,22 @@ export function Endpoints() {
 /** Dead letters and rejected records have a page of their own. */
 const faultsOf = ({ problems }: Endpoint) => problems.filter((text) => !/^(dead letters|rejected records)/.test(text));
 
+const onlyLags = (endpoint: Endpoint) => faultsOf(endpoint).every((text) => text.startsWith("its feed lags"));
+
 function Faults(endpoint: Endpoint) {
   const faults = endpoint.output?.paused ? [] : faultsOf(endpoint);
   const items = faults.map((text) => <Prose text={capitalize(text)} />);
-  return items.length ? <Notice tone="bad" title={`Endpoint ${endpoint.name}`} items={items} /> : null;
+  return items.length ? (
+    <Notice tone={onlyLags(endpoint) ? "warn" : "bad"} title={`Endpoint ${endpoint.name}`} items={items} />
+  ) : null;
 }
 
 function Health(endpoint: Endpoint) {
   const { plant, name, output, input, warnings } = endpoint;
   const open = (output?.dead ?? 0) + openRecords(input);
   if (output?.paused) return <Badge tone="warn">Paused</Badge>;
-  if (faultsOf(endpoint).length) return <Badge tone="bad">Failing</Badge>;
+  if (faultsOf(endpoint).length)
+    return onlyLags(endpoint) ? <Badge tone="warn">Lagging</Badge> : <Badge tone="bad">Failing</Badge>;
   if (warnings && !open)
     return (
       <a href={href("/endpoints/{plant}/{name}", { plant, name })}>
@@ -128,20 +134,24 @@ function PlantEndpoints({ plant }: { plant: string }) {
                   ) : (
                     <strong>{name}</strong>
                   ),
-                System: ({ system, connector }) => (
+                System: ({ system, connector, feed }) => (
                   <>
-                    {label(system ?? "any")} <small>{connector}</small>
+                    {feed ? "Event feed" : label(system ?? "any")} <small>{connector}</small>
                   </>
                 ),
                 Health: (endpoint) => <Health {...endpoint} />,
-                Waiting: ({ output }) => output && number(output.waiting),
+                Waiting: ({ output, feed }) => (feed ? feedProgress(feed) : output && number(output.waiting)),
                 Delivered: ({ output }) => output && number(output.acknowledged),
                 Received: ({ input }) => input && number(input.received),
                 Actions: (endpoint) => (
                   <>
-                    <a class="button" href={href("/messages", { plant, endpoint: endpoint.name })}>
-                      Messages
-                    </a>
+                    {endpoint.feed ? (
+                      <FeedActions {...endpoint} />
+                    ) : (
+                      <a class="button" href={href("/messages", { plant, endpoint: endpoint.name })}>
+                        Messages
+                      </a>
+                    )}
                     {endpoint.output && (
                       <Action owners={OPS} form={() => pauseForm(endpoint)}>
                         {endpoint.output.paused ? "Resume" : "Pause"}

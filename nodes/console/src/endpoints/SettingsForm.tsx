@@ -25,6 +25,8 @@ const USUAL = [
   "input_table",
   "output_table",
   "output_directory",
+  "types",
+  "after",
 ];
 
 function secretForm({ name, help }: Setting, onStored: (secret: string) => void): Form {

@@ -14,7 +14,10 @@ export interface Draft {
   values: Record<string, string>;
 }
 
+export const ENDPOINT = "/v1/plants/{plant}/endpoints/{name}";
 export const SYSTEMS = ["erp", "mes", "qms", "wms", "tms", "cmms", "plm", "sqm", "aps", "historian", "ops"];
+
+export const isFeed = ({ settings }: Connector) => settings.some(({ name }) => name === "accepted_gap");
 
 export function draftOf({ plant, name, system = "", connector, settings = {} }: Endpoint): Draft {
   const values = Object.entries(settings).map(

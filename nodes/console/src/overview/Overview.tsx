@@ -78,7 +78,7 @@ function Findings({ findings, unchecked, shown }: { findings: Finding[]; uncheck
 function PlantCard({ plant, findings, unchecked, verdict, views, openHolds }: Judged) {
   const badge = <Badge tone={verdict[0]}>{verdict[1]}</Badge>;
   const systems = views?.queues.map(({ system, breaker, dead, paused }) => {
-    const own = views.endpoints.filter((one) => one.system === system);
+    const own = views.endpoints.filter((one) => one.system === system && !one.feed);
     const output = own.find((one) => one.output);
     const contact = output && contactOf(output, views.now);
     const failing =

@@ -15,7 +15,7 @@ export interface ClusterHealth {
 }
 
 /** Each plant's card lists these itself, with a link to their page. */
-const SHOWN_BY_PLANTS = ["dead_letters", "hold_unenforced", "records_kept"];
+const SHOWN_BY_PLANTS = ["dead_letters", "hold_unenforced", "records_kept", "feed_failing", "feed_gap", "feed_lagging"];
 const isShownByPlants = ({ code, detail }: Schemas["DoctorFinding"]) =>
   SHOWN_BY_PLANTS.includes(code) || detail.includes(": its last test failed (");
 
@@ -41,7 +41,7 @@ export async function loadClusterHealth(user: User): Promise<ClusterHealth> {
     const { findings, warnings } = await get("/v1/cluster/doctor");
     const diagnosed = [
       ...findings.filter((one) => !isShownByPlants(one)).map(fromDoctor(Rank.delivery)),
-      ...warnings.map(fromDoctor(Rank.release)),
+      ...warnings.filter((one) => !isShownByPlants(one)).map(fromDoctor(Rank.release)),
     ];
     const isNews = ({ title }: Finding) => !diagnosed.some((one) => one.title.startsWith(title));
     health.findings = [...health.findings.filter(isNews), ...diagnosed];

@@ -98,7 +98,7 @@ export function* holdFindings(holds: HoldSummary[]): Iterable<Finding> {
 
 function* endpointFindings({ plant, now, queues, endpoints }: Views): Iterable<Finding> {
   const [problems, details] = [href("/problems", { plant }), href("/endpoints", { plant })];
-  if (!queues.length && !endpoints.length && plant !== "enterprise")
+  if (!queues.length && endpoints.every(({ feed }) => feed) && plant !== "enterprise")
     yield {
       rank: Rank.exception,
       title: "No system is connected",
@@ -144,6 +144,11 @@ function* endpointFindings({ plant, now, queues, endpoints }: Views): Iterable<F
       };
     if (input?.error)
       yield { rank: Rank.delivery, title: `Input ${name} is failing`, detail: input.error, href: details };
+    for (const problem of endpoint.problems) {
+      const what = /^its feed (fails|has a gap|lags)/.exec(problem)?.[1];
+      const detail = what === "fails" ? endpoint.feed?.error : "Reports that use it are incomplete";
+      if (what) yield { rank: Rank.exception, title: `Feed ${name} ${what}`, detail, href: details };
+    }
     if (openRecords(input))
       yield {
         rank: Rank.exception,

@@ -1,0 +1,25 @@
+"""An operator watches and restarts an event feed, in Chromium."""
+
+import contextlib
+import unittest
+
+import counterparts  # noqa: F401
+from console_world import TOKENS, browse
+from kafka_mock import KafkaMock
+from millrace_cluster import Cluster
+
+
+class Feed(unittest.TestCase):
+    def test_status_and_restart(self):
+        with contextlib.closing(KafkaMock()) as kafka, Cluster(settings=TOKENS) as cluster:
+            cluster.commission("hamburg")
+            cluster.must("erp", "hamburg", "materials/PUMP/define", {"revision": "A", "base_unit": "EA"})
+            settings = kafka.topic("events") | {"types": "masterdata.*"}
+            cluster.must("ops", "hamburg", "endpoints", {"name": "events", "system": "erp", "connector": "kafka", "settings": settings})
+            browse("feed.mjs", cluster)
+            ids = [record.event["id"] for record in kafka.records("events")]
+            self.assertGreater(len(ids), len(set(ids)))
+
+
+if __name__ == "__main__":
+    unittest.main()
