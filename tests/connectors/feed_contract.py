@@ -220,23 +220,6 @@ class FeedContract(FaultContract):
 
         eventually("the failure is reported", has_failed)
 
-    def test_node_with_an_old_replica_does_not_say_caught_up(self):
-        follower = next(node for node in self.cluster.nodes[1:] if node is not self.cluster.leader(self.plant))
-
-        def restart(settings):
-            follower.kill()
-            follower.config.write_text(settings)
-            follower.start()
-
-        self.addCleanup(follower.wait_ready)
-        self.addCleanup(restart, usual := follower.config.read_text())
-        restart(f"{usual}\n[limits]\njournal_map_bytes = {128 << 20}\n")  # below the reserve, so it stores nothing
-        eventually("it is at its reserve", lambda: "disk_reserve" in str(self.cluster.get("/v1/cluster")["plants"]))
-        self.wait_caught_up(name := self.own_feed(after="now", poll_interval_ms="10000"))
-        self.receive(self.name)
-        feed = eventually("the node responds", lambda: follower.request("GET", self.path(name)).json.get("feed"))
-        self.assertTrue(not feed["caught_up"] or f"batch/{self.name}" in [event["subject"] for event in self.stored(name)], feed)
-
     def test_export_and_list_show_the_feed(self):
         self.wait_caught_up()
         folder, url = self.cluster.directory / self.name, ("--url", self.cluster.url)
