@@ -100,8 +100,9 @@ made report_phase(const br::StateT& state, const br::ReportPhaseT& c, context& c
     milestone.at = at;
     d.emit(std::move(milestone));
   }
-  if (c.status != phase->status &&
-      (c.status == br::PhaseStatus::completed || c.status == br::PhaseStatus::stopped))
+  // An MES may repeat the end under a new id, or correct it to a later time.
+  const bool is_news = c.status != phase->status || c.occurred_at > phase->ended;
+  if (is_news && (c.status == br::PhaseStatus::completed || c.status == br::PhaseStatus::stopped))
     request_phase_windows(d, state, c.phase, at, ctx);
   return d;
 }

@@ -342,6 +342,53 @@ BOOST_AUTO_TEST_CASE(the_end_of_a_phase_asks_the_historian_and_the_record_waits_
   g.when(CloseT(), System::mes).then_accepted();
 }
 
+namespace {
+ReportPhaseT cooking(PhaseStatus status, std::int64_t after_ms) {
+  ReportPhaseT c;
+  c.report = "PH-" + std::to_string(++reports);
+  c.phase = "COOK";
+  c.status = status;
+  c.occurred_at = at.plus_ms(after_ms);
+  return c;
+}
+}  // namespace
+
+BOOST_AUTO_TEST_CASE(a_request_that_replaces_an_open_one_covers_its_time_too) {
+  auto g = in({Status::running});
+  g.bound(System::historian).when(cooking(PhaseStatus::stopped, 5'000), System::mes);
+  g.when(cooking(PhaseStatus::running, 7'000), System::mes);
+  g.when(cooking(PhaseStatus::completed, 9'000), System::mes);
+  BOOST_CHECK(g.event<WindowRequestedT>()->from == at);
+  g.when(cooking(PhaseStatus::completed, 9'000), System::mes).then_event_names({"PhaseReported"});
+  g.when(cooking(PhaseStatus::completed, 20'000), System::mes)
+      .then_event_names({"PhaseReported", "WindowRequested"});
+  g.when(cooking(PhaseStatus::stopped, 8'000), System::mes);
+  BOOST_CHECK(g.event<WindowRequestedT>()->to == at.plus_ms(20'000));
+}
+
+BOOST_AUTO_TEST_CASE(a_phase_that_ended_before_a_historian_was_bound_keeps_its_own_window) {
+  auto g = in({Status::running});
+  g.when(cooking(PhaseStatus::completed, 5'000), System::mes);
+  auto end = become(Status::complete);
+  end.occurred_at = at.plus_ms(50'000);
+  g.bound(System::historian).when(end, System::mes);
+  BOOST_CHECK(g.event<WindowRequestedT>()->to == at.plus_ms(5'000));
+}
+
+BOOST_AUTO_TEST_CASE(good_values_for_a_part_of_the_time_or_for_no_time_are_a_gap) {
+  // The response covers 60 s.
+  for (const auto& [length_ms, gaps] :
+       {std::pair(60'500, 0u), std::pair(90'000, 1u), std::pair(0, 1u), std::pair(-5'000, 1u)}) {
+    auto g = in({Status::running});
+    auto end = become(Status::complete);
+    end.occurred_at = at.plus_ms(length_ms);
+    g.bound(System::historian).when(end, System::mes);
+    const auto report = g.event<WindowRequestedT>()->report;
+    g.when(window(report.c_str(), "82", "94"), System::historian).then_accepted();
+    BOOST_CHECK_EQUAL(g.state().gaps_open, gaps);
+  }
+}
+
 BOOST_AUTO_TEST_CASE(only_a_discarded_request_ends_the_wait_for_the_historian) {
   auto g = in({Status::running});
   g.bound(System::historian).when(become(Status::complete), System::mes);

@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
+#include "nodes/adapters/kit/deliveries.hpp"
 #include "nodes/adapters/kit/machines/window_summary.hpp"
-#include "nodes/adapters/rest/rest_message.hpp"
 #include "nodes/adapters/transcript.hpp"
 #include "nodes/common/wall_clock.hpp"
 
@@ -14,8 +14,7 @@ namespace {
 constexpr std::string_view window_request_type = "production.batch_run.window_request.v1";
 
 result<json_value> window_request_of(const attempt& a) {
-  const auto text = envelope_of(schema_model::built_in(), a);
-  const auto envelope = text ? json_value::parse(*text) : text.error();
+  const auto envelope = delivery_of(a);
   if (!envelope) return envelope.error();
   if (envelope->text("type") != window_request_type || !envelope->has("data"))
     return error{"mapping.no_delivery", "A historian takes no " + envelope->text("type") + '.'};
@@ -27,6 +26,16 @@ std::optional<decimal> limit_in(const json_value& request, std::string_view name
   return limit ? std::optional(*limit) : std::nullopt;
 }
 
+attempt_result wait_for_values(timestamp due) {
+  constexpr std::int64_t pause_ms_max = 2'000;
+  auto later =
+      attempt_deferred("The historian has until " + due.to_string() + " to store the last values.");
+  const auto left_ms = (due.micros() - gateway::wall_clock().micros()) / 1000 + 1;
+  later.retry_after_ms =
+      static_cast<std::uint32_t>(std::clamp<std::int64_t>(left_ms, 1, pause_ms_max));
+  return later;
+}
+
 class historian_output final : public blocking_output {
  public:
   historian_output(endpoint_context context, tag_query query)
@@ -35,13 +44,8 @@ class historian_output final : public blocking_output {
   attempt_result deliver(const attempt& a) override {
     const auto request = window_request_of(a);
     if (!request) return attempt_unmapped(request.error(), a);
-    const auto due = a.filed_at.plus_ms(context_.settings.integer("history_delay_s") * 1000);
-    if (const auto left_us = due.micros() - gateway::wall_clock().micros(); left_us > 0) {
-      auto later = attempt_deferred("The historian has until " + due.to_string() +
-                                    " to store the last values.");
-      later.retry_after_ms = static_cast<std::uint32_t>(left_us / 1000 + 1);
-      return later;
-    }
+    if (const auto due = stored_by(a.filed_at); gateway::wall_clock() < due)
+      return wait_for_values(due);
     // An earlier attempt may have recorded it after the outbox had given that attempt up.
     const auto recorded = is_recorded(*request);
     if (!recorded) return attempt_deferred(recorded.error().detail);
@@ -59,6 +63,10 @@ class historian_output final : public blocking_output {
   }
 
  private:
+  [[nodiscard]] timestamp stored_by(timestamp measured) const {
+    return measured.plus_ms(context_.settings.integer("history_delay_s") * 1000);
+  }
+
   result<bool> is_recorded(const json_value& request) const {
     const auto run = context_.reader->state("batch_run", request.text("run"));
     if (!run) return run.error();
@@ -74,8 +82,15 @@ class historian_output final : public blocking_output {
     if (!from || !to) return attempt_refused("The request has no valid times.");
     const auto tag = request.text("tag");
     const auto silence_ms = context_.settings.integer("history_gap_s") * 1000;
-    history_reader history([&](timestamp start, timestamp end) { return query_(tag, start, end); },
-                           from->plus_ms(-silence_ms), *to);
+    const auto query = [&](timestamp start, timestamp end) { return query_(tag, start, end); };
+    // If the MES's clock is ahead, the last value must not stand for a time that is yet to come.
+    if (const auto due = stored_by(*to); gateway::wall_clock() < due) {
+      history_reader afterwards(query, *to, to->plus_ms(silence_ms));
+      const auto later = afterwards.peek();
+      if (!later) return attempt_failed(later.error().detail);
+      if (*later == nullptr && afterwards.refusal().empty()) return wait_for_values(due);
+    }
+    history_reader history(query, from->plus_ms(-silence_ms), *to);
     window_summary summary(
         {*from, *to, limit_in(request, "lower"), limit_in(request, "upper"), silence_ms});
     for (;; history.pop()) {

@@ -375,8 +375,9 @@ class client_session final : public session {
           page.readings.push_back(reading_of(one, {}));
       }
       point = view_of(found->continuationPoint);
-      if (point.empty()) return page;
+      // Some servers end a full page without a continuation point.
       page.more = request.releaseContinuationPoints = page.readings.size() >= history_page_values;
+      if (point.empty()) return page;
     }
     return link_.failure(UA_STATUSCODE_BADTIMEOUT);
   }
