@@ -8,8 +8,36 @@
 namespace millrace::connectors::machines {
 namespace {
 
-constexpr std::size_t differences_per_page = 32, samples_per_page = 1'000;
-constexpr std::size_t machine_cursor_bytes_max = 64 << 10;
+constexpr std::size_t differences_per_page_min = 32, samples_per_page = 1'000;
+constexpr std::size_t machine_cursor_bytes_max = 64 << 10, machine_cursor_bytes_wanted = 56 << 10;
+
+struct page_content {
+  metric_changes changes;
+  json_value position;
+  std::size_t reports = 0;  // taken from the backlog
+  std::string cursor = {};
+};
+
+/// Each page costs several commits, so it takes as many differences as `cursor_bytes` has room for.
+page_content fill_page(page_content out, const std::deque<edge_report>& backlog,
+                       const watched_metrics& watched, std::size_t cursor_bytes) {
+  const auto& differences = out.changes.differences;
+  auto bytes = out.changes.last.dump().size() + out.position.dump().size();
+  for (const auto& report : backlog) {
+    if (out.changes.samples.size() >= samples_per_page ||
+        (differences.size() >= differences_per_page_min && bytes >= cursor_bytes))
+      break;
+    const auto before = differences.size();
+    out.changes.add(report, watched);
+    for (const auto& one : std::span(differences).subspan(before)) bytes += one.dump().size();
+    for (const auto& one : report.position.members()) out.position.set(one.key, one.value);
+    ++out.reports;
+  }
+  auto parts = json_value::make_array({out.changes.last, differences});
+  if (!out.position.is_null()) parts.push(out.position);
+  out.cursor = parts.dump();
+  return out;
+}
 
 /// Records that no mapping may turn into commands.
 std::optional<mapped_record> set_aside(const json_value& record) {
@@ -82,17 +110,13 @@ result<input_page> machine_input::poll(const std::string& cursor) {
       disconnect();
       if (page.records.empty()) return got.error();
     }
-  for (; !backlog_.empty() && changes.differences.size() < differences_per_page &&
-         changes.samples.size() < samples_per_page;
-       backlog_.pop_front()) {
-    changes.add(backlog_.front(), watched_);
-    for (const auto& one : backlog_.front().position.members()) position.set(one.key, one.value);
-  }
-  append(page, changes.samples);
-  has_differences_ = !changes.differences.empty();
-  auto parts = json_value::make_array({changes.last, changes.differences});
-  if (!position.is_null()) parts.push(std::move(position));
-  page.cursor = parts.dump();
+  auto next = fill_page({changes, position}, backlog_, watched_, machine_cursor_bytes_wanted);
+  if (next.cursor.size() > machine_cursor_bytes_max)  // the last report was large
+    next = fill_page({changes, position}, backlog_, watched_, 0);
+  backlog_.erase(backlog_.begin(), backlog_.begin() + static_cast<std::ptrdiff_t>(next.reports));
+  append(page, next.changes.samples);
+  has_differences_ = !next.changes.differences.empty();
+  page.cursor = std::move(next.cursor);
   if (page.cursor.size() > machine_cursor_bytes_max) {
     cursor_ = "overflow";
     return error{"cursor.invalid",
