@@ -45,10 +45,15 @@ result<void> catch_up::plan(const json_value& position) {
     restarted_at_ = *at;
   for (const auto& one : items_) last_.push_back(mark::in(position, one));
   for (std::size_t index = 0; index < items_.size(); ++index) {
-    if (!last_[index].at.given())
+    const auto& last = last_[index];
+    const bool has_changed = last.at.given() && last != mark::of(current_[index]);
+    if (last.source != items_[index].source) {  // also if it was never read
       jumps_.insert(index);
-    else if (last_[index] != mark::of(current_[index]))
-      if (const auto planned = plan_item(index, last_[index]); !planned) return planned;
+      current_[index].has_new_source = has_changed;
+      if (has_changed) give_up(index, "the endpoint now names another node or server");
+    } else if (has_changed) {
+      if (const auto planned = plan_item(index, last); !planned) return planned;
+    }
   }
   keep_devices_consistent();
   if (restarted_at_.given()) {

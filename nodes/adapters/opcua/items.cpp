@@ -27,6 +27,7 @@ result<item> item_of(item::role what, const std::string& entry) {
 
 result<std::vector<item>> items_of(const setting_values& given) {
   using enum item::role;
+  const auto server = given.text("host") + ':' + given.text("port") + given.text("path");
   std::vector<item> out;
   for (const auto& [name, what] :
        {std::pair("counters", counter), std::pair("states", state), std::pair("values", value)})
@@ -39,6 +40,7 @@ result<std::vector<item>> items_of(const setting_values& given) {
           return error{"config.invalid", next->name() + " repeats " + earlier.name() +
                                              ". Name a metric once for each device, and in only "
                                              "one of counters, states and values."};
+      next->source = sha256_hex(server + ' ' + next->node).substr(0, 6);
       out.push_back(std::move(*next));
     }
   std::ranges::stable_sort(out, {}, &item::device);
@@ -69,10 +71,10 @@ mark mark::of(const machines::reading& value) {
 
 mark mark::in(const json_value& position, const item& source) {
   const auto text = position.text(source.name());
-  const auto colon = text.find(':');
-  if (colon == std::string::npos) return {};
-  return {timestamp::from_micros(json_value(text.substr(0, colon)).integer()),
-          text.substr(colon + 1)};
+  const auto first = text.find(':'), last = text.rfind(':');
+  if (first == last) return {};
+  return {timestamp::from_micros(json_value(text.substr(0, first)).integer()),
+          text.substr(first + 1, last - first - 1), text.substr(last + 1)};
 }
 
 report_writer::report_writer(std::string node, std::span<const item> items,
@@ -92,7 +94,8 @@ void report_writer::add(std::deque<machines::edge_report>& reports, std::size_t 
       (what == machines::edge_report::event::birth || reports.back().at == value.at) &&
       !reports.back().position.has(source.name());
   if (!joins) reports.push_back({what, node_, source.device, value.at});
-  reports.back().position.set(source.name(), std::to_string(newest.micros()) + ':' + digest);
+  reports.back().position.set(source.name(),
+                              std::to_string(newest.micros()) + ':' + digest + ':' + source.source);
   value.metric = source.metric;
   reports.back().readings.push_back(std::move(value));
 }

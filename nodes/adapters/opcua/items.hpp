@@ -11,6 +11,7 @@ struct item {
   enum class role : std::uint8_t { counter, state, value };
   role what;
   std::string device, metric, node;
+  std::string source = {};  // a digest of the server's address and the node
 
   [[nodiscard]] std::string name() const { return device + '/' + metric; }
 };
@@ -22,17 +23,18 @@ struct item {
 /// Error: config.invalid if the value is an array or a structure.
 [[nodiscard]] result<void> check_scalar(const item& source, const machines::reading& value);
 
-/// The last value of an item that was read, as the cursor keeps it: "MICROSECONDS:DIGEST".
+/// The last value of an item that was read, as the cursor keeps it: "MICROSECONDS:DIGEST:SOURCE".
 struct mark {
   timestamp at;
   /// Of the value and its status. Empty while the item's times are below an earlier one, because
   /// its history then has two passes through the same times.
   std::string digest;
+  std::string source = {};  // see `item::source`; not compared
 
   [[nodiscard]] static mark of(const machines::reading& value);
   /// `at` is not given if the position lacks the item.
   [[nodiscard]] static mark in(const json_value& position, const item& source);
-  bool operator==(const mark&) const = default;
+  bool operator==(const mark& other) const { return at == other.at && digest == other.digest; }
 };
 
 /// Appends values as reports, each with the new marks of its items.

@@ -27,11 +27,15 @@ machines::watched_metrics watched_of(std::span<const item> items, const setting_
   return out;
 }
 
+bool has_overflow(const publication& changes) {
+  return std::ranges::any_of(changes, &notification::follows_loss);
+}
+
 /// A server samples each node by itself, so a change of order can arrive just after the counts that
 /// follow it. Values therefore wait for one more message, and leave in the order of their times.
 class sorting_queue {
  public:
-  void add(std::vector<notification> changes) {
+  void add(publication changes) {
     std::map<std::size_t, timestamp> latest;  // an item keeps its order if its clock goes back
     for (const auto& one : waiting_) latest[one.change.item] = one.order;
     for (auto& one : changes) {
@@ -137,7 +141,7 @@ class opcua_input final : public machines::machine_input {
         steady::now() + std::chrono::milliseconds(context_.settings.integer("timeout_ms"));
     std::vector<machines::reading> first(items_.size());
     const auto is_missing = [](const machines::reading& one) { return !one.at.given(); };
-    for (bool had_values = false; std::ranges::any_of(first, is_missing);) {
+    while (std::ranges::any_of(first, is_missing)) {
       if (steady::now() > deadline) {
         const auto index = std::ranges::find_if(first, is_missing) - first.begin();
         return error{"client.connection",
@@ -145,10 +149,8 @@ class opcua_input final : public machines::machine_input {
       }
       auto received = live_->server->publish();
       if (!received) return received.error();
-      live_->has_loss |= had_values && received->has_loss;
-      had_values |= !received->changes.empty();
-      std::vector<notification> later;
-      for (auto& one : received->changes) {
+      publication later;
+      for (auto& one : *received) {
         if (const auto readable = check_scalar(items_[one.item], one.value); !readable)
           return readable.error();
         if (is_missing(first[one.item]))
@@ -156,6 +158,7 @@ class opcua_input final : public machines::machine_input {
         else
           later.push_back(std::move(one));
       }
+      live_->has_loss |= has_overflow(later);
       live_->queue.add(std::move(later));
     }
     return first;
@@ -175,16 +178,17 @@ class opcua_input final : public machines::machine_input {
     auto& queue = live_->queue;
     const auto earlier = queue.newest();
     auto received = live_->server->publish();
-    const auto refill = !received            ? received.error()
-                        : received->has_loss ? has_history()
-                                             : result<bool>(false);
+    const bool has_loss = received && has_overflow(*received);
+    if (!received || has_loss) queue.release(earlier, live_->writer, reports);
+    const auto refill = !received  ? received.error()
+                        : has_loss ? has_history()
+                                   : result<bool>(false);
     if (!refill || *refill) {  // a new subscription catches up
-      queue.release(earlier, live_->writer, reports);
       live_.reset();
       return refill ? result<void>() : refill.error();
     }
-    if (received->has_loss) report_loss(reports);
-    queue.add(std::move(received->changes));
+    if (has_loss) report_loss(*received, reports);
+    queue.add(std::move(*received));
     queue.release(earlier, live_->writer, reports);
     read_until_ = queue.empty() ? started : live_->published_at;
     live_->published_at = started;
@@ -203,7 +207,12 @@ class opcua_input final : public machines::machine_input {
     return live_->has_history.emplace(true);
   }
 
-  void report_loss(std::deque<edge_report>& reports) {
+  /// Dropped values count as a bad one, so that a count shows which states it may span.
+  void report_loss(const publication& changes, std::deque<edge_report>& reports) {
+    for (const auto& one : changes)
+      if (one.follows_loss && items_[one.item].what != item::role::value)
+        live_->writer.add(reports, one.item,
+                          {{}, {}, one.value.at, false, machines::bad_quality, "BadDataLost"});
     if (steady::now() < next_loss_report_) return;
     next_loss_report_ = steady::now() + loss_report_interval;
     const auto now = gateway::wall_clock();

@@ -30,12 +30,11 @@ struct sampling {
 struct notification {
   std::size_t item;  // its place in the subscribed nodes
   machines::reading value;
+  bool follows_loss = false;  // the item's queue has overflowed before this value
 };
 
-struct publication {
-  std::vector<notification> changes;  // in order for each item, but not across items
-  bool has_loss = false;              // a queue has overflowed, or a message is missing
-};
+/// In order for each item, but not across items.
+using publication = std::vector<notification>;
 
 /// A node is "ns=2;s=Line.Count", or "nsu=URI;s=Line.Count", which survives renumbered namespaces.
 /// Calls block, and one thread may use a session at a time. An error concerns the connection; a
@@ -61,7 +60,8 @@ class session {
   [[nodiscard]] virtual result<sampling> subscribe(std::span<const std::string> nodes,
                                                    const sampling& wanted) = 0;
   /// The changes since the last call, at first the current values. Waits for a few publishing
-  /// intervals at most. The server queues the changes between two calls.
+  /// intervals at most. The server queues the changes between two calls. Fails if a message is
+  /// missing, because that may have had the only change of an item.
   [[nodiscard]] virtual result<publication> publish() = 0;
 };
 

@@ -14,6 +14,12 @@ json_value member_or_null(const json_value& object, std::string_view name) {
   return object.has(name) ? *object.find(name) : json_value();
 }
 
+void set_unless_empty(json_value& to, std::string_view name, const json_value& object) {
+  auto members = object.members();
+  std::erase_if(members, [](const auto& one) { return one.value.is_null(); });
+  if (!members.empty()) to.set(name, std::move(members));
+}
+
 json_value identified(json_value record) {
   std::string identity;
   for (const auto* name : {"event", "node", "device", "metric", "at", "value", "previous"})
@@ -66,17 +72,23 @@ class device_tracker {
         out_(out),
         values_(member_or_null(stored, "values")),
         times_(member_or_null(stored, "times")),
-        doubts_(member_or_null(stored, "doubts")) {
-    for (const auto& name : watched.states)
+        doubts_(member_or_null(stored, "doubts")),
+        breaks_(member_or_null(stored, "breaks")) {
+    const auto bad_states = member_or_null(stored, "bad_states");
+    for (const auto& name : watched.states) {
       if (values_.has(name)) states_.set(name, *values_.find(name));
+      if (bad_states.has(name)) bad_states_.set(name, true);
+    }
     past_states_ = states_;
   }
 
   void add(const std::vector<const reading*>& moment) {
     states_before_ = states_;
-    for (const auto* one : moment)
-      if (is_good(*one) && is_listed(watched_.states, *one))
-        (one->historical ? past_states_ : states_).set(one->metric, one->value);
+    for (const auto* one : moment) {
+      if (!is_listed(watched_.states, *one)) continue;
+      if (is_good(*one)) (one->historical ? past_states_ : states_).set(one->metric, one->value);
+      if (!one->historical) bad_states_.set(one->metric, is_good(*one) ? json_value() : true);
+    }
     for (const auto* one : moment) add(*one);
   }
 
@@ -84,9 +96,10 @@ class device_tracker {
   [[nodiscard]] json_value stored() const {
     if (values_.is_null()) return {};
     auto out = json_value::make_object({{"values", values_}, {"times", times_}});
-    auto doubts = doubts_.members();
-    std::erase_if(doubts, [](const auto& one) { return one.value.is_null(); });
-    return doubts.empty() ? out : out.set("doubts", std::move(doubts));
+    set_unless_empty(out, "doubts", doubts_);
+    set_unless_empty(out, "breaks", breaks_);
+    set_unless_empty(out, "bad_states", bad_states_);
+    return out;
   }
 
  private:
@@ -94,6 +107,7 @@ class device_tracker {
     auto record = origin_;
     record.set("event", event).set("metric", one.metric).set("value", one.value);
     record.set("at", one.at.to_string()).set("states", one.historical ? past_states_ : states_);
+    if (!one.historical) set_unless_empty(record, "bad_states", bad_states_);
     return record;
   }
 
@@ -101,6 +115,8 @@ class device_tracker {
     const bool counts = is_listed(watched_.counters, one),
                is_state = is_listed(watched_.states, one);
     const bool is_sampled = is_listed(watched_.values, one);
+    if (counts && !one.historical && (!is_good(one) || !total_in(one.value) || one.has_new_source))
+      note_break(one);
     if (!is_good(one)) {
       if (!counts && !is_state && !is_sampled) return;
       auto record = record_of(one, "quality").set("quality", one.quality);
@@ -126,15 +142,32 @@ class device_tracker {
     out_.differences.push_back(identified(std::move(record)));
   }
 
+  /// The next total includes all that was made while the counter could not be read, so it may span
+  /// the states of that whole time.
+  void note_break(const reading& one) {
+    auto known = member_or_null(breaks_, one.metric);
+    if (known.is_null()) known.set("states", states_before_);
+    if (one.has_new_source) known.set("new_source", true);
+    breaks_.set(one.metric, std::move(known));
+  }
+
   /// A counter's first value is only its baseline. An error value such as -1 leaves the baseline as
   /// it is, and has no delta, so the mapping rejects it.
   void add_count(const reading& one) {
     const auto previous = member_or_null(values_, one.metric);
     auto record = record_of(one, "counter").set("previous", previous);
-    record.set("states_before", states_before_);
+    const auto since = member_or_null(breaks_, one.metric);
+    record.set("states_before", since.has("states") ? *since.find("states") : states_before_);
     const auto total = total_in(one.value), before = total_in(previous);
-    if (total && !before) values_.set(one.metric, one.value);
-    if (total && (!before || !add_increment(record, one, *before, *total))) return;
+    if (total) breaks_.set(one.metric, {});
+    if (total && (!before || since.has("new_source"))) {
+      values_.set(one.metric, one.value);
+      doubts_.set(one.metric, {});
+      if (!before || *before == *total) return;
+      record.set("implausible", true);  // only a person knows whether it is the same counter
+    } else if (total && before && !add_increment(record, one, *before, *total)) {
+      return;
+    }
     out_.differences.push_back(identified(std::move(record)));
   }
 
@@ -162,7 +195,7 @@ class device_tracker {
   const json_value& origin_;
   const watched_metrics& watched_;
   metric_changes& out_;
-  json_value values_, times_, doubts_;
+  json_value values_, times_, doubts_, breaks_, bad_states_;
   json_value states_ = json_value::make_object(), states_before_, past_states_;
 };
 

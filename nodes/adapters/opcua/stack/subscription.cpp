@@ -106,11 +106,11 @@ result<bool> subscription::receive_message(channel& link, publication& out) {
   if (!response) return response.error();
   const auto& message = (*response)->notificationMessage;
   // A keep-alive message has the number of the next message with changes.
-  out.has_loss |= message.sequenceNumber != next_sequence_;
-  next_sequence_ = message.sequenceNumber;
+  if (next_sequence_ != 0 && message.sequenceNumber > next_sequence_)
+    return link.failure(UA_STATUSCODE_BADDATALOST);
   if (message.notificationDataSize > 0) {
     unacknowledged_ = message.sequenceNumber;
-    next_sequence_ = std::max<std::uint32_t>(next_sequence_ + 1, 1);
+    next_sequence_ = message.sequenceNumber + 1;
   }
   const auto now = gateway::wall_clock();
   for (const auto& part : std::span(message.notificationData, message.notificationDataSize)) {
@@ -121,8 +121,8 @@ result<bool> subscription::receive_message(channel& link, publication& out) {
     for (const auto& one : std::span(changes.monitoredItems, changes.monitoredItemsSize)) {
       if (one.clientHandle == 0 || one.clientHandle > items_)
         return link.failure(UA_STATUSCODE_BADUNKNOWNRESPONSE);
-      out.has_loss |= (one.value.status & overflow_bits) == overflow_bits;
-      out.changes.push_back({one.clientHandle - 1, reading_of(one.value, now)});
+      out.push_back({one.clientHandle - 1, reading_of(one.value, now),
+                     (one.value.status & overflow_bits) == overflow_bits});
     }
   }
   return (*response)->moreNotifications;

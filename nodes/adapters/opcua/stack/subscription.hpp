@@ -23,7 +23,7 @@ class subscription {
   result<bool> receive_message(channel& link, publication& out);
 
   std::uint32_t id_ = 0, silence_ms_max_ = 0;
-  std::uint32_t next_sequence_ = 1, unacknowledged_ = 0;
+  std::uint32_t next_sequence_ = 0, unacknowledged_ = 0;  // 0 = none
   std::size_t items_ = 0;
 };
 
