@@ -2,7 +2,8 @@
 #include "nodes/adapters/opcua/instructions.hpp"
 
 #include <algorithm>
-#include <array>
+#include <cstdlib>
+#include <utility>
 
 #include "nodes/adapters/opcua/session.hpp"
 #include "schemas/text.hpp"
@@ -45,9 +46,42 @@ bool is_same_value(const json_value& wanted, const json_value& actual) {
     return wanted.is_array() && actual.is_array() &&
            std::ranges::equal(wanted.items(), actual.items(), is_same_value);
   if (!actual.is_number()) return wanted.text() == actual.text();
+  if (wanted.text().find('.') != std::string::npos &&  // a Float has only the nearest value
+      machines::float_value(std::strtof(wanted.text().c_str(), nullptr)) == actual)
+    return true;
   const auto a = decimal::parse_json_number(wanted.text());
   const auto b = decimal::parse_json_number(actual.text());
   return a && b ? *a == *b : wanted.text() == actual.text();
+}
+
+/// In lower case: "bPLCStart_Cmd" has b, plc, start and cmd.
+std::vector<std::string> name_words(std::string_view name) {
+  const auto is_lower = [&](std::size_t i) {
+    return i < name.size() && name[i] >= 'a' && name[i] <= 'z';
+  };
+  const auto is_upper = [&](std::size_t i) { return name[i] >= 'A' && name[i] <= 'Z'; };
+  std::vector<std::string> words;
+  bool is_in_word = false;
+  for (std::size_t i = 0; i < name.size(); ++i) {
+    const bool follows_letter = std::exchange(is_in_word, is_lower(i) || is_upper(i));
+    if (!is_in_word) continue;
+    if (!follows_letter || (is_upper(i) && (is_lower(i - 1) || is_lower(i + 1))))
+      words.emplace_back();
+    words.back() += fold_case(name.substr(i, 1));
+  }
+  return words;
+}
+
+bool is_among(std::string_view word, std::initializer_list<std::string_view> words) {
+  return std::ranges::count(words, word) > 0;
+}
+
+bool is_start_verb(std::string word) {
+  for (const std::string_view part : {"command", "cmd"})
+    if (const auto at = word.find(part); at != std::string::npos) word.erase(at, part.size());
+  return word.find("start") != std::string::npos ||
+         is_among(word, {"resume", "continue", "unhold", "unsuspend", "unpause", "execute", "run",
+                         "running", "cntrl"});  // PackML's CntrlCmd
 }
 
 }  // namespace
@@ -100,15 +134,20 @@ result<instructions> read_instructions(std::string_view body) {
   return out;
 }
 
-bool starts_machine(std::string_view browse_name) {
-  static constexpr std::array<std::string_view, 10> verbs{
-      "start",   "restart", "resume",        "unhold",     "unsuspend",
-      "execute", "run",     "storeandstart", "cyclestart", "cntrl"};  // PackML's CntrlCmd
-  auto name = fold_case(browse_name);
-  std::erase_if(name, [](char c) { return c == '_' || c == ' '; });
-  for (const std::string_view part : {"command", "cmd"})
-    if (const auto at = name.find(part); at != std::string::npos) name.erase(at, part.size());
-  return std::ranges::count(verbs, name) > 0;
+bool starts_machine(std::string_view name) {
+  const auto words = name_words(name);
+  for (std::size_t i = 0; i < words.size(); ++i) {
+    if (!is_start_verb(words[i])) continue;
+    const auto before = i > 0 ? words[i - 1] : std::string();
+    const auto after = i + 1 < words.size() ? words[i + 1] : std::string();
+    const bool names_block =
+        is_among(before, {"inhibit", "block", "held"}) ||
+        is_among(after, {"inhibit", "inhibited", "interlock", "block", "blocked", "hold", "held"});
+    const bool frees_material =
+        words[i] == "unhold" && is_among(after, {"lot", "batch", "order", "material"});
+    if (!names_block && !frees_material) return true;
+  }
+  return false;
 }
 
 }  // namespace millrace::connectors::opcua

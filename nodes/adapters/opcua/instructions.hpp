@@ -42,8 +42,8 @@ struct instructions {
 /// Error: mapping.bad_value.
 [[nodiscard]] result<instructions> read_instructions(std::string_view body);
 
-/// Whether a method or variable has a name under which PackML, ISA-88 or ISA-95 job control set a
-/// machine in motion.
-[[nodiscard]] bool starts_machine(std::string_view browse_name);
+/// Whether the name of a method, variable or command has a word with which controllers set a
+/// machine in motion. The name of a block, such as StartInhibit, does not count.
+[[nodiscard]] bool starts_machine(std::string_view name);
 
 }  // namespace millrace::connectors::opcua

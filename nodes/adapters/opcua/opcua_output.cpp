@@ -1,12 +1,13 @@
 // A good status says only that the server took a request. A delivery is acknowledged once the
 // machine's own variables show its effect.
+#include <algorithm>
 #include <thread>
 
 #include "nodes/adapters/contract_checks.hpp"
+#include "nodes/adapters/kit/deliveries.hpp"
 #include "nodes/adapters/opcua/instructions.hpp"
 #include "nodes/adapters/opcua/opcua_connector.hpp"
 #include "nodes/adapters/opcua/session.hpp"
-#include "nodes/adapters/rest/rest_message.hpp"
 #include "nodes/adapters/transcript.hpp"
 
 namespace millrace::connectors::opcua {
@@ -16,9 +17,10 @@ constexpr std::chrono::milliseconds read_back_pause_min{10}, read_back_pause_max
 
 struct machine_task {
   instructions steps = {};
-  bool is_lot_hold = false;  // placed or lifted
-  bool lifts = false;        // a hold on a lot or on an order
-  bool is_needless = false;  // the lot has another hold, so the machine must keep it
+  json_value data = {};      // of the delivery
+  bool is_lot_hold = false;  // placed or lifted; the last expectation is then that of held_lots
+  bool places = false;       // a hold on a lot or on an order
+  bool lifts = false;        // the same, or a restriction of a material
 };
 
 result<machine_task> task_of(const result<mapped_request>& rendered, const attempt& a,
@@ -26,22 +28,43 @@ result<machine_task> task_of(const result<mapped_request>& rendered, const attem
   if (!rendered) return rendered.error();
   auto steps = read_instructions(rendered->body);
   if (!steps) return steps.error();
-  const auto text = envelope_of(schema_model::built_in(), a);
-  const auto envelope = text ? json_value::parse(*text) : text.error();
+  const auto envelope = delivery_of(a);
   if (!envelope) return envelope.error();
   const auto type = envelope->text("type");
-  const auto data = envelope->has("data") ? *envelope->find("data") : json_value();
-  const bool lifts_lot = type == "quality.hold.lift.v1";
-  machine_task out{std::move(*steps), lifts_lot || type == "quality.hold.place.v1",
-                   lifts_lot || (type == "production.order.hold.v1" && data.text("held") != "true"),
-                   lifts_lot && data.text("last") != "true"};
+  machine_task out{std::move(*steps)};
+  if (const auto* data = envelope->find("data")) out.data = *data;
+  out.is_lot_hold = type == "quality.hold.place.v1" || type == "quality.hold.lift.v1";
+  out.places = type == "quality.hold.place.v1" || out.data.text("held") == "true";
+  out.lifts = !out.places && (out.is_lot_hold || type == "production.order.hold.v1" ||
+                              type == "quality.supplier.unrestrict_material.v1");
   auto& expected = out.steps.expected;
   if (out.is_lot_hold)
-    expected.push_back({given.text("held_lots"), data.text("batch"), !lifts_lot});
+    expected.push_back({given.text("held_lots"), out.data.text("batch"), out.places});
   if (expected.empty() && out.steps.call)
     return error{"mapping.bad_value", R"(A rule with "call" needs "expect", to read it back.)"};
   if (expected.empty()) expected = out.steps.writes;
   return out;
+}
+
+/// A later hold can be placed while a lift waits, and can even reach the machine before it.
+result<bool> has_another_hold(plant_reader& plant, const json_value& lift) {
+  if (lift.text("last") != "true") return true;
+  const auto lot = plant.state("batch", lift.text("batch"));
+  if (!lot && lot.error().code == "actor.unknown") return false;
+  if (!lot) return lot.error();
+  const auto *holds = lot->find("holds"), *more = lot->at("/more_holds/in_force");
+  return (more != nullptr && more->integer() > 0) ||
+         (holds != nullptr && std::ranges::any_of(holds->items(), [](const json_value& one) {
+            return one.text("status") != "future" && !one.has("cleared_at");
+          }));
+}
+
+/// A value such as "Start" for a command node. Texts of the delivery, such as a lot, are no
+/// commands.
+bool is_start_command(const json_value& value, const json_value& data) {
+  const auto text = value.text();
+  return text.find_first_of(" 0123456789") == std::string::npos && starts_machine(text) &&
+         std::ranges::count(data.members(), value, &json_value::member::value) == 0;
 }
 
 /// One attempt on one session.
@@ -57,11 +80,13 @@ class machine_attempt {
     // An earlier order may have left the expected values of another delivery behind.
     if (before->empty() && (attempt_.may_repeat || task_.is_lot_hold)) return confirmed();
     // A new leader doubts every delivery, and must not keep a hold waiting for that.
-    const bool is_urgent = task_.is_lot_hold && !task_.lifts && attempt_.attempt == 1;
+    const bool is_urgent = task_.places && attempt_.attempt == 1;
     if (attempt_.may_repeat && attempt_.repeat_age_ms < confirm_ms && !is_urgent)
       return attempt_deferred("Waiting until " + *before + '.');
     if (task_.lifts)
       if (auto stopped = refuse_start()) return *std::move(stopped);
+    if (task_.is_lot_hold)
+      if (auto stopped = keep_other_lots()) return *std::move(stopped);
     if (auto stopped = send()) return *std::move(stopped);
     auto unmet = first_unmet();
     for (auto pause = read_back_pause_min; pause <= read_back_pause_max && unmet && !unmet->empty();
@@ -113,19 +138,39 @@ class machine_attempt {
   }
 
   std::optional<attempt_result> refuse_start() {
-    std::vector<std::string> targets;
+    const auto refusal = [](const std::string& what) {
+      return attempt_refused("Lifting a hold must not start a machine, but the rule uses " + what +
+                             ". Let it only remove the block, then retry.");
+    };
+    std::vector<std::pair<std::string, json_value::array>> targets;
     targets.reserve(task_.steps.writes.size() + 1);
-    for (const auto& one : task_.steps.writes) targets.push_back(one.node);
-    if (task_.steps.call) targets.push_back(task_.steps.call->method);
-    for (const auto& node : targets) {
+    for (const auto& one : task_.steps.writes)
+      targets.emplace_back(one.node, json_value::array(1, one.value));
+    if (const auto& call = task_.steps.call) targets.emplace_back(call->method, call->arguments);
+    for (const auto& [node, values] : targets) {
       const auto name = server_.name_of(node);
       if (!name) return failed(name.error());
       if (name->empty()) return failed({"config.invalid", "The server has no node " + node + '.'});
-      if (starts_machine(*name))
-        return attempt_refused("Lifting a hold must not start a machine, but the rule uses " +
-                               *name + " (" + node +
-                               "). Let it only remove the block, then retry.");
+      if (starts_machine(*name)) return refusal(*name + " (" + node + ')');
+      for (const auto& value : values)
+        if (is_start_command(value, task_.data)) return refusal(value.dump() + " for " + node);
     }
+    return std::nullopt;
+  }
+
+  /// A single text, or a rule that writes the whole list, would free the machine's other lots.
+  std::optional<attempt_result> keep_other_lots() {
+    const auto& own = task_.steps.expected.back();
+    const auto held = good_value(own.node);
+    if (!held) return failed(held.error());
+    const auto replaces_list = [&](const auto& one) { return one.node == own.node && !one.listed; };
+    if (held->is_array() && std::ranges::none_of(task_.steps.writes, replaces_list))
+      return std::nullopt;
+    for (const auto& lot : held->is_array() ? held->items() : json_value::array(1, *held))
+      if (!lot.text().empty() && lot.text() != own.value.text())
+        return attempt_refused("This would replace lot " + lot.text() + " in " + own.node +
+                               ", and so free it. Use an array with \"item\" and \"listed\", or "
+                               "retry after its release.");
     return std::nullopt;
   }
 
@@ -175,12 +220,19 @@ class machine_attempt {
 class machine_output final : public blocking_output {
  public:
   machine_output(const endpoint_context& context, std::shared_ptr<endpoint_mapping> rules)
-      : settings_(context.settings), rules_(std::move(rules)), sessions_(context) {}
+      : settings_(context.settings),
+        plant_(context.reader),
+        rules_(std::move(rules)),
+        sessions_(context) {}
 
   attempt_result deliver(const attempt& a) override {
     const auto task = task_of(rules_->render(a), a, settings_);
     if (!task) return attempt_unmapped(task.error(), a);
-    if (task->is_needless) return attempt_booked("still held");
+    if (task->is_lot_hold && task->lifts) {
+      const auto is_held = has_another_hold(*plant_, task->data);
+      if (!is_held) return attempt_deferred(is_held.error().detail);
+      if (*is_held) return attempt_booked("still held");
+    }
     const auto server = sessions_.get();
     if (!server) {
       auto out = attempt_failed(server.error().detail);
@@ -207,6 +259,7 @@ class machine_output final : public blocking_output {
 
  private:
   const setting_values settings_;
+  const std::shared_ptr<plant_reader> plant_;
   const std::shared_ptr<endpoint_mapping> rules_;
   session_cache sessions_;
 };
