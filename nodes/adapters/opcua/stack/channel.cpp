@@ -5,6 +5,8 @@
 // resolve, and no other address has passed the endpoint's `allowed` networks.
 #include "nodes/adapters/opcua/stack/channel.hpp"
 
+#include <openssl/rand.h>
+
 #include <algorithm>
 #include <array>
 
@@ -62,6 +64,7 @@ struct connection_plan {
   const UA_EndpointDescription* endpoint;
   const identity* own = nullptr;
   bool needs_session = false;
+  bool has_chain = false;  // the server sends the certificates of its issuers with its own
 };
 
 UA_StatusCode configure(UA_ClientConfig& config, const setting_values& given,
@@ -69,7 +72,7 @@ UA_StatusCode configure(UA_ClientConfig& config, const setting_values& given,
   config.logging = silent_logger();
   config.timeout = static_cast<UA_UInt32>(given.integer("timeout_ms"));
   config.requestedSessionTimeout = session_lifetime_ms;
-  config.noSession = !plan.needs_session;
+  config.noSession = !plan.needs_session || plan.has_chain;
   config.noNewSession = true;
   // The library would repeat a refused channel until the timeout. Once a channel was open, it may
   // have to reconnect under the URL that the server advertises.
@@ -106,6 +109,32 @@ UA_StatusCode configure(UA_ClientConfig& config, const setting_values& given,
   return ua().copy(plan.endpoint, &config.endpoint, ua_type(UA_TYPES_ENDPOINTDESCRIPTION));
 }
 
+/// open62541 1.4 takes a certificate chain for another certificate than the channel's, so it cannot
+/// create this session. The secure channel has already proved that the server has the trusted key.
+UA_StatusCode create_session_with_chain(UA_Client* client, const identity& own) {
+  auto& config = *ua().config_of(client);
+  std::array<UA_Byte, 32> nonce{};
+  if (RAND_bytes(nonce.data(), static_cast<int>(nonce.size())) != 1)
+    return UA_STATUSCODE_BADINTERNALERROR;
+  UA_CreateSessionRequest request{};
+  request.clientDescription = config.clientDescription;
+  request.endpointUrl = config.endpoint.endpointUrl;
+  request.sessionName = config.sessionName;
+  request.clientNonce = {nonce.size(), nonce.data()};
+  request.clientCertificate = ua_string(own.own.der);
+  request.requestedSessionTimeout = session_lifetime_ms;
+  request.maxResponseMessageSize = message_bytes_max;
+  owned<UA_CreateSessionResponse, UA_TYPES_CREATESESSIONRESPONSE> created;
+  forget_errno();
+  ua().service(client, &request, ua_type(UA_TYPES_CREATESESSIONREQUEST), &*created,
+               ua_type(UA_TYPES_CREATESESSIONRESPONSE));
+  if (const auto code = created->responseHeader.serviceResult; is_bad(code)) return code;
+  const auto code =
+      ua().activate_session(client, created->authenticationToken, created->serverNonce);
+  config.noSession = false;
+  return code;
+}
+
 /// Nothing if it has failed with `code`.
 std::optional<channel> connect_by(const connection_plan& plan, const setting_values& given,
                                   UA_StatusCode& code) {
@@ -123,6 +152,8 @@ std::optional<channel> connect_by(const connection_plan& plan, const setting_val
   if (code != UA_STATUSCODE_GOOD) return std::nullopt;
   ua().config_of(client)->stateCallback = nullptr;
   ua().config_of(client)->noReconnect = true;
+  if (plan.has_chain) code = create_session_with_chain(client, *plan.own);
+  if (code != UA_STATUSCODE_GOOD) return std::nullopt;
   return out;
 }
 
@@ -181,12 +212,13 @@ result<discovery> discover(const endpoint_context& context) {
                                         "). Check host, port and path, and that the server runs."};
 }
 
-result<void> check_trust(const UA_EndpointDescription& endpoint, const endpoint_context& context) {
-  const auto presented = read_certificate(view_of(endpoint.serverCertificate));
+result<certificate> trusted_certificate(const UA_EndpointDescription& endpoint,
+                                        const endpoint_context& context) {
+  auto presented = read_certificate(view_of(endpoint.serverCertificate));
   if (!presented) return presented.error();
   const auto trusted = context.settings.list("server_certificate");
   for (const auto& one : trusted)
-    if (plain_fingerprint(one) == presented->fingerprint) return {};
+    if (plain_fingerprint(one) == presented->fingerprint) return presented;
   return error{"config.invalid",
                std::string(trusted.empty() ? "The server's certificate is not trusted yet"
                                            : "The server's certificate has changed") +
@@ -253,16 +285,20 @@ result<channel> channel::open(const endpoint_context& context) {
   auto found = discover(context);
   if (!found) return found.error();
   std::optional<identity> own;
+  bool has_chain = false;
   if (context.settings.text("security") != "none") {
-    if (const auto trusted = check_trust(*found->endpoint, context); !trusted)
-      return trusted.error();
+    const auto trusted = trusted_certificate(*found->endpoint, context);
+    if (!trusted) return trusted.error();
+    has_chain = trusted->der.size() < found->endpoint->serverCertificate.length;
+    assign(found->endpoint->serverCertificate, trusted->der);
     auto read = read_identity(context.settings.text("identity"));
     if (!read) return read.error();
     own = std::move(*read);
   }
   if (const auto chosen = choose_sign_in(*found->endpoint, context.settings); !chosen)
     return chosen.error();
-  const connection_plan plan{found->address, &*found->endpoint, own ? &*own : nullptr, true};
+  const connection_plan plan{found->address, &*found->endpoint, own ? &*own : nullptr, true,
+                             has_chain};
   UA_StatusCode code = UA_STATUSCODE_GOOD;
   auto link = connect_by(plan, context.settings, code);
   if (!link) return session_refused(code, context, plan.own);

@@ -55,6 +55,7 @@ library load_library() {
   find(out.state_of, "UA_Client_getState");
   find(out.delete_client, "UA_Client_delete");
   find(out.connect, "__UA_Client_connect");
+  find(out.activate_session, "UA_Client_activateSession");
   find(out.service, "__UA_Client_Service");
   return out;
 }

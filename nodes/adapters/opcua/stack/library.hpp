@@ -33,6 +33,7 @@ struct library {
   decltype(&UA_Client_getState) state_of = nullptr;
   decltype(&UA_Client_delete) delete_client = nullptr;
   decltype(&__UA_Client_connect) connect = nullptr;
+  decltype(&UA_Client_activateSession) activate_session = nullptr;
   decltype(&__UA_Client_Service) service = nullptr;
 };
 
