@@ -94,7 +94,12 @@ result<void> complete_definition(const endpoint_call& in, const json_value& body
     return invalid_field("connector",
                          "older nodes cannot run a feed; run `millrace cluster upgrade --finish` "
                          "first");
-  const auto map = mapping::load(endpoints::values_of(endpoint).text("mapping"));
+  const auto given = endpoints::values_of(endpoint);
+  if (endpoint.connector == "opcua" || given.has("history_query"))
+    return invalid_field("connector",
+                         "older nodes cannot use OPC UA or a historian; run `millrace cluster "
+                         "upgrade --finish` first");
+  const auto map = mapping::load(given.text("mapping"));
   if (!map || !authoring::ignores_deliveries(**map)) return {};
   return invalid_field("settings/mapping",
                        "older nodes cannot load a delivery rule with `ignore`; run `millrace "
