@@ -6,7 +6,9 @@ set -euo pipefail
 target="$1"
 work="$(mktemp -d)"
 trap 'rm -rf "$work" "$target.partial"' EXIT
-mirror="$(grep -rhoE 'https?://[^ ]+/debian/?( |$)' /etc/apt/sources.list /etc/apt/sources.list.d 2>/dev/null | head -n 1 | tr -d ' ' || true)"
+# The first enabled Debian mirror. Other vendors' repositories may end in /debian too, but not with this component.
+# shellcheck disable=SC2016
+mirror="$(apt-get indextargets --no-release-info --format '$(REPO_URI)' 'Component: main' | grep -m 1 '/debian/$' || true)"
 mkdir -p "$work/lists/partial" "$work/cache" "$work/none" "$target.partial"
 echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] ${mirror:-http://deb.debian.org/debian} trixie main" >"$work/sources.list"
 private_apt() {
