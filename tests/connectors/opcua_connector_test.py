@@ -6,18 +6,20 @@ import json
 import os
 import pathlib
 import signal
+import subprocess
 import tempfile
 import unittest
 
 from plant_steps import PlantSteps
 from api_conformance import validate
-from millrace_cluster import PROGRAM, Cluster, eventually
+from millrace_cluster import PREVIOUS, PROGRAM, Cluster, eventually
 from opcua_line import MAPPING, NAMESPACE, SECRETS, Line, items, millrace
 from sql_faults_test import MariaDb
 from sql_plant import Postgres
 
 DISPATCH, PLACE, LIFT = "production.order.dispatch.v1", "quality.hold.place.v1", "quality.hold.lift.v1"
-SERIES = [(-5, 72, True), (10, 85, True), (15, 90, True), (20, 500, False), (30, 75, True), (40, 75, True)]  # second, value, is good
+# second, value, is good
+SERIES = [(-5, 72, True), (10, 85, True), (15, 90, True), (20, 500, False), (30, 75, True), (40, 75, True), (101, 75, True)]
 QUERY = "SELECT at, value, quality = 192 FROM samples WHERE tag = ? AND at BETWEEN ? AND ? ORDER BY at"
 
 
@@ -34,9 +36,13 @@ class OneNode(PlantSteps):
     def setUpClass(cls):
         cls.traffic = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
         cls.cluster = cls.enterClassContext(Cluster(env=SECRETS | {"MILLRACE_SECRET_WRONG": "x", "MILLRACE_TRAFFIC_DIR": str(cls.traffic)}))
-        devices = {f"{kind}{number}": kind == "H" for kind in "HN" for number in range(10)}
-        cls.line, cls.devices = cls.keep(Line(devices, history_values=3_000)), iter(range(10))
+        devices = {f"{kind}{number}": kind == "H" for kind in "HN" for number in range(20)}
+        cls.line, cls.devices = cls.keep(Line(devices, history_values=3_000, server=cls.server_options())), iter(range(19))
         cls.connection = cls.line.introduce(cls.cluster)
+
+    @classmethod
+    def server_options(cls):
+        return {}
 
     def setUp(self):
         super().setUp()
@@ -91,8 +97,8 @@ class OneNode(PlantSteps):
         example["deliveries"] |= {name: {"path": "", "body": body} for name, body in rules.items()}
         return json.dumps(example)
 
-    def send(self, **rules):
-        self.add(mapping=self.deliveries(**rules), held_lots=NAMESPACE + "Line.HeldLots", confirm_timeout_ms=200)
+    def send(self, held_lots="Line.HeldLots", **rules):
+        self.add(mapping=self.deliveries(**rules), held_lots=NAMESPACE + held_lots, confirm_timeout_ms=200)
         self.must("erp", f"batches/{self.name}/receive", material="M", quantity="10", unit="EA")
 
     def hold(self, name):
@@ -166,8 +172,8 @@ class Connector(OneNode, unittest.TestCase):
     def test_browse(self):
         self.add()
         self.assertRegex(self.cli("browse"), rf"Line +object .*{NAMESPACE}Line ")
-        nodes = {one["name"]: one for one in json.loads(self.cli("browse", NAMESPACE + "H9", "-o", "json"))["items"]}
-        self.assertEqual(nodes["Good"], {"node": NAMESPACE + "H9.Good", "name": "Good", "class": "variable", "type": "UInt32",
+        nodes = {one["name"]: one for one in json.loads(self.cli("browse", NAMESPACE + "H19", "-o", "json"))["items"]}
+        self.assertEqual(nodes["Good"], {"node": NAMESPACE + "H19.Good", "name": "Good", "class": "variable", "type": "UInt32",
                                          "access": "read write history", "value": 100})
         self.assertRegex(self.cli("browse", NAMESPACE + "Line"), r"BlockLot +method")
         unknown = self.cluster.command("ops", self.plant, "endpoints/contract/browse", {"node": "s=X"})
@@ -225,6 +231,40 @@ class Connector(OneNode, unittest.TestCase):
         self.count(2)
         self.expect_yield("O2", 2)
 
+    def change(self, *changes):
+        """Each is a metric, a value and optionally a status."""
+        self.line.ask("set", [[f"{self.device}.{metric}", value, None, *status] for metric, value, *status in changes])
+
+    def test_a_count_is_not_given_to_an_order_that_a_bad_status_has_hidden(self):
+        self.read("N")
+        lost = "BadNoCommunication"
+        self.change(("Good", 100, lost), ("Order", "O1", lost), ("Order", "O1"), ("Good", 103))
+        self.expect_yield("O1", 3)
+        self.change(("Good", 103, lost), ("Order", "O1", lost), ("Order", "O2"), ("Good", 150))
+        self.expect_rejected("spans the orders")
+        self.change(("Order", "O2", lost), ("Good", 160), ("Order", "O2"), ("Good", 162))
+        self.expect_rejected("The state Order had a bad quality")
+        self.expect_yield("O2", 2, confirmations=1)
+
+    def test_another_node_for_a_counter_confirms_nothing_by_itself(self):
+        self.read("H")
+        other = f"H{next(self.devices)}"
+        self.line.set(other, Good=5_000)
+        self.update(counters=f"{self.device}/Good={NAMESPACE}{other}.Good")
+        self.expect_rejected("another node or server")
+        self.expect_rejected("went from 100 to 5000")
+        self.line.set(other, Good=5_002)
+        self.expect_yield("O1", 2, confirmations=1)
+
+    def test_a_missing_message_makes_a_new_subscription(self):
+        self.read("N")
+        self.line.ask("skip_message")
+        self.change(("Order", "O2"))
+        eventually("the order is read", lambda: '"Order":"O2"' in self.input()["cursor"])
+        eventually("the subscription is renewed", lambda: "BadDataLost" in self.cluster.nodes[0].log.read_text())
+        self.count(2)
+        self.expect_yield("O2", 2)
+
     def test_a_history_that_has_dropped_the_start_is_a_gap(self):
         self.read("H")
         self.while_disconnected(lambda: self.line.ask("set", [[f"{self.device}.Good", 101 + step] for step in range(3_001)]))
@@ -243,6 +283,12 @@ class Connector(OneNode, unittest.TestCase):
         self.line.ask("set", [[f"{self.device}.Good", 101 + step] for step in range(60)])
         self.expect_rejected("has dropped values")
         self.expect_yield("O1", 60)
+
+    def test_an_overflow_does_not_move_counts_to_the_next_order(self):
+        self.read("N", queue_size=5)
+        self.change(*[("Good", 101 + step) for step in range(20)], ("Order", "O2"), *[("Good", 121 + step) for step in range(5)])
+        self.expect_rejected("spans the orders")
+        self.expect_yield("O2", 4)
 
     def test_a_silent_server_is_noticed(self):
         self.read("H")
@@ -298,14 +344,52 @@ class Connector(OneNode, unittest.TestCase):
         self.assertNotIn(self.name, self.line.held_lots())
 
     def test_a_lift_never_starts_the_machine(self):
-        call = {"object": NAMESPACE + "Line", "method": NAMESPACE + "Line.Unhold", "arguments": [{"$from": "/data/batch"}]}
-        self.send(**{LIFT: {"call": call}})
+        lot = {"$from": "/data/batch"}
+        unhold, unblock = ({"object": NAMESPACE + "Line", "method": f"{NAMESPACE}Line.{name}", "arguments": [lot]}
+                           for name in ("Unhold", "UnblockLot"))
+
+        def writing(name, value):
+            return {"write": [{"node": f"{NAMESPACE}Line.{name}", "value": value}], "call": unblock}
+
+        self.send(**{LIFT: {"call": unhold}})
         self.hold("H")
         self.wait_for("holds/H", status="enforced")
         self.lift("H")
-        self.dead_letter("must not start a machine")
-        self.assertIn(self.name, self.line.held_lots())
+        for refused, next_rule in (("uses Unhold", writing("xAutoStart", True)), ("uses xAutoStart", writing("Command", "RESUME")),
+                                   ("RESUME", writing("StartInhibit", False))):
+            letter = self.dead_letter(refused)
+            self.assertIn(self.name, self.line.held_lots())
+            self.update(mapping=self.deliveries(**{LIFT: next_rule}))
+            self.resolve(letter, "retry")
+        self.wait_for("holds/H", status="released")
         self.assertNotIn(["Unhold", self.name], self.line.ask("calls"))
+        self.assertEqual([self.line.ask("get", f"Line.{name}") for name in ("xAutoStart", "Command")], [False, ""])
+
+    def test_a_late_lift_leaves_a_lot_blocked_that_is_held_again(self):
+        self.send(**{LIFT: {"write": [{"node": NAMESPACE + "Line.Command", "value": "Start"}]}})
+        self.hold("H")
+        self.wait_for("holds/H", status="enforced")
+        self.lift("H")
+        letter = self.dead_letter("must not start a machine")
+        self.hold("H2")
+        self.update(mapping=MAPPING)
+        self.resolve(letter, "retry")
+        self.wait_for("holds/H2", status="enforced")
+        self.assertNotIn(["UnblockLot", self.name], self.line.ask("calls"))
+
+    def test_a_hold_does_not_replace_that_of_another_lot(self):
+        self.send("Line.HeldLot", **{PLACE: {"write": [{"node": NAMESPACE + "Line.HeldLot", "value": {"$from": "/data/batch"}}]}})
+        self.hold("H")
+        self.wait_for("holds/H", status="enforced")
+        self.must("erp", "batches/OTHER/receive", material="M", quantity="10", unit="EA")
+        self.must("qms", "batches/OTHER/place-hold", hold="H2", type="quality", reason="test")
+        self.dead_letter(f"would replace lot {self.name}")
+        self.assertEqual(self.line.ask("get", "Line.HeldLot"), self.name)
+
+    def test_a_float_shows_the_nearest_value(self):
+        self.send(**{DISPATCH: {"write": [{"node": NAMESPACE + "Line.Weight", "value": "1234.567891"}]}})
+        self.released("O1")
+        self.wait_for("orders/O1", dispatch="dispatched")
 
     def test_a_call_without_effect_enforces_nothing(self):
         self.send(**{PLACE: {"call": {"object": NAMESPACE + "Line", "method": NAMESPACE + "Line.Forget", "arguments": [self.name]}}})
@@ -361,6 +445,33 @@ class Historian(OneNode, unittest.TestCase):
         self.must("mes", "batch-runs/B/close")
         self.wait_for("batch-releases/L", status="awaiting_signature")
 
+    def test_a_window_that_ends_in_the_future_waits_for_its_values(self):
+        start = self.series([(-1, 75, True)])
+        self.start_run(f"{self.device}.Temperature", start)
+        self.end_run(start + 20_000)
+        request = f"/v1/deliveries?plant={self.plant}&key=batch-run/B/{self.state('batch-runs/B')['parameters'][0]['awaited_window']}"
+        eventually("the request waits", lambda: "to store the last values" in json.dumps(self.cluster.get(request)))
+        self.line.ask("set", [[f"{self.device}.Temperature", value, start + at] for value, at in ((99, 10_000), (75, 21_000))])
+        self.assertEqual(eventually("the window is recorded", lambda: self.entries("window"))[0]["maximum"], "99")
+
+    def test_a_historian_that_is_removed_during_a_run_is_waited_for(self):
+        start = self.series([(-1, 75, True), (21, 75, True)])
+        self.start_run(f"{self.device}.Temperature", start)
+
+        def report(status, second):
+            self.must("mes", "batch-runs/B/report-phase", report=str(second), phase="COOK", status=status,
+                      occurred_at=utc(start + second * 1000).isoformat())
+
+        report("running", 0)
+        report("completed", 10)
+        eventually("the window is recorded", lambda: self.entries("window"))
+        self.cluster.request("DELETE", f"/v1/plants/{self.plant}/endpoints/{self.endpoint}", {"reason": "test"})
+        report("running", 12)
+        self.end_run(start + 20_000)
+        self.expect_quarantine("has not given the values of temperature")
+        self.add(history=True, tag_prefix=NAMESPACE, history_delay_s=0)
+        eventually("the second window is recorded", lambda: len(self.entries("window")) == 2)
+
     def test_a_tag_without_history_waits_for_a_person(self):
         start = self.series([])
         self.start_run("N0.Temperature", start)
@@ -398,6 +509,40 @@ class Historian(OneNode, unittest.TestCase):
         self.start_run("TI-1", start)
         self.end_run(start + 100_000)
         self.expect_summary(start)
+
+
+class UnusualServer(OneNode, unittest.TestCase):
+    """It advertises another name than the endpoint's host, sends its CA's certificate with its own, and has short-lived channel keys."""
+
+    @classmethod
+    def server_options(cls):
+        folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        new = "openssl req -x509 -newkey rsa:2048 -nodes -days 2".split()
+        for arguments in ("-subj /CN=CA -keyout ca.key -out ca.pem",
+                          "-subj /CN=Line -keyout line.key -out line.pem -CA ca.pem -CAkey ca.key -addext basicConstraints=CA:FALSE "
+                          "-addext subjectAltName=URI:urn:acme:server,DNS:localhost "
+                          "-addext keyUsage=digitalSignature,nonRepudiation,keyEncipherment,dataEncipherment"):
+            subprocess.run(new + arguments.split(), cwd=folder, check=True, capture_output=True)
+        (folder / "chain.pem").write_text((folder / "line.pem").read_text() + (folder / "ca.pem").read_text())
+        return {"hostname": "localhost", "certificateFile": str(folder / "chain.pem"), "privateKeyFile": str(folder / "line.key"),
+                "defaultSecureTokenLifetime": 4_000}
+
+    def test_counts_stay_exact_while_the_keys_are_renewed(self):
+        self.read("H")
+        for total in range(1, 41):  # each takes a publishing interval at least
+            self.count(1)
+            self.expect_yield("O1", total, confirmations=total)
+        self.assertEqual(self.rejected(), [])
+
+
+class DuringAnUpgrade(unittest.TestCase):
+    def test_endpoints_that_older_nodes_cannot_run_are_refused(self):
+        with Cluster(program=PREVIOUS) as cluster:
+            cluster.commission("lyon")
+            for connector, settings in (("opcua", {"security": "none", "history": True}),
+                                        ("sql", {"database": "d", "username": "u", "history_query": QUERY})):
+                endpoint = {"name": "x", "system": "historian", "connector": connector, "settings": settings | {"host": "127.0.0.1"}}
+                self.assertIn("upgrade --finish", cluster.command("ops", "lyon", "endpoints", endpoint).body.decode())
 
 
 @unittest.skipIf(ctypes.util.find_library("open62541") or os.path.exists("/usr/lib/millrace/open62541"), "open62541 is installed")

@@ -34,6 +34,7 @@ const server = new OPCUAServer({
     isValidUser: (user, password) => user === "millrace" && password === options.password,
     getUserRoles: () => makeRoles([WellKnownRoles.AuthenticatedUser, WellKnownRoles.Operator]),
   },
+  ...options.server,
 });
 await server.initialize();
 const space = server.engine.addressSpace;
@@ -103,6 +104,9 @@ const line = addObject("Line");
 for (const name of ["HeldLots", "HeldOrders", "Orders"]) addVariable(line, name, DataType.String, ["", ""]);
 addVariable(line, "Order", DataType.String, "");
 addVariable(line, "Quantity", DataType.UInt16, 0);
+addVariable(line, "Weight", DataType.Float, 0);
+for (const name of ["HeldLot", "Command"]) addVariable(line, name, DataType.String, "");
+for (const name of ["xAutoStart", "StartInhibit"]) addVariable(line, name, DataType.Boolean, false);
 for (const method of Object.keys(methods)) {
   const inputArguments = [{ name: "id", dataType: DataType.String }];
   if (method === "Dispatch") inputArguments.push({ name: "quantity", dataType: DataType.Double });
@@ -139,7 +143,11 @@ const requests = {
   perform: ([method, ...values]) => perform(method, values),
   trust: (file) => certificates.trustCertificate(fs.readFileSync(file)),
   certificate: () => server.getCertificate().toString("base64"),
-  subscriptions: () => server.currentSubscriptionCount,
+  /** Leaves out the number of one message in each subscription, as if that message was lost. */
+  skip_message() {
+    for (const session of Object.values(server.engine._sessions))
+      for (const one of session.publishEngine.subscriptions) one._sequence_number_generator.next();
+  },
   /** Raises each counter by one, once per millisecond at most. */
   async count({ names, times }) {
     for (let step = 0; step < times; step++) {
