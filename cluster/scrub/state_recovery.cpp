@@ -25,7 +25,8 @@ struct state_survey {
 
 result<state_survey> survey_state(const std::filesystem::path& directory, lmdb_options options) {
   state_survey out;
-  auto pages = check_lmdb_pages(directory);
+  state_scan scan;
+  auto pages = check_lmdb_pages(directory, UINT64_MAX, std::bind_front(&state_scan::take, &scan));
   if (!pages) return pages.error();
   out.pages = std::move(*pages);
   for (table_id table = 0; table < digested_tables; ++table)
@@ -40,8 +41,7 @@ result<state_survey> survey_state(const std::filesystem::path& directory, lmdb_o
   auto content = out.tree->snapshot();
   if (!content) return content.error();
   out.content = std::move(*content);
-  state_scan scan(!out.pages.unreadable[state_table::indexes]);
-  if (auto ok = scan.step(*out.content, SIZE_MAX); !ok) return ok.error();
+  if (out.pages.unreadable[state_table::indexes]) scan.forget_indexes();
   auto expected = out.pages.unreadable[digest_table] ? std::nullopt : read_digests(*out.content);
   out.stale = !expected;
   out.found = scan.findings(std::move(expected));

@@ -20,21 +20,26 @@ std::string state_damage::describe() const {
   return "state rows are damaged (" + names + (actors.empty() ? "" : ": " + *actors.begin()) + ')';
 }
 
-void state_scan::take(bytes_view key, bytes_view value) {
+void state_scan::take(table_id table, bytes_view key, bytes_view value) {
   constexpr std::size_t actors_max = 100;  // the next pass finds the others
+  if (!is_digested(table)) return;
   const auto name = plant_of_key(key);
-  digests_of(sums_, name)[table_] += row_digest(key, value);
-  if (check_state_row(table_, {}, value)) return;
+  digests_of(sums_, name)[table] += row_digest(key, value);
+  if (check_state_row(table, {}, value)) return;
   auto& damage = found_.plants[std::string(name)];
-  damage.bad_rows.insert(table_);
-  if (table_ > state_table::children || damage.actors.size() >= actors_max) return;
+  damage.bad_rows.insert(table);
+  if (table > state_table::children || damage.actors.size() >= actors_max) return;
   const auto local = as_text(key).substr(std::min(name.size() + 1, key.size()));
   damage.actors.emplace(local.substr(0, local.find('\0')));
 }
 
+void state_scan::forget_indexes() {
+  for (auto& each : sums_) each.second[state_table::indexes] = 0;
+}
+
 result<bool> state_scan::step(store_snapshot& state, std::size_t bytes_max) {
   for (std::size_t size = 0; table_ < digested_tables; ++table_, next_.clear()) {
-    if (!is_digested(table_) || (table_ == state_table::indexes && !read_indexes_)) continue;
+    if (!is_digested(table_)) continue;
     const auto cursor = state.scan(table_);
     if (!cursor) return cursor.error();
     auto at = (*cursor)->seek(as_bytes_view(next_));
@@ -44,7 +49,7 @@ result<bool> state_scan::step(store_snapshot& state, std::size_t bytes_max) {
         next_ = as_text(key);
         return false;
       }
-      take(key, (*cursor)->value());
+      take(table_, key, (*cursor)->value());
       size += key.size() + (*cursor)->value().size();
     }
     if (!at) return at.error();

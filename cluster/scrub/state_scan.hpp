@@ -28,11 +28,12 @@ struct state_findings {
 
 class state_scan {
  public:
-  /// Without `read_indexes`, the index table is treated as empty.
-  explicit state_scan(bool read_indexes = true) : read_indexes_(read_indexes) {}
-
   /// Reads about `bytes_max`; true at the end of the pass. Error: disk.failed.
   [[nodiscard]] result<bool> step(store_snapshot& state, std::size_t bytes_max);
+  /// Counts one row. A caller that reads all rows itself uses this instead of step().
+  void take(table_id table, bytes_view key, bytes_view value);
+  /// Treats the index table as empty.
+  void forget_indexes();
   /// A commit between steps changed a row, and with it the table's digest by `delta`.
   void changed(table_id table, bytes_view key, std::uint64_t delta);
   /// At the end of the pass. Without digests, only the rows' own checksums count.
@@ -40,9 +41,6 @@ class state_scan {
   [[nodiscard]] const state_digests& sums() const { return sums_; }
 
  private:
-  void take(bytes_view key, bytes_view value);
-
-  bool read_indexes_;
   table_id table_ = 0;
   std::string next_;  // rows of `table_` below this key are in `sums_`
   state_digests sums_;

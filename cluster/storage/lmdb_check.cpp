@@ -46,7 +46,7 @@ class page_checker {
   page_checker(std::string_view file, std::uint64_t leaf_bytes_max)
       : file_(file), leaf_bytes_max_(leaf_bytes_max) {}
 
-  lmdb_damage run() {
+  lmdb_damage run(const lmdb_row_visitor& visit) {
     std::map<std::string_view, mdb_tree> tables;
     walk directory{.node_flags = named_table, .row = [&](auto name, std::string_view value) {
                      if (value.size() != sizeof(mdb_tree)) return false;
@@ -56,6 +56,11 @@ class page_checker {
     for (std::size_t id = 0; opens && id < tables.size(); ++id) {
       const auto table = tables.find(std::to_string(id));
       walk rows;
+      if (visit)
+        rows.row = [&](std::string_view key, std::string_view value) {
+          visit(static_cast<table_id>(id), raw(key), raw(value));
+          return true;
+        };
       if (table == tables.end() || id >= store_tables_max || table->second.flags != 0)
         opens = fault(meta_.tables.root, "a table's name or flags are wrong");
       else
@@ -72,6 +77,7 @@ class page_checker {
   static constexpr std::uint16_t branch_page = 1, leaf_page = 2, overflow_page = 4, meta_page = 8;
   static constexpr std::uint16_t large_value = 1, named_table = 2, integer_keys = 8;
   static constexpr unsigned levels_max = 32;
+  static constexpr std::size_t cache_line_bytes = 64;
 
   struct walk {
     std::uint16_t node_flags = 0;
@@ -87,6 +93,10 @@ class page_checker {
     T out{};
     if (offset + sizeof out <= from.size()) std::memcpy(&out, from.data() + offset, sizeof out);
     return out;
+  }
+
+  static bytes_view raw(std::string_view text) {
+    return {reinterpret_cast<const std::uint8_t*>(text.data()), text.size()};
   }
 
   bool fault(std::uint64_t number, const char* what) {
@@ -145,6 +155,9 @@ class page_checker {
     if (head.number != number || head.flags != (leaf ? leaf_page : branch_page) ||
         head.lower <= sizeof head || head.lower % 2 != 0 || head.lower > head.upper)
       return fault(number, "its header is malformed");
+    // Rows are not stored in key order, so the processor cannot predict the reads.
+    for (std::size_t at = head.upper; at < page_size_; at += cache_line_bytes)
+      __builtin_prefetch(&content[at]);
     std::size_t packed = 0;
     for (std::size_t slot = sizeof head; slot < head.lower; slot += 2) {
       const std::size_t offset = load<std::uint16_t>(content, slot);
@@ -213,7 +226,7 @@ class page_checker {
 }  // namespace
 
 result<lmdb_damage> check_lmdb_pages(const std::filesystem::path& directory,
-                                     std::uint64_t leaf_bytes_max) {
+                                     std::uint64_t leaf_bytes_max, const lmdb_row_visitor& visit) {
   const auto path = directory / "data.mdb";
   std::error_code missing;
   const auto size = std::filesystem::file_size(path, missing);
@@ -223,7 +236,7 @@ result<lmdb_damage> check_lmdb_pages(const std::filesystem::path& directory,
   const int why = errno;
   if (file >= 0) ::close(file);
   if (map == MAP_FAILED) return error{"disk.failed", path.string() + ": " + std::strerror(why)};
-  auto found = page_checker({static_cast<const char*>(map), size}, leaf_bytes_max).run();
+  auto found = page_checker({static_cast<const char*>(map), size}, leaf_bytes_max).run(visit);
   ::munmap(map, size);
   return found;
 }

@@ -5,6 +5,7 @@
 #include <bitset>
 #include <cstdint>
 #include <filesystem>
+#include <functional>
 #include <string>
 
 #include "cluster/storage/store.hpp"
@@ -18,9 +19,14 @@ struct lmdb_damage {
   std::bitset<store_tables_max> unreadable;
 };
 
+using lmdb_row_visitor = std::function<void(table_id table, bytes_view key, bytes_view value)>;
+
 /// No process may be writing to the environment. A missing file has no faults. In each table,
-/// leaves beyond `leaf_bytes_max` are skipped. Error: disk.failed.
+/// leaves beyond `leaf_bytes_max` are skipped. `visit` gets the rows that a cursor would find, so
+/// that a large file is read only once. Of an unreadable table it may get any part. Error:
+/// disk.failed.
 [[nodiscard]] result<lmdb_damage> check_lmdb_pages(const std::filesystem::path& directory,
-                                                   std::uint64_t leaf_bytes_max = UINT64_MAX);
+                                                   std::uint64_t leaf_bytes_max = UINT64_MAX,
+                                                   const lmdb_row_visitor& visit = {});
 
 }  // namespace millrace

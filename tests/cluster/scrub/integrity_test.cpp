@@ -82,7 +82,9 @@ BOOST_FIXTURE_TEST_CASE(pages_that_pass_the_check_are_safe_and_digests_find_the_
     const auto start = random() % pages * 4096 * 8;
     const auto bit = start + random() % (i % 2 ? 4096 * 8 : 160 * 8);  // half of them in headers
     flip(bit);
-    if (!check_lmdb_pages(path)->detail.empty()) {
+    state_scan at_start;
+    const auto take = std::bind_front(&state_scan::take, &at_start);
+    if (!check_lmdb_pages(path, UINT64_MAX, take)->detail.empty()) {
       ++by_pages;
     } else {
       const auto tree = open_lmdb_store(path, {.read_only = true});
@@ -90,6 +92,7 @@ BOOST_FIXTURE_TEST_CASE(pages_that_pass_the_check_are_safe_and_digests_find_the_
       const auto stored = (*tree)->snapshot();
       state_scan scan;
       BOOST_REQUIRE_MESSAGE(scan.step(**stored, SIZE_MAX), "bit " << bit);
+      BOOST_TEST((at_start.sums() == scan.sums()), "bit " << bit);
       const auto found = scan.findings(read_digests(**stored));
       const bool reported = !found.plants.empty() || !found.indexes.empty();
       by_digests += reported;
