@@ -51,6 +51,9 @@ result<id_page> plant_host::list(const list_query& q) const {
     }
     if (ids->size() <= limit) break;
     after = ids->back();
+    // The indexes take turns, so the smallest one bounds the work. A product's open orders are
+    // then found without reading its finished ones, whichever filter comes first.
+    std::rotate(filters.begin(), filters.begin() + 1, filters.end());
   }
   if (page.ids.size() > limit) {
     page.ids.resize(limit);

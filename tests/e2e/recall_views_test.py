@@ -1,5 +1,6 @@
 """Recalls, genealogy, stock and views are whole at any size and see parked reports."""
 
+import datetime
 import itertools
 import unittest
 import urllib.parse
@@ -46,6 +47,33 @@ class RecallAndViews(unittest.TestCase):
 
     def recalled(self, query=""):
         return sorted(lot["batch"] for page in self.pages(self.recall + query) for lot in page["batches"])
+
+    def test_stock_follows_a_lot_that_is_used_up_and_filled_again(self):
+        def stock():
+            found = self.cluster.get(f"{self.base}/stock?material=C")
+            return found["quantity"], [line["batch"] for line in found["items"]], datetime.datetime.fromisoformat(found["as_of"])
+
+        for lot in "AB":
+            self.receive(lot)
+        self.order()
+        full = stock()
+        self.send("mes", "orders/1/report-consumption", report="R", material="C", batch="B", quantity="50", unit="EA")
+        eventually("the lot is used up", lambda: not self.cluster.state(self.plant, "batches/B").get("stock"))
+        used = stock()
+        self.receive("B", quantity="7")
+        self.assertEqual([one[:2] for one in (full, used, stock())], [("100", ["A", "B"]), ("50", ["A"]), ("57", ["A", "B"])])
+        self.assertGreater(used[2], full[2])
+
+    def test_several_filters_find_the_same_lots_in_any_order_and_page_size(self):
+        lots = {f"L{n:02}": {"material": "CP"[n % 7 == 0], "supplier": "ST"[10 < n < 30], "supplier_lot": "XY"[n % 3 == 0]}
+                for n in range(50)}
+        for lot, fields in lots.items():
+            self.receive(lot, **fields)
+        for values, limit in itertools.product(itertools.product("CP", "ST", "XY"), (1, 4)):
+            wanted = dict(zip(("material", "supplier", "supplier_lot"), values))
+            for query in (list(wanted.items()), list(wanted.items())[::-1]):
+                found = self.cluster.items(f"{self.base}/batches?{urllib.parse.urlencode(query)}&limit={limit}")
+                self.assertEqual([one["address"].rpartition("/")[2] for one in found], [lot for lot in lots if lots[lot] == wanted], query)
 
     def test_totals_are_whole_and_pages_have_every_lot(self):
         lots = [f"L{n:02}" for n in range(25)]

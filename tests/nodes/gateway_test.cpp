@@ -520,6 +520,17 @@ BOOST_FIXTURE_TEST_CASE(stock_adds_up_over_lots, fixture) {
   BOOST_TEST(get("/v1/plants/hamburg/batches/none/availability").status == 404);
 }
 
+BOOST_FIXTURE_TEST_CASE(stock_of_a_material_skips_used_up_lots_if_all_lots_are_indexed, fixture) {
+  millrace::plant::StateT site;
+  for (const bool indexed : {false, true}) {
+    site.indexed = indexed;
+    engine.put("hamburg", "plant", "hamburg", site);
+    BOOST_TEST(get("/v1/plants/hamburg/stock?material=HOUSING").status == 200);
+    BOOST_REQUIRE(engine.listed.back().filters.size() == 1u);
+    BOOST_TEST(engine.listed.back().filters[0].first == (indexed ? "stocked" : "material"));
+  }
+}
+
 namespace {
 
 row_view up_link(const std::string& key, const std::string& batch, bool removed = false) {

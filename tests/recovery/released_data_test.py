@@ -52,6 +52,8 @@ class ReleasedData:
         self.assertEqual(without_additions(answers(self.node, "hamburg") | history(self.node, "hamburg"), expected), expected)
         self.assertNotIn("truncated", self.cluster.get("/v1/audit?plant=hamburg"))
         self.cluster.must("erp", "hamburg", "batches/NEW/receive", LOT)
+        stock = "/v1/plants/hamburg/stock"  # lots from 0.1 are not in the index `stocked`
+        self.assertEqual(self.cluster.get(f"{stock}?material=M")["items"], self.cluster.get(stock)["items"])
         findings = self.cluster.get("/v1/cluster/doctor")["findings"]
         self.assertEqual([one for one in findings if not self.is_part_of_fixture(one)], [])
 

@@ -7,8 +7,10 @@
 #include <flatbuffers/flatbuffers.h>
 
 #include "nodes/common/json_text.hpp"
+#include "nodes/common/wall_clock.hpp"
 #include "nodes/gateway/core.hpp"
 #include "nodes/gateway/domain/read_group.hpp"
+#include "nodes/gateway/domain/supplier_receipts.hpp"
 #include "nodes/gateway/read_consistency.hpp"
 
 namespace millrace::gateway {
@@ -45,6 +47,7 @@ struct stock_walk {
   bool more = false, overflowed = false;
   stock_by_material materials;
   timestamp as_of;
+  std::set<std::string> unreadable;  // the plant's own actor, which the stock does not need
 
   void add(const actor_view& view) {
     as_of = std::max(as_of, view.stamp);
@@ -102,6 +105,26 @@ struct stock_walk {
   }
 };
 
+void read_stock(core& g, const call_ptr& c, const std::shared_ptr<stock_walk>& w) {
+  const auto reads = std::make_shared<read_group>(g, c);
+  const auto add = [w](const actor_view& view) { w->add(view); };
+  if (w->filter.batch.empty())
+    reads->list(w->query, add, [w] { return w->more && !w->query.after.empty(); });
+  else
+    reads->actor({w->query.plant, "batch", w->filter.batch}, add);
+  reads->run([w, c] { w->finish(c); });
+}
+
+/// Most lots of a material are used up. The index `stocked` leaves them out, but it can lack lots
+/// from below feature level 3.
+void choose_stock_index(read_group& reads, const std::shared_ptr<stock_walk>& w) {
+  reads.collect_unreadable(w->unreadable);
+  read_plant_indexed(reads, w->query.plant, [w](bool indexed) {
+    w->query.filters.emplace_back(indexed ? "stocked" : "material", w->filter.material);
+    if (indexed) w->as_of = wall_clock();  // the last change may have emptied its lot
+  });
+}
+
 }  // namespace
 
 void get_stock(core& g, const call_ptr& c, const std::string& plant) {
@@ -131,14 +154,11 @@ void get_stock(core& g, const call_ptr& c, const std::string& plant) {
   }
   w->query.plant = plant;
   w->query.kind = "batch";
-  if (!w->filter.material.empty()) w->query.filters.emplace_back("material", w->filter.material);
-  const auto reads = std::make_shared<read_group>(g, c);
-  const auto add = [w](const actor_view& view) { w->add(view); };
-  if (w->filter.batch.empty())
-    reads->list(w->query, add, [w] { return w->more && !w->query.after.empty(); });
-  else
-    reads->actor({plant, "batch", w->filter.batch}, add);
-  with_consistency(g, c, plant, [reads, w, c] { reads->run([w, c] { w->finish(c); }); });
+  with_consistency(g, c, plant, [&g, c, w] {
+    const auto reads = std::make_shared<read_group>(g, c);
+    if (!w->filter.material.empty() && w->filter.batch.empty()) choose_stock_index(*reads, w);
+    reads->run([&g, c, w] { read_stock(g, c, w); });
+  });
 }
 
 void get_availability(core& g, const call_ptr& c, const address& batch) {
