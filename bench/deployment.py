@@ -75,10 +75,18 @@ class Deployment:
 
 
 @contextlib.contextmanager
-def deployed(setup: Setup, *systems: str) -> Iterator[Deployment]:
+def prepared(setup: Setup, *systems: str) -> Iterator[Deployment]:
+    """The nodes are configured, but not started."""
     with contextlib.ExitStack() as stack:
         servers = {system: stack.enter_context(contextlib.closing(BookingServer())) for system in systems}
         settings = "".join(f'[[endpoints]]\nsystem = "{system}"\nurl = "http://127.0.0.1:{server.port}"\nbatch = {setup.batch}\n'
                            for system, server in servers.items())
         cluster = stack.enter_context(contextlib.closing(Cluster(setup.nodes, settings + setup.settings, setup.program)))
-        yield Deployment(setup, cluster.start(), servers)
+        yield Deployment(setup, cluster, servers)
+
+
+@contextlib.contextmanager
+def deployed(setup: Setup, *systems: str) -> Iterator[Deployment]:
+    with prepared(setup, *systems) as site:
+        site.cluster.start()
+        yield site
