@@ -135,6 +135,15 @@ class Contract(Kafka, feed_contract.FeedContract, unittest.TestCase):
         self.kafka.fail_writes()
         self.assert_has(self.published)
 
+    def test_missing_right_names_the_remedy(self):
+        self.wait_caught_up()
+        self.refuse(True)
+        self.addCleanup(self.refuse, False)
+        self.work(self.name)
+        eventually("the remedy is shown", lambda: "failed. Allow the user Describe and Write" in self.status().get("error", ""))
+        self.refuse(False)
+        self.assert_has(self.published)
+
     def check(self, **settings):
         body = {"name": "x", "system": "ops", "connector": "kafka",
                 "settings": {"brokers": self.kafka.addresses, "topic": self.endpoint, "tls": "false"} | settings}

@@ -117,7 +117,8 @@ class Tables(feed_contract.FeedSteps):
             eventually("the views equal the API", lambda: self.wait_caught_up(name) or not self.differences(name or self.endpoint))
         except AssertionError:
             self.fail(self.differences(name or self.endpoint))
-        self.assertTrue(self.select(f"{name or self.endpoint}_status", f"plant = '{self.plant}'")[0]["views_complete"])
+        status = f"{name or self.endpoint}_status"
+        eventually("the copy has ended", lambda: self.select(status, f"plant = '{self.plant}'")[0]["views_complete"])
 
 
 class OnPostgres(Tables):
@@ -223,6 +224,11 @@ class Contract(Tables, feed_contract.FaultContract):
             row = next(line for line in page.splitlines() if line.startswith(f"| `millrace_{view}`"))
             self.assertEqual(set(re.findall(r"`(\w+)`", row.split("|")[3])), set(self.columns(f"contract_{view}")) - {"plant"})
 
+    def assert_test_fails(self, remedy, settings):
+        body = {"name": self.endpoint, "system": "ops", "connector": "sql_feed", "settings": settings}
+        report = self.cluster.must("ops", self.plant, "test-endpoint", body)
+        self.assertEqual((report["passed"], remedy in str(report)), (False, True), report)
+
     def columns(self, table):
         return self.database.run(f"SELECT column_name FROM information_schema.columns WHERE table_name = '{table}'")
 
@@ -238,6 +244,17 @@ class Contract(Tables, feed_contract.FaultContract):
         self.database.run(f"DROP VIEW {name}_holds")
         eventually("the view is back, although the plant is idle", lambda: self.columns(f"{name}_holds"))
 
+    def test_truncated_tables_are_filled_again(self):
+        name = self.own_feed()
+        self.work(self.name)
+        self.assert_has(self.published, name)
+        self.database.run(f"TRUNCATE {name}_events")
+        self.work(f"{self.name}-2")
+        self.assert_has(self.published, name)
+        for table in ("lot_rows", "lot_hold_rows"):
+            self.database.run(f"TRUNCATE {name}_{table}")
+            self.assert_views_equal(name)
+
     def test_lot_that_was_unreadable_is_copied_in_full(self):
         self.work(self.name)
         self.assert_views_equal(name := self.own_feed())
@@ -250,6 +267,8 @@ class Contract(Tables, feed_contract.FaultContract):
         self.wait_caught_up()
         name = self.own_feed(table_prefix="contract_")
         self.assertIn("Another feed, named contract", eventually("it is refused", lambda: self.status(name).get("error")))
+        self.assertIn("Another feed, named contract", (result := self.endpoint_test(name)).stdout)
+        self.assertEqual(result.returncode, 1)
         self.work(self.name)
         self.assert_has(self.published)
 
@@ -280,13 +299,33 @@ class PostgresContract(OnPostgres, Contract, feed_contract.FeedContract, unittes
                           ("table_prefix", {"table_prefix": "Upper_"}), ("table_prefix", {"table_prefix": ""})):
             self.assertIn(text, self.refused_settings("sql_feed", **good | bad))
         self.database.run("CREATE DATABASE latin ENCODING 'LATIN1' TEMPLATE template0")
-        for text, settings in (("Use one with UTF8", good | {"database": "latin"}), ("does not exist yet", good)):
+        for text, settings in (("Use one with UTF8", good | {"database": "latin"}), ("'passed': True", good)):
             body = {"name": "x", "system": "ops", "connector": "sql_feed", "settings": settings}
             self.assertIn(text, str(self.cluster.must("ops", self.plant, "test-endpoint", body)))
-        self.assertEqual(self.columns("bad_events"), [])
+        self.assertEqual(self.columns("bad_events") + self.columns("bad_probe"), [])
+
+    def test_missing_rights_fail_the_test_and_name_the_remedy(self):
+        self.wait_caught_up()
+        self.database.run("CREATE ROLE guest LOGIN; CREATE ROLE standby LOGIN SUPERUSER; GRANT SELECT ON ALL TABLES IN SCHEMA public "
+                          "TO guest; ALTER ROLE standby SET default_transaction_read_only = on")
+        for user, remedy in (("guest", "Grant the user CREATE"), ("standby", "the primary server")):
+            for prefix in ("contract", "new"):
+                self.assert_test_fails(remedy, self.new_target(prefix) | {"username": user})
+        name = self.own_feed(username="standby")
+        self.assertIn("the primary server", eventually("the feed fails", lambda: self.status(name).get("error")))
 
 
 class MariaDbContract(OnMariaDb, Contract, unittest.TestCase):
+    def test_read_only_server_fails_the_test(self):
+        self.wait_caught_up()
+        self.assertEqual(self.endpoint_test().returncode, 0)
+        body = {"name": "x", "system": "ops", "connector": "sql_feed", "settings": self.new_target("new")}
+        self.assertTrue(self.cluster.must("ops", self.plant, "test-endpoint", body)["passed"])
+        self.assertEqual(self.columns("new_probe"), [])
+        self.database.run("SET GLOBAL read_only = 1")
+        self.addCleanup(self.database.run, "SET GLOBAL read_only = 0")
+        self.assert_test_fails("the primary server", self.new_target("new"))
+
     def test_connection_must_carry_unicode(self):
         body = {"name": "x", "system": "ops", "connector": "sql_feed", "settings": {"odbc": "latin"}}
         self.assertIn("CHARSET=utf8mb4", str(self.cluster.must("ops", self.plant, "test-endpoint", body)))
@@ -338,21 +377,30 @@ class MariaDbHistory(OnMariaDb, History, unittest.TestCase):
 
 
 class PostgresHistory(OnPostgres, History, feed_contract.HistoryContract, unittest.TestCase):
-    def test_restored_database_catches_up_while_the_plant_is_idle(self):
+    def test_restored_database_or_table_catches_up_while_the_plant_is_idle(self):
         self.start_plant()
         name = self.own_feed()
         self.work("EARLY")
-        self.assert_has(self.published, name)
-        dump = subprocess.run([self.database.programs / "pg_dump", "-h", "127.0.0.1", "-p", self.database.port, "-U", "mes", "--clean",
-                               "-t", f"{name}_*", "postgres"], check=True, capture_output=True, text=True).stdout
-        self.work("LATE")
-        self.assert_has(self.published, name)
-        self.refuse(True)
-        self.database.run(dump)
-        self.assertNotIn("batch/LATE", [event["subject"] for event in self.stored(name)])
-        self.refuse(False)
-        self.assert_has(self.published, name)
-        self.assert_views_equal(name)
+
+        def mark():
+            return self.select(f"{name}_feeds")[0]["mark"]
+
+        for number, tables in enumerate(("*", "events", "hold_rows")):
+            self.assert_has(self.published, name)
+            dump = subprocess.run([self.database.programs / "pg_dump", "-h", "127.0.0.1", "-p", self.database.port, "-U", "mes",
+                                   "--clean" if tables == "*" else "--data-only", "-t", f"{name}_{tables}", "postgres"],
+                                  check=True, capture_output=True, text=True).stdout
+            before = mark()
+            self.work(lot := f"LATE-{number}")
+            self.assert_has(self.published, name)
+            self.update(name, page_size=str(100 + number))  # connects again, which changes the mark
+            eventually("the feed has marked its tables", lambda: self.status(name)["caught_up"] and mark() != before)
+            self.refuse(True)
+            self.database.run(dump if tables == "*" else f"TRUNCATE {name}_{tables}; {dump}")
+            self.assertFalse(self.select(f"{name}_events", f"actor_id = '{lot}'") and self.select(f"{name}_holds", f"hold_id = '{lot}'"))
+            self.refuse(False)
+            self.assert_has(self.published, name)
+            self.assert_views_equal(name)
 
     def test_earlier_generation_is_refused_and_the_manual_repairs_a_trial_restore(self):
         self.start_plant()

@@ -50,6 +50,22 @@ std::map<std::string, std::string> producer_options(const setting_values& given)
   return options;
 }
 
+std::string remedy_for(int code) {
+  switch (code) {
+    case RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE:
+      return " Set max_message_bytes to the topic's max.message.bytes or less.";
+    case RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED:
+      return " Allow the user Describe and Write on the topic.";
+    case RD_KAFKA_RESP_ERR_CLUSTER_AUTHORIZATION_FAILED:
+      return " Allow the user Write on the topic and, before Kafka 2.8, IdempotentWrite on the "
+             "cluster.";
+    case RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART:
+      return " Create the topic.";
+    default:
+      return {};
+  }
+}
+
 std::string numeric_host(const sockaddr* address, int length) {
   std::array<char, NI_MAXHOST> text{};
   getnameinfo(address, static_cast<socklen_t>(length), text.data(), text.size(), nullptr, 0,
@@ -150,10 +166,10 @@ result<void> producer::send(std::span<message> messages) {
   for (const auto& one : messages)
     if (one.outcome > 0 || (code == 0 && one.outcome != 0)) code = one.outcome;  // a broker's first
   if (code == 0) return {};
-  auto out = failure("Cannot write to the topic " + topic_, code);
-  if (code == RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE)
-    out.detail += " Set max_message_bytes to the topic's max.message.bytes or less.";
-  return out;
+  // A refusal of the producer itself fails its messages with a local code.
+  if (const int fatal = rd_kafka_fatal_error(handle_, nullptr, 0); code < 0 && fatal > 0)
+    code = fatal;
+  return failure("Cannot write to the topic " + topic_, code);
 }
 
 void producer::poll() { rd_kafka_poll(handle_, 0); }
@@ -169,10 +185,11 @@ std::string producer::cluster_id() const {
 error producer::failure(const std::string& what, int code) {
   poll();
   const std::lock_guard lock(mutex_);
-  const auto& cause = refusal_.empty() ? cause_ : refusal_;
+  // After a broker's own reason, librdkafka only reports that the producer has stopped.
+  const auto cause = code > 0 ? std::string() : refusal_.empty() ? cause_ : refusal_;
   return {"client.connection", what + ": " +
                                    rd_kafka_err2str(static_cast<rd_kafka_resp_err_t>(code)) +
-                                   (cause.empty() ? "" : "; " + cause) + '.'};
+                                   (cause.empty() ? "" : "; " + cause) + '.' + remedy_for(code)};
 }
 
 void producer::note_cause(std::string cause, bool is_refusal) {

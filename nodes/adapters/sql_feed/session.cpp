@@ -8,6 +8,8 @@ namespace millrace::connectors::sql_feed {
 namespace {
 
 constexpr std::size_t statement_values_max = 4000, statement_bytes_max = 256 << 10;
+constexpr const char* read_only_advice =
+    "The feed must write, so connect it to the primary server with a session that may write.";
 
 }  // namespace
 
@@ -60,7 +62,21 @@ result<sql::query_result> session::run(const sql::statement& s) {
   auto out = connection_->run(s);
   if (out.ok()) return out;
   connection_.reset();
-  return out.failure();
+  auto why = out.failure();
+  const auto says = [&](const char* words) { return out.message.find(words) != std::string::npos; };
+  if (out.sqlstate == "25006" || says("--read-only"))
+    why.detail += std::string(". ") + read_only_advice;
+  else if (out.sqlstate == "42501" || (out.sqlstate == "42000" && says("denied")))
+    why.detail += ". " + rights_advice();
+  return why;
+}
+
+std::string session::rights_advice() const {
+  return form_ == dialect::postgres
+             ? "Grant the user CREATE on the first schema of its search_path, and SELECT, INSERT, "
+               "UPDATE and DELETE on tables that another user has created."
+             : "Grant the user CREATE, CREATE VIEW, INDEX, SELECT, INSERT, UPDATE and DELETE on "
+               "the database.";
 }
 
 result<void> session::run_all(const std::vector<std::string>& texts) {
@@ -87,11 +103,32 @@ result<std::vector<std::string>> session::missing_names() {
   return names;
 }
 
-result<void> session::check_columns() {
-  std::vector<std::string> probes;
-  for (const auto* one : tables().all())
-    probes.push_back("SELECT " + column_list(*one) + " FROM " + name_of(*one) + " WHERE 1 = 0");
+result<void> session::check_access(const std::vector<std::string>& missing) {
+  if (!missing.empty())
+    if (auto allowed = check_may_create(); !allowed) return allowed;
+  std::vector<std::string> probes{"BEGIN"};
+  for (const auto* one : tables().all()) {
+    if (std::ranges::count(missing, name_of(*one)) > 0) continue;
+    const auto no_rows = " FROM " + name_of(*one) + " WHERE 1 = 0";
+    probes.push_back("INSERT INTO " + name_of(*one) + " (" + column_list(*one) + ") SELECT " +
+                     column_list(*one) + no_rows);
+    probes.push_back("UPDATE " + name_of(*one) + " SET plant = plant WHERE 1 = 0");
+    if (!one->keeps_first) probes.push_back("DELETE" + no_rows);
+  }
+  probes.emplace_back("ROLLBACK");
   return run_all(probes);
+}
+
+/// MariaDB cannot roll a CREATE back, but checks the right when it prepares the statement.
+result<void> session::check_may_create() {
+  const auto create = "CREATE TABLE " + prefix_ + "probe (n integer)";
+  if (form_ == dialect::postgres) return run_all({"BEGIN", create, "ROLLBACK"});
+  const auto found =
+      run({"SELECT 1 AS found FROM DUAL WHERE CONCAT(@@read_only) NOT IN ('0', 'OFF')"});
+  if (!found) return found.error();
+  if (!found->rows.empty())
+    return error{"client.connection", std::string("The server is read-only. ") + read_only_advice};
+  return run_all({"PREPARE probe FROM '" + create + '\''});
 }
 
 result<void> session::create_missing() {

@@ -18,7 +18,8 @@ class session {
 
   /// The tables and views that do not exist.
   [[nodiscard]] result<std::vector<std::string>> missing_names();
-  [[nodiscard]] result<void> check_columns();
+  /// Whether the feed could create the `missing` names, and use the other tables. Changes nothing.
+  [[nodiscard]] result<void> check_access(const std::vector<std::string>& missing);
   [[nodiscard]] result<void> create_missing();
 
   /// Collects a row, with one value for each column. Its key must not be among the collected ones.
@@ -37,6 +38,8 @@ class session {
   };
   result<void> prepare_postgres();
   result<void> prepare_mariadb();
+  result<void> check_may_create();
+  [[nodiscard]] std::string rights_advice() const;
   result<void> run_all(const std::vector<std::string>& texts);
 
   endpoint_context context_;

@@ -43,18 +43,26 @@ result<void> validate_sql_feed(const endpoint_context& context) {
   return {};
 }
 
+result<void> check_feed_tables(sql_feed::session& database, const endpoint_context& context) {
+  const auto missing = database.missing_names();
+  if (!missing) return missing.error();
+  if (auto allowed = database.check_access(*missing); !allowed) return allowed;
+  const auto feeds = database.name_of(sql_feed::tables().feeds);
+  if (std::ranges::count(*missing, feeds) > 0) return {};
+  const auto other =
+      database.run({"SELECT endpoint FROM " + feeds + " WHERE plant = ? AND endpoint <> ?",
+                    {context.plant, context.name}});
+  if (!other) return other.error();
+  if (other->rows.empty()) return {};
+  return sql_feed::taken_by(other->rows.front().text("endpoint"), context.plant, feeds);
+}
+
 std::vector<check_result> check_sql_feed(const endpoint_context& context) {
   sql_feed::session database(context);
   const auto connected = database.connect();
   if (!connected) return {checked("connect", connected)};
-  const auto missing = database.missing_names();
-  if (!missing) return {checked("connect", {}), checked("tables", missing.error())};
-  if (!missing->empty())
-    return {checked("connect", {}),
-            {"tables", check_result::verdict::skipped,
-             missing->front() + " does not exist yet. The feed creates its tables and views, so "
-                                "the user needs that right."}};
-  return {checked("connect", {}), checked("tables", database.check_columns())};
+  return {checked("connect", {}),
+          checked("create and write the tables", check_feed_tables(database, context))};
 }
 
 }  // namespace

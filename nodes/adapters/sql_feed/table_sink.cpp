@@ -9,6 +9,7 @@
 
 #include <algorithm>
 
+#include "nodes/adapters/sql_feed/table_checks.hpp"
 #include "nodes/common/correlation.hpp"
 #include "nodes/common/wall_clock.hpp"
 
@@ -43,12 +44,20 @@ class table_sink final : public feed_sink {
     copy_run_ = json_value(row->text("copy_run")).integer();
     copy_after_ = row->text("copy_after");
     if (!continues || json_value(row->text("with_views")).integer() != with_views_) restart_copy();
-    if (outcome = commit(); outcome) outcome = count_unreadable();
+    last_event_ = continues ? row->text("last_event") : std::string();
+    const auto newest = newest_event(database_, plant_, last_event_);
+    if (!newest) return newest.error();
+    if (*newest != last_event_) position_ = last_event_ = *newest;
+    mark_ = json_value(row->text("mark")).integer();
+    is_mark_current_ = false;
+    if (outcome = check_marks(); outcome) outcome = count_unreadable();
     if (!outcome) return outcome.error();
     return receiver_state{.position = position_};
   }
 
   result<void> write(const feed_batch& batch) override {
+    if (!batch.events.empty())
+      if (auto intact = check_events(); !intact) return intact;
     if (batch.gap || batch.generation) restart_copy();
     auto writer = views();
     if (auto added = writer.add(batch.changes); !added) return added;
@@ -64,19 +73,21 @@ class table_sink final : public feed_sink {
                          e.on_behalf_of, event.data(), false});
     }
     position_ = batch.position;
+    if (!batch.events.empty()) last_event_ = batch.events.back().id.substr(plant_.size() + 1);
     if (auto committed = commit(); !committed) return committed;
     return writer.unreadable().empty() ? result<void>() : count_unreadable();
   }
 
   result<copy_state> maintain() override {
     result<void> outcome;
-    if (!copy_after_.empty()) {
-      outcome = copy_some();
-    } else if (std::chrono::steady_clock::now() >= next_check_) {
+    if (std::chrono::steady_clock::now() >= next_check_) {
       outcome = check_tables();
+      if (outcome) outcome = check_events();
+      if (outcome) outcome = check_marks();
       if (outcome && unreadable_ > 0) outcome = retry_unreadable();
       next_check_ = std::chrono::steady_clock::now() + check_interval_;
     }
+    if (outcome && !copy_after_.empty()) outcome = copy_some();
     if (!outcome) return outcome.error();
     return copy_state{!copy_after_.empty(), unreadable_};
   }
@@ -85,7 +96,8 @@ class table_sink final : public feed_sink {
   /// Returns the plant's row, which no other node can change afterwards without taking it over.
   result<json_value> take_over(const feed_identity& feed, std::uint32_t generation) {
     token_ = gateway::make_correlation();
-    database_.add_row(tables().feeds, {plant_, endpoint_, feed.stream, {}, {}, {}, {}, 0, 0, {}});
+    database_.add_row(tables().feeds,
+                      {plant_, endpoint_, feed.stream, {}, {}, {}, {}, 0, 0, {}, {}, 0});
     database_.add_statement({"BEGIN"});
     if (const auto inserted = database_.run_collected(); !inserted) return inserted.error();
     const auto found = database_.run({"SELECT " + column_list(tables().feeds) + " FROM " + feeds_ +
@@ -105,12 +117,7 @@ class table_sink final : public feed_sink {
 
   [[nodiscard]] result<void> may_take_over(const json_value& row, const feed_identity& feed,
                                            std::uint32_t generation) const {
-    if (row.text("stream_id") != feed.stream)
-      return error{
-          "config.invalid",
-          "Another feed, named " + row.text("endpoint") + ", has written a plant " + plant_ +
-              " to these tables. Set another table_prefix. If that feed was this plant's " +
-              "and has been removed, delete its row from " + feeds_ + '.'};
+    if (row.text("stream_id") != feed.stream) return taken_by(row.text("endpoint"), plant_, feeds_);
     const auto last = row.text("last_position");
     const auto writer = last.substr(0, last.find('.'));
     if (json_value(writer).integer() <= generation) return {};
@@ -136,9 +143,11 @@ class table_sink final : public feed_sink {
       ran = database_.run(
           {"UPDATE " + feeds_ +
                " SET write_token = ?, start_id = ?, last_position = ?, written_at = ?, "
-               "with_views = ?, copy_run = ?, copy_after = ? WHERE plant = ? AND write_token = ?",
+               "with_views = ?, copy_run = ?, copy_after = ?, last_event = ?, mark = ? "
+               "WHERE plant = ? AND write_token = ?",
            {token_, start_, or_null(position_), database_.time_value(gateway::wall_clock()),
-            with_views_, copy_run_, or_null(copy_after_), plant_, previous}});
+            with_views_, copy_run_, or_null(copy_after_), or_null(last_event_), mark_, plant_,
+            previous}});
     if (!ran) return ran.error();
     if (ran->affected != 1) {
       std::ignore = database_.run({"ROLLBACK"});
@@ -146,6 +155,7 @@ class table_sink final : public feed_sink {
     }
     if (auto written = database_.run_collected(); !written) return written;
     if (ran = database_.run({"COMMIT"}); !ran) return ran.error();
+    is_mark_current_ = false;
     return {};
   }
 
@@ -158,6 +168,27 @@ class table_sink final : public feed_sink {
         {"SELECT plant FROM " + feeds_ + " WHERE plant = ? AND write_token = ?", {plant_, token_}});
     if (!found) return found.error();
     return found->rows.empty() ? changed_elsewhere() : result<void>();
+  }
+
+  /// A later event would hide the loss of earlier ones, so this also precedes each write.
+  result<void> check_events() {
+    const auto newest = newest_event(database_, plant_, last_event_);
+    if (!newest) return newest.error();
+    if (*newest == last_event_) return {};
+    return error{"client.connection", database_.name_of(tables().events) + " has lost events."};
+  }
+
+  /// The mark changes after writes, so a table from an earlier backup has another one.
+  result<void> check_marks() {
+    const auto is_intact = has_marks(database_, plant_, mark_);
+    if (!is_intact) return is_intact.error();
+    if (*is_intact && is_mark_current_) return {};
+    if (!*is_intact) restart_copy();
+    mark_ = std::max(mark_ + 1, gateway::wall_clock().micros());
+    add_marks(database_, plant_, mark_);
+    auto committed = commit();
+    is_mark_current_ = true;
+    return committed;
   }
 
   result<void> count_unreadable() {
@@ -241,13 +272,22 @@ class table_sink final : public feed_sink {
   feed_source& source_;
   session database_;
   std::string feeds_, unreadable_of_plant_;
-  std::string token_, start_, position_;
+  std::string token_, start_, position_, last_event_;
+  std::int64_t mark_ = 0;
+  bool is_mark_current_ = false;  // nothing was written since the mark
   std::int64_t copy_run_ = 0, unreadable_ = 0, retry_offset_ = 0;
   std::string copy_after_;  // "kind/id" of the last copied actor; empty once the copy is complete
   std::chrono::steady_clock::time_point next_check_;
 };
 
 }  // namespace
+
+error taken_by(const std::string& endpoint, const std::string& plant, const std::string& feeds) {
+  return {"config.invalid",
+          "Another feed, named " + endpoint + ", has written a plant " + plant +
+              " to these tables. Set another table_prefix. If that feed was this plant's " +
+              "and has been removed, delete its row from " + feeds + '.'};
+}
 
 std::unique_ptr<feed_sink> make_table_sink(const endpoint_context& context, feed_source& source) {
   return std::make_unique<table_sink>(context, source);

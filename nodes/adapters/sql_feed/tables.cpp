@@ -20,7 +20,7 @@ void define_feed_tables(feed_tables& out) {
   out.feeds = {"feeds", 1, {
       {"plant", name}, {"endpoint", name}, {"stream_id", name}, {"start_id", name},
       {"write_token", name}, {"last_position", name}, {"written_at", time}, {"with_views", integer},
-      {"copy_run", integer}, {"copy_after", text}}, true};
+      {"copy_run", integer}, {"copy_after", text}, {"last_event", name}, {"mark", integer}}, true};
   out.events = {"events", 4, {
       {"plant", name}, {"generation", integer}, {"entry", integer}, {"ordinal", integer},
       {"event_id", name}, {"type", text}, {"kind", text}, {"actor_id", text}, {"sequence", integer},
@@ -151,19 +151,21 @@ std::vector<view> views(const std::string& prefix) {
   const auto select = [](const table& source) { return "SELECT " + shown_columns(source); };
   const std::string of_lot = " x WHERE x.plant = l.plant AND x.lot_id = l.lot_id";
   const std::string in_force = "released_at IS NULL AND cleared_at IS NULL AND status <> 'future'";
+  const auto no_marks = std::string(" WHERE plant NOT LIKE '") + mark_prefix + "%'";
   return {
-      {"orders", select(t.orders) + from(t.orders)},
+      {"orders", select(t.orders) + from(t.orders) + no_marks},
       {"lots", select(t.lots) + ", (SELECT COALESCE(SUM(x.quantity), 0)" + from(t.stock) + of_lot +
                    ") AS on_hand, EXISTS (SELECT 1" + from(t.lot_holds) + of_lot + " AND " +
-                   in_force + ") AS held" + from(t.lots) + " l"},
-      {"stock", "SELECT plant, lot_id, location, type, quantity" + from(t.stock)},
-      {"holds", select(t.holds) + from(t.holds)},
-      {"lot_holds", select(t.lot_holds) + ", (" + in_force + ") AS in_force" + from(t.lot_holds)},
+                   in_force + ") AS held" + from(t.lots) + " l" + no_marks},
+      {"stock", "SELECT plant, lot_id, location, type, quantity" + from(t.stock) + no_marks},
+      {"holds", select(t.holds) + from(t.holds) + no_marks},
+      {"lot_holds",
+       select(t.lot_holds) + ", (" + in_force + ") AS in_force" + from(t.lot_holds) + no_marks},
       {"genealogy",
        "SELECT plant, lot_id, COALESCE(input_plant, plant) AS input_plant, input_lot_id, "
        "input_material, quantity, unit, order_id, operation, report, basis, linked_at" +
-           from(t.links) + " WHERE removed_at IS NULL"},
-      {"unreadable", select(t.unreadable) + from(t.unreadable)},
+           from(t.links) + no_marks + " AND removed_at IS NULL"},
+      {"unreadable", select(t.unreadable) + from(t.unreadable) + no_marks},
       {"status",
        "SELECT plant, endpoint, last_position, written_at, (with_views = 1 AND copy_after IS NULL "
        "AND NOT EXISTS (SELECT 1" +

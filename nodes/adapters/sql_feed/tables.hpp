@@ -10,6 +10,9 @@ enum class dialect : std::uint8_t { postgres, mariadb };
 /// `name` is short enough for an index.
 enum class column_type : std::uint8_t { name, text, integer, quantity, time, flag, json };
 
+/// Before the plant's name in a row of table_checks.hpp. No plant's name has it.
+inline constexpr char mark_prefix = '#';
+
 struct column {
   std::string name;
   column_type type;

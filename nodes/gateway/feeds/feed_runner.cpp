@@ -167,7 +167,8 @@ result<void> feed_runner::rewind_to(const std::string& stored) {
   const auto has = parse_position(stored);
   if (!has) return has.error();
   if (!cursor_.written || *has >= *cursor_.written) return {};
-  const auto is_usable = stored.empty() ? false : reader_.is_in_history(*has);
+  const auto is_usable =
+      stored.empty() || *has < cursor_.origin ? false : reader_.is_in_history(*has);
   if (!is_usable) return is_usable.error();
   cursor_.at = *is_usable ? *has : cursor_.origin;
   cursor_.written.reset();

@@ -58,8 +58,7 @@ void add_gap(const feed_definition& feed, const feed_cursor& cursor, bool is_ove
       json_value::make_object({{"after", is_recorded ? cursor.gap->after : cursor.at.text()}});
   const auto lost = "its feed has a gap: retention removed events after " + gap.text("after");
   if (is_overtaken) {
-    problems.push(lost + " before they were sent, and removes more until the feed works. Run " +
-                  "`millrace endpoint test " + which + '`');
+    problems.push(lost + " before they were sent, and removes more until the feed works");
   } else {
     gap.set("resumed", cursor.gap->resumed).set("found_at", cursor.gap->found_at.to_string());
     problems.push(lost + " before they were sent, and the feed resumed at " + cursor.gap->resumed +
@@ -102,8 +101,8 @@ result<json_value> feed_status(endpoints::blocking_engine& engine, const std::st
   if (!ledger->failure.empty()) out.set("failing_since", ledger->failing_since.to_string());
   if (!ledger->failure.empty() || !waiting) {
     out.set("error", ledger->failure.empty() ? waiting.error().detail : ledger->failure);
-    problems.push("its feed fails (" + out.text("error") + "). Run `millrace endpoint test " +
-                  which + '`');
+    // A test writes nothing, so it can pass although the feed fails.
+    problems.push("its feed fails (" + out.text("error") + "). It resumes once that is corrected");
   } else if (lag_ms > feed.settings.integer("lag_warning_s") * 1000) {
     problems.push("its feed lags by " + std::to_string(lag_ms / 1000) +
                   " s. If that does not fall, check the receiver's load");
