@@ -129,13 +129,6 @@ made explain(step& s, const sr::ExplainT& c) {
   return s.done();
 }
 
-void fail_source(step& s, System system, std::string reason) {
-  sr::SourceFailedT event;
-  event.system = system;
-  event.reason = std::move(reason);
-  s.emit(std::move(event));
-}
-
 made adjusted(step& s, std::uint32_t number, const answer& a) {
   const auto row = s.ctx.row<sr::DifferenceRowT>("differences", difference_key(number));
   // A run has seen the corrected stock before this answer came: it has ended the difference.

@@ -3,6 +3,7 @@
 #include "actors/inventory/stock_reconciliation_parts.hpp"
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <sstream>
 
@@ -54,10 +55,52 @@ void start_flight_search(step& s, std::uint32_t part) {
   for (const auto* backlog : {"open", "refused"}) search_flights(s, backlog, part, {});
 }
 
+/// Quantity in the lot's unit; nothing if the material has no such conversion.
+std::optional<decimal> in_unit_of(step& s, const lot::StateT& state, decimal quantity,
+                                  const std::string& unit) {
+  if (unit.empty() || state.unit.empty() || unit == state.unit || quantity.is_zero())
+    return quantity;
+  const auto* known = s.ctx.look_up<material>(state.material);
+  return known ? convert(*known, quantity, unit, state.unit) : std::nullopt;
+}
+
+/// If a unit cannot be converted, the sum keeps that line, which is a difference in any case.
+void add_line(step& s, sr::LineT& sum, const sr::LineT& line) {
+  if (sum.unit == line.unit) {
+    sum.quantity += line.quantity;
+    return;
+  }
+  const auto* state = s.ctx.look_up<lot_reference>(line.batch);
+  if (state == nullptr) return;
+  const auto before = in_unit_of(s, *state, sum.quantity, sum.unit);
+  const auto added = in_unit_of(s, *state, line.quantity, line.unit);
+  if (!added) sum = line;
+  if (!before || !added) return;
+  sum.quantity = *before + *added;
+  sum.unit = state->unit;
+}
+
+/// The lines of the run's material, with one for each lot, place and type. A system may report
+/// several, such as one for each pallet.
+std::vector<sr::LineT> summed(step& s, const std::vector<sr::LineT>& reported) {
+  std::vector<sr::LineT> out;
+  std::map<std::string, std::size_t> positions;
+  for (const auto& line : reported) {
+    if (!s.next.material.empty() && !line.material.empty() && line.material != s.next.material)
+      continue;
+    const auto [at, is_new] = positions.try_emplace(
+        line_key(System::none, line.batch, line.location, line.type), out.size());
+    if (is_new)
+      out.push_back(line);
+    else
+      add_line(s, out[at->second], line);
+  }
+  return out;
+}
+
 std::vector<sr::LineT> lines_of_part(step& s, std::uint32_t part) {
-  return s.ctx.row<sr::PartRowT>("parts", part_key(System::erp, part))
-      .value_or(sr::PartRowT())
-      .lines;
+  const auto row = s.ctx.row<sr::PartRowT>("parts", part_key(System::erp, part));
+  return row ? summed(s, row->lines) : std::vector<sr::LineT>();
 }
 
 /// `after`: with part 0, where the search for lots continues; empty if it has ended.
@@ -101,15 +144,6 @@ const sr::WaitingT* find_waiting(const sr::StateT& state, System system, std::ui
   for (const auto& one : state.waiting)
     if (one.system == system && one.part == part) return &one;
   return nullptr;
-}
-
-/// Quantity in the lot's unit; nothing if the material has no such conversion.
-std::optional<decimal> in_unit_of(step& s, const lot::StateT& state, decimal quantity,
-                                  const std::string& unit) {
-  if (unit.empty() || state.unit.empty() || unit == state.unit || quantity.is_zero())
-    return quantity;
-  const auto* known = s.ctx.look_up<material>(state.material);
-  return known ? convert(*known, quantity, unit, state.unit) : std::nullopt;
 }
 
 /// Gives the line its number in the ledger: the open difference of the same line, or a new one.
@@ -187,6 +221,12 @@ sr::ComparedT compared(step& s, System system, const sr::LineT& reported,
   return out;
 }
 
+bool is_reported(step& s, System system, std::string_view batch, std::string_view location,
+                 lot::StockType type) {
+  const auto row = s.ctx.row<sr::LineRowT>("lines", line_key(system, batch, location, type));
+  return row && row->run == s.next.run;
+}
+
 void compare_part(step& s, System system, std::uint32_t part,
                   const std::vector<sr::LineT>& reported,
                   const std::vector<open_posting>& postings = {}) {
@@ -195,13 +235,21 @@ void compare_part(step& s, System system, std::uint32_t part,
   event.system = system;
   event.part = part;
   auto next = s.next.differences;
+  std::string repeated;
   for (const auto& line : reported) {
-    if (!s.next.material.empty() && !line.material.empty() && line.material != s.next.material)
+    if (is_reported(s, system, line.batch, line.location, line.type)) {
+      repeated = line.batch;
       continue;
+    }
     event.lines.push_back(compared(s, system, line, flights, postings));
     number_line(s, system, event.lines.back(), next);
   }
   s.emit(std::move(event));
+  if (repeated.empty()) return;
+  fail_source(s, system,
+              "part " + std::to_string(part) + " repeats a line of lot " + repeated +
+                  "; send the lines of one lot, location and stock type in one part");
+  complete_when_done(s);
 }
 
 /// The report is complete and compared: what the system did not name is looked for.
@@ -213,29 +261,41 @@ void look_for_the_rest(step& s, System system) {
   search_lots(s, system, {});
 }
 
-/// Reported in this run, at a place or over all of them.
-bool reported(step& s, System system, std::string_view batch, const lot::StateT& state,
-              lot::StockType type) {
-  const auto at = [&](std::string_view location) {
-    const auto row = s.ctx.row<sr::LineRowT>("lines", line_key(system, batch, location, type));
-    return row && row->run == s.next.run;
+/// Adds the lot's places with stock of that type which the system did not name, as lines with
+/// nothing.
+void add_unnamed_places(step& s, System system, std::string_view batch, const lot::StateT& state,
+                        lot::StockType type, std::vector<sr::LineT>& out) {
+  const auto add = [&](const std::string& location, decimal quantity) {
+    auto& line = out.emplace_back();
+    line.batch = batch;
+    line.type = type;
+    line.location = location;
+    line.quantity = quantity;
   };
-  return at({}) ||
-         std::ranges::any_of(state.stock, [&](const auto& line) { return at(line.location); });
+  std::set<std::string> places;
+  for (const auto& line : state.stock)
+    if (!line.location.empty()) places.insert(line.location);
+  const auto is_named = [&](const auto& at) { return is_reported(s, system, batch, at, type); };
+  if (std::ranges::none_of(places, is_named)) return add({}, {});
+  decimal located;
+  for (const auto& place : places) {
+    const auto there = stock_as_seen(state, system, type, place);
+    located += there;
+    if (!there.is_zero() && !is_named(place)) add(place, {});
+  }
+  // No line can name only the stock without a location, so this one is for all places.
+  if (located != stock_as_seen(state, system, type, {})) add({}, located);
 }
 
-/// The lot's stock types that the system did not name, as lines with nothing.
+/// The lot's stock that the system did not name.
 std::vector<sr::LineT> unnamed_lines(step& s, System system, std::string_view batch) {
   std::vector<sr::LineT> out;
   const auto* state = s.ctx.look_up<lot_reference>(batch);
   if (state == nullptr) return out;
-  for (const auto type : lot::EnumValuesStockType()) {
-    if (stock_as_seen(*state, system, type, {}).is_zero() ||
-        reported(s, system, batch, *state, type))
-      continue;
-    out.emplace_back().batch = batch;
-    out.back().type = type;
-  }
+  for (const auto type : lot::EnumValuesStockType())
+    if (!stock_as_seen(*state, system, type, {}).is_zero() &&
+        !is_reported(s, system, batch, {}, type))
+      add_unnamed_places(s, system, batch, *state, type, out);
   return out;
 }
 
@@ -320,7 +380,7 @@ made report_stock(step& s, const sr::ReportStockT& c) {
     if (!pages(s) || s.next.waiting.size() == 1) start_flight_search(s, c.part);
     return s.done();
   }
-  compare_part(s, c.system, c.part, c.lines);  // the row is there when this has been decided
+  compare_part(s, c.system, c.part, summed(s, c.lines));  // its row is not written yet
   look_for_the_rest(s, c.system);
   return s.done();
 }
@@ -413,6 +473,13 @@ made lots_found(step& s, System system, const answer& a) {
   event.unnamed = std::move(lots);
   s.emit(std::move(event));
   return s.done();
+}
+
+void fail_source(step& s, System system, std::string reason) {
+  sr::SourceFailedT event;
+  event.system = system;
+  event.reason = std::move(reason);
+  s.emit(std::move(event));
 }
 
 void complete_when_done(step& s) {

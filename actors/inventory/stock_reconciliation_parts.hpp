@@ -46,6 +46,7 @@ void add_flights(std::vector<sr::FlightT>& sums, const std::vector<sr::FlightT>&
 [[nodiscard]] made lots_found(step& s, System system, const answer& a);
 /// The open postings of the lots of a part; with part 0, of lots that the ERP did not name.
 [[nodiscard]] made postings_found(step& s, std::uint32_t part, const answer& a);
+void fail_source(step& s, System system, std::string reason);
 /// Ends the run when every system has reported or failed.
 void complete_when_done(step& s);
 
