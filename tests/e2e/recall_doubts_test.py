@@ -105,7 +105,7 @@ class BackflushedLots(Recalls):
 
 
 class Spellings(Recalls):
-    OTHER = "lot @{} was received as supplier lot {}, which differs only in letter case"
+    OTHER = "lot @{} was received as supplier lot {}, which differs only in letter case or leading zeros"
 
     def test_another_letter_case_is_a_gap_until_it_is_added_or_explained(self):
         self.gaps(self.OTHER.format("L", "X"), query="supplier_lot=x")
@@ -122,6 +122,16 @@ class Spellings(Recalls):
         self.gaps(self.OTHER.format("OIL", "öl-1"), query="supplier_lot=%C3%96L-1")
         self.gaps(self.OTHER.format("OIL", "öl-1 of Acme"), query="supplier_lot=%C3%B6l-1&supplier=ACME")
         self.gaps(query="supplier_lot=%C3%96L-1&supplier=OTHER")
+
+    def test_mixed_case_and_leading_zeros_count_too(self):
+        self.shop.receive("MIXED", 5, supplier_lot="Ab-7x")
+        self.gaps(self.OTHER.format("MIXED", "Ab-7x"), query="supplier_lot=AB-7X")
+        self.shop.receive("SHORT", 5, supplier="100023", supplier_lot="555")
+        self.gaps(self.OTHER.format("SHORT", "555"), query="supplier_lot=000555")
+        self.gaps(self.OTHER.format("SHORT", "555 of 100023"), query="supplier_lot=555&supplier=0000100023")
+        self.shop.receive("PADDED", 5, supplier_lot="0000000556")
+        self.gaps(self.OTHER.format("PADDED", "0000000556"), query="supplier_lot=556")
+        self.gaps(query="supplier_lot=5560")
 
 
 class LateUses(Recalls):

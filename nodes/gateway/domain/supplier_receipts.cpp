@@ -2,11 +2,8 @@
 // posted below feature level 3, rows of the supplier.
 #include "nodes/gateway/domain/supplier_receipts.hpp"
 
-#include <utf8proc.h>
-
-#include <array>
-
 #include "actors/masterdata/supplier_parts.hpp"
+#include "nodes/gateway/domain/spellings.hpp"
 #include "schemas/inventory/batch_generated.h"
 #include "schemas/masterdata/supplier_generated.h"
 #include "schemas/platform/plant_generated.h"
@@ -17,22 +14,6 @@ namespace {
 
 /// Reading this many receipts takes less time than looking up every padded spelling.
 constexpr std::uint32_t scanned_receipts_max = 500;
-
-/// `convert` is utf8proc_toupper or utf8proc_tolower. Text that is not UTF-8 stays as it is.
-std::string in_letter_case(const std::string& text, utf8proc_int32_t (*convert)(utf8proc_int32_t)) {
-  std::string out;
-  const auto* data = reinterpret_cast<const utf8proc_uint8_t*>(text.data());
-  for (utf8proc_ssize_t at = 0; at < std::ssize(text);) {
-    utf8proc_int32_t letter = 0;
-    const auto length = utf8proc_iterate(data + at, std::ssize(text) - at, &letter);
-    if (length <= 0) return text;
-    std::array<utf8proc_uint8_t, 4> encoded{};
-    const auto size = utf8proc_encode_char(convert(letter), encoded.data());
-    out.append(encoded.begin(), encoded.begin() + size);
-    at += length;
-  }
-  return out;
-}
 
 void read_receipt_chain(read_group& reads, const address& where, std::uint32_t number,
                         const receipt_visitor& visit) {
@@ -106,18 +87,18 @@ void find_recalled_receipts(read_group& reads, const receipt_query& wanted,
                             const receipt_visitor& visit,
                             std::map<std::string, std::string>& doubts) {
   const std::string number(trim_blanks(wanted.supplier_lot));
-  for (const auto& spelling : std::set{number, in_letter_case(number, utf8proc_toupper),
-                                       in_letter_case(number, utf8proc_tolower)}) {
+  for (const auto& spelling : spellings_of(number)) {
     const auto take = [&reads, &doubts, visit, wanted, spelling, number](const std::string& id,
                                                                          const std::string& from) {
       const bool other_supplier = !wanted.supplier.empty() && from != wanted.supplier;
       if (!other_supplier && spelling == number) return visit(id, from);
-      if (other_supplier && person_key(from) != person_key(wanted.supplier)) return;
-      const auto reason = "lot " + wanted.plant + '/' + id + " was received as supplier lot " +
-                          spelling + (other_supplier ? " of " + from : "") +
-                          ", which differs only in letter case; send add-supplier-lot with " +
-                          number + (other_supplier ? " and supplier " + wanted.supplier : "") +
-                          " to that lot, or sign explain-difference with its material there";
+      if (other_supplier && spelling_key(from) != spelling_key(wanted.supplier)) return;
+      const auto reason =
+          "lot " + wanted.plant + '/' + id + " was received as supplier lot " + spelling +
+          (other_supplier ? " of " + from : "") +
+          ", which differs only in letter case or leading zeros; send add-supplier-lot with " +
+          number + (other_supplier ? " and supplier " + wanted.supplier : "") +
+          " to that lot, or sign explain-difference with its material there";
       if (!doubts.try_emplace(id, reason).second) return;
       reads.rows({wanted.plant, "batch", id}, "explanations", {}, [&doubts, id](const row_view& r) {
         if (!unpack_table<batch::ExplanationRowT>(r.row).material.empty()) doubts.erase(id);
