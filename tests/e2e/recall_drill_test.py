@@ -16,7 +16,7 @@ def each(quantity):
 class RecallDrill(unittest.TestCase):
     def setUp(self):
         self.stock = {("hamburg", "erp"): {"A": 70, "UNRELATED": 1}, ("lyon", "erp"): {"B": 40}}
-        self.holds_sent, self.unit = [], "EA"
+        self.holds_sent, self.unit, self.reports = [], "EA", {}
         self.systems = self.enterContext(Stub(self.answer))
         self.cluster = self.enterContext(Cluster())
         self.folder = self.cluster.directory
@@ -47,7 +47,11 @@ class RecallDrill(unittest.TestCase):
             lines = [{"batch": lot, **each(quantity), "unit": self.unit} for lot, quantity in self.stock[plant, system].items()]
             report = {"run": query["run"], "system": system, "part": 1, "last": True, "lines": lines}
             path = f"stock-reconciliations/{query['reconciliation']}/report-stock"
-            threading.Thread(target=self.cluster.command, args=(system, plant, path, report)).start()
+
+            def send():
+                for changes in self.reports.get(plant, [{}]):
+                    self.cluster.command(system, plant, path, report | changes)
+            threading.Thread(target=send).start()
         return 200, {"document": "D"}
 
     def store_key(self, value):
@@ -131,6 +135,41 @@ class RecallDrill(unittest.TestCase):
             report = self.recall(f"{subject} --drill --wait 45 --report elsewhere-{number}", 1)
             self.assertEqual(report["findings"], ["The ERP of hamburg has 5 EA of lot B as unrestricted stock, and Millrace has 0."])
             self.assertEqual([self.results(report)[plant, "erp"] for plant in ("hamburg", "lyon")], ["differs", "agrees"])
+
+    def findings_for(self, *parts):
+        """The ERP of lyon sends these parts."""
+        self.reports["lyon"] = parts
+        (self.folder / "report").unlink(missing_ok=True)
+        return self.recall("--lot lyon/B --drill --wait 45 --report report", 1)["findings"]
+
+    def test_several_lines_of_a_lot_are_added_up(self):
+        def pallets(*quantities):
+            return {"lines": [{"batch": "B", **each(one)} for one in quantities]}
+        self.assertEqual(self.findings_for(pallets(25, 15)), [])
+        self.assertEqual(self.findings_for(pallets(40, 40)), ["The ERP of lyon has 80 EA of lot B as unrestricted stock, and Millrace has 40."])
+        [finding] = self.findings_for(pallets(40) | {"last": False}, pallets(40) | {"part": 2})
+        self.assertIn("part 2 repeats a line of lot B", finding)
+        self.assertEqual(self.cluster.state("lyon", "stock-reconciliations/drill-M")["status"], "incomplete")
+
+    def test_a_place_that_the_system_omits_differs(self):
+        def at(**places):
+            return {"lines": [{"batch": "B", "location": place, **each(quantity)} for place, quantity in places.items()]}
+        self.cluster.must("erp", "lyon", "batches/B/transfer-stock", {"to_location": "X", **each(30)})
+        self.assertEqual(self.findings_for(at(X=30)), ["The ERP of lyon has 30 EA of lot B as unrestricted stock, and Millrace has 40."])
+        self.cluster.must("erp", "lyon", "batches/B/transfer-stock", {"to_location": "Y", **each(10)})
+        self.assertEqual(self.findings_for(at(X=30)), ["The ERP of lyon has 0 EA of lot B as unrestricted stock, and Millrace has 10."])
+        self.assertEqual(self.findings_for(at(X=30, Y=10)), [])
+
+    def test_an_old_snapshot_is_no_answer(self):
+        [finding] = self.findings_for({"as_of": "2020-01-01T00:00:00Z"})
+        self.assertIn("did not report its stock of M: its report has the stock as of 2020-01-01", finding)
+
+    def test_stock_under_another_number_of_the_lot_differs(self):
+        self.cluster.must("erp", "lyon", "batches/B/set-reference", {"erp_id": "0000004712"})
+        for number in "0000004712", "4712", "b", "L-17":
+            self.stock["lyon", "erp"] = {"B": 40, number: 5}
+            self.assertEqual(self.findings_for({}), [f"The ERP of lyon has 5 EA of lot {number} as unrestricted stock, and Millrace has 0. "
+                                                     "That number may mean lot B."])
 
     def test_another_unit_needs_a_conversion(self):
         self.unit = "BX"

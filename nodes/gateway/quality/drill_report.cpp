@@ -6,12 +6,26 @@
 #include <map>
 #include <set>
 
+#include "nodes/gateway/domain/spellings.hpp"
+
 namespace millrace::gateway {
 namespace {
 
+/// Allows for a clock that differs, but not for last night's snapshot.
+constexpr std::int64_t report_age_ms_max = 15LL * 60 * 1000;
+
+/// Empty if the system has reported all of its current stock.
+std::string why_unanswered(const millrace::stock_reconciliation::SourceT& source) {
+  if (source.status != millrace::stock_reconciliation::SourceStatus::reported || source.truncated)
+    return source.reason.empty() ? "no complete report in time" : source.reason;
+  if (source.as_of.given() && source.as_of.plus_ms(report_age_ms_max) < source.asked_at)
+    return "its report has the stock as of " + source.as_of.to_string();
+  return {};
+}
+
 class drill_verdict {
  public:
-  explicit drill_verdict(const json_value& report) {
+  drill_verdict(const json_value& report, const lot_numbers& numbers) : numbers_(numbers) {
     for (const auto& gap : report.find("incomplete")->items())
       findings_.emplace_back("The trace is incomplete: " + gap.text());
     for (const auto& id : report.find("parked")->items())
@@ -70,9 +84,7 @@ class drill_verdict {
   void add_answer(json_value& row, const stock_comparison& c,
                   const millrace::stock_reconciliation::SourceT& source) {
     row.set("reconciliation", c.reconciliation).set("run", c.run);
-    if (source.status != millrace::stock_reconciliation::SourceStatus::reported ||
-        source.truncated) {
-      const auto why = source.reason.empty() ? "no complete report in time" : source.reason;
+    if (const auto why = why_unanswered(source); !why.empty()) {
       row.set("result", "no_answer").set("reason", why);
       findings_.emplace_back(name_of(source.system, c) + " did not report its stock of " +
                              c.material + ": " + why);
@@ -80,14 +92,24 @@ class drill_verdict {
     }
     const auto before = differences_.size();
     for (const auto& one : c.differences)
-      if (one.system == source.system && units_.contains({c.material, one.line->batch}))
-        add_difference(c, one.system, *one.line);
+      if (const auto lot = recalled_lot(c.material, one.line->batch);
+          one.system == source.system && !lot.empty())
+        add_difference(c, one.system, *one.line, lot);
     row.set("result", differences_.size() == before ? "agrees" : "differs");
     if (source.as_of.given()) row.set("as_of", source.as_of.to_string());
   }
 
+  /// Empty if the number names no recalled lot.
+  [[nodiscard]] std::string recalled_lot(const std::string& material_id,
+                                         const std::string& number) const {
+    if (units_.contains({material_id, number})) return number;
+    const auto found = numbers_.find({material_id, spelling_key(number)});
+    return found == numbers_.end() ? std::string() : found->second;
+  }
+
   void add_difference(const stock_comparison& c, System system,
-                      const millrace::stock_reconciliation::ComparedT& line) {
+                      const millrace::stock_reconciliation::ComparedT& line,
+                      const std::string& lot) {
     differences_.push_back(json_value::make_object({{"plant", c.plant},
                                                     {"batch", line.batch},
                                                     {"system", EnumNameSystem(system)},
@@ -97,13 +119,14 @@ class drill_verdict {
                                                     {"reported", line.theirs.to_string()},
                                                     {"unit", line.unit},
                                                     {"cause", EnumNameCause(line.cause)}}));
-    const auto& unit = units_.at({c.material, line.batch});
+    const auto& unit = units_.at({c.material, lot});
     const auto ours = line.unit.empty() || unit.empty() || line.unit == unit
                           ? "Millrace has " + line.ours.to_string()
                           : "Millrace cannot convert that to " + unit;
     findings_.emplace_back(name_of(system, c) + " has " + line.theirs.to_string() + ' ' +
                            line.unit + " of lot " + line.batch + " as " +
-                           EnumNameStockType(line.type) + " stock, and " + ours + '.');
+                           EnumNameStockType(line.type) + " stock, and " + ours + '.' +
+                           (lot == line.batch ? "" : " That number may mean lot " + lot + '.'));
   }
 
   static std::string name_of(System system, const stock_comparison& c) {
@@ -111,6 +134,7 @@ class drill_verdict {
     return std::string("The ") + name + " of " + c.plant;
   }
 
+  const lot_numbers& numbers_;
   std::map<std::pair<std::string, std::string>, std::string>
       units_;                                             // by recalled material and lot
   std::set<std::pair<std::string, std::string>> traced_;  // plant and material
@@ -120,8 +144,8 @@ class drill_verdict {
 }  // namespace
 
 void judge_drill(json_value& report, const std::vector<stock_comparison>& comparisons,
-                 const json_value::array& asked) {
-  drill_verdict verdict(report);
+                 const json_value::array& asked, const lot_numbers& numbers) {
+  drill_verdict verdict(report, numbers);
   for (const auto& one : comparisons) verdict.add(one, asked);
   verdict.write(report);
 }

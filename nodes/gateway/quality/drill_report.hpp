@@ -2,13 +2,19 @@
 // A drill passes only if nothing is missing, unexplained, different or unanswered.
 #pragma once
 
+#include <map>
+
 #include "nodes/gateway/quality/stock_comparison.hpp"
 
 namespace millrace::gateway {
 
+/// The recalled lots' ids, by material and by the `spelling_key` of each number that a system may
+/// know the lot by.
+using lot_numbers = std::map<std::pair<std::string, std::string>, std::string>;
+
 /// Adds `systems`, `differences`, `findings` and `passed` to a report that has the recall's
 /// `batches` and `incomplete`. `asked` lists the systems that the drill was limited to.
 void judge_drill(json_value& report, const std::vector<stock_comparison>& comparisons,
-                 const json_value::array& asked);
+                 const json_value::array& asked, const lot_numbers& numbers);
 
 }  // namespace millrace::gateway

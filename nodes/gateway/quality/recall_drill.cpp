@@ -6,6 +6,8 @@
 #include "actors/policy/rules.hpp"
 #include "nodes/audit/drill_file.hpp"
 #include "nodes/common/wall_clock.hpp"
+#include "nodes/gateway/domain/read_group.hpp"
+#include "nodes/gateway/domain/spellings.hpp"
 #include "nodes/gateway/quality/drill_report.hpp"
 #include "nodes/gateway/quality/quality_routes.hpp"
 #include "nodes/gateway/upkeep/upkeep.hpp"
@@ -107,10 +109,30 @@ class recall_drill : public std::enable_shared_from_this<recall_drill> {
                                                          : drill_wait_s_default);
     const auto take_result = [self = shared_from_this(), all = stocks.size()](stock_comparison c) {
       self->comparisons_.push_back(std::move(c));
-      if (self->comparisons_.size() == all) self->respond();
+      if (self->comparisons_.size() == all) self->read_lot_numbers();
     };
     for (const auto& [site, material_id] : stocks)
       compare_stock(g_, call_, {site, material_id}, systems(), wait, take_result);
+  }
+
+  /// A system may have reported a recalled lot under its own or the supplier's number.
+  void read_lot_numbers() {
+    std::set<std::string> differing;
+    for (const auto& one : comparisons_)
+      if (!one.differences.empty()) differing.insert(one.material);
+    const auto reads = std::make_shared<read_group>(g_, call_);
+    for (const auto& one : lots_) {
+      const auto material_id = one.text("material");
+      if (!differing.contains(material_id) || !one.has("balance")) continue;
+      reads->actor({one.text("plant"), "batch", one.text("batch")}, [this, material_id](
+                                                                        const actor_view& v) {
+        const auto state = unpack_table<batch::StateT>(v.state);
+        for (const auto& number : {v.where.id, state.erp_id, state.mes_id, state.supplier_lot})
+          if (!number.empty())
+            numbers_.try_emplace({material_id, spelling_key(number)}, v.where.id);
+      });
+    }
+    reads->run([self = shared_from_this()] { self->respond(); });
   }
 
   [[nodiscard]] std::int64_t elapsed_ms() const {
@@ -137,7 +159,7 @@ class recall_drill : public std::enable_shared_from_this<recall_drill> {
     report.set("incomplete", std::move(gaps_)).set("parked", std::move(parked_));
     std::ranges::sort(comparisons_, {},
                       [](const auto& c) { return std::tie(c.plant, c.material); });
-    judge_drill(report, comparisons_, systems());
+    judge_drill(report, comparisons_, systems(), numbers_);
     return report;
   }
 
@@ -158,6 +180,7 @@ class recall_drill : public std::enable_shared_from_this<recall_drill> {
   json_value::array lots_, shipments_, gaps_, parked_;
   std::int64_t traced_ms_ = 0;
   std::vector<stock_comparison> comparisons_;
+  lot_numbers numbers_;
 };
 
 void post_recall_drill(core& g, const call_ptr& c) {
