@@ -217,12 +217,15 @@ result<void> apply(rel::StateT& state, const rel::schema::event& event, timestam
       state.searching = event.AsGatheringBegun()->searching;
       state.recheck = false;
       state.nonconformances.clear();
+      state.further_runs.clear();
       ++state.round;
       return {};
     case Event::Found: {
       const auto& e = *event.AsFound();
       if (!e.more) std::erase(state.searching, e.what);
       if (e.what == "run") state.run = e.ids.empty() ? std::string() : e.ids.front();
+      if (e.what == further_runs)
+        state.further_runs.insert(state.further_runs.end(), e.ids.begin(), e.ids.end());
       if (e.what == lots_own || e.what == orders_own)
         for (const auto& id : e.ids)
           if (std::ranges::find(state.nonconformances, id) == state.nonconformances.end())

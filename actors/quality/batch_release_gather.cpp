@@ -56,16 +56,17 @@ batch_release_policy policy_of(rel::VerdictsT& out, context& ctx) {
   return policy;
 }
 
-void gather_run(rel::VerdictsT& out, batch_evidence& e, context& ctx) {
-  if (e.run_id.empty()) return;
-  e.run = look<batch_run>(out, ctx, e.run_id);
-  if (e.run == nullptr) return;
+void gather_run(rel::VerdictsT& out, batch_evidence& e, const std::string& id, context& ctx) {
+  auto& one = e.runs.emplace_back(run_evidence{id, look<batch_run>(out, ctx, id)});
+  if (one.run == nullptr) return;
   out.evidence.back().note =
-      "record " + std::to_string(e.run->record_version) + ' ' + e.run->record_hash;
-  e.recipe = look<recipe>(out, ctx, e.run->recipe);
-  if (e.recipe != nullptr) out.evidence.back().note = "revision " + e.run->revision;
-  for (const auto& input : e.run->inputs)
-    if (!input.batch.empty() && input.batch != e.batch_id)
+      "record " + std::to_string(one.run->record_version) + ' ' + one.run->record_hash;
+  one.recipe = look<recipe>(out, ctx, one.run->recipe);
+  if (one.recipe != nullptr) out.evidence.back().note = "revision " + one.run->revision;
+  for (const auto& input : one.run->inputs)
+    if (!input.batch.empty() && input.batch != e.batch_id &&
+        std::ranges::none_of(e.inputs,
+                             [&](const auto& known) { return known.first == input.batch; }))
       e.inputs.emplace_back(input.batch, look<batch>(out, ctx, input.batch));
 }
 
@@ -98,14 +99,33 @@ void search(step& work, std::string_view what, std::uint32_t round, std::string_
   work.d.find_page(what == "run" ? "batch_run" : "nonconformance", {filter}, tag, after, limit);
 }
 
-/// Of the order's runs on this page, the one that made this batch, or the order's only one.
-std::vector<std::string> chosen_run(const answer& a, context& ctx) {
+/// Of the order's runs on this page, those that made this batch, or the order's only one.
+std::vector<std::string> making_runs(const rel::StateT& state, const answer& a, context& ctx) {
+  std::vector<std::string> out;
   for (const auto id : a.found)
     if (const auto* run = ctx.look_up<batch_run>(id))
       if (std::ranges::any_of(run->outputs, [&](const auto& l) { return l.batch == ctx.id(); }))
-        return {std::string(id)};
-  if (a.found.size() != 1 || a.tag.ends_with(later_page)) return {};
-  return {std::string(a.found.front())};
+        out.emplace_back(id);
+  if (out.empty() && !state.run_named && a.found.size() == 1 && !a.tag.ends_with(later_page))
+    out.emplace_back(a.found.front());
+  return out;
+}
+
+/// Returns the batch's first run, if any, and records the others.
+std::vector<std::string> sort_runs(step& work, const answer& a) {
+  auto runs = making_runs(work.next, a, work.ctx);
+  const bool has_first =
+      work.next.run_named || (a.tag.ends_with(later_page) && !work.next.run.empty());
+  if (!has_first && runs.empty()) return {};
+  auto first = has_first ? work.next.run : runs.front();
+  std::erase(runs, first);
+  if (!runs.empty() && in_force(work.ctx, feature::stock_facts)) {
+    rel::FoundT event;
+    event.what = further_runs;
+    event.ids = std::move(runs);
+    work.emit(std::move(event));
+  }
+  return {std::move(first)};
 }
 
 /// A parked deviation or result is in no state yet, but it was reported.
@@ -160,7 +180,6 @@ rel::VerdictsT verdicts_now(const rel::StateT& state, context& ctx) {
   rel::VerdictsT out;
   batch_evidence e;
   e.batch_id = std::string(ctx.id());
-  e.run_id = state.run;
   e.own_hold = state.hold;
   for (const auto& id : state.nonconformances) {
     const auto* known = look<nonconformance>(out, ctx, id);
@@ -177,14 +196,16 @@ rel::VerdictsT verdicts_now(const rel::StateT& state, context& ctx) {
     gone.verdict = rel::Verdict::wait;
     gone.reason = "The batch is not known here.";
   } else {
-    gather_run(out, e, ctx);
+    if (!state.run.empty()) gather_run(out, e, state.run, ctx);
+    for (const auto& id : state.further_runs) gather_run(out, e, id, ctx);
     for (const auto& lot : e.batch->lots) {
       const auto* inspected = look<inspection>(out, ctx, lot.inspection);
       if (inspected != nullptr) out.evidence.back().note = note_of(*inspected);
       e.inspections.emplace_back(lot.inspection, inspected);
     }
     out.findings = judge(e, policy);
-    if (e.run != nullptr) wait_for_parked<batch_run>(out, ctx, e.run_id);
+    for (const auto& one : e.runs)
+      if (one.run != nullptr) wait_for_parked<batch_run>(out, ctx, one.id);
     for (const auto& last : last_lots(*e.batch))
       wait_for_parked<inspection>(out, ctx, last.inspection);
   }
@@ -199,7 +220,8 @@ void begin_round(step& work) {
   const auto round = work.next.round + 1;
   rel::GatheringBegunT event;
   const bool has_order = !work.next.order.empty();
-  if (has_order && !work.next.run_named) event.searching.emplace_back("run");
+  if (has_order && (!work.next.run_named || in_force(work.ctx, feature::stock_facts)))
+    event.searching.emplace_back("run");
   event.searching.emplace_back(lots_own);
   if (has_order) event.searching.emplace_back(orders_own);
   for (const auto& what : event.searching) search(work, what, round);
@@ -214,10 +236,11 @@ void on_found(step& work, std::string_view what, const answer& a) {
   rel::FoundT event;
   event.what = what;
   if (what == "run")
-    event.ids = chosen_run(a, work.ctx);
+    event.ids = sort_runs(work, a);
   else
     event.ids.assign(a.found.begin(), a.found.end());
-  event.more = a.truncated && (what != "run" || event.ids.empty());
+  event.more = a.truncated &&
+               (what != "run" || event.ids.empty() || in_force(work.ctx, feature::stock_facts));
   if (event.more) search(work, what, work.next.round, a.found.back());
   work.emit(std::move(event));
   conclude(work);

@@ -26,6 +26,7 @@ inline constexpr char later_page = '+';  // ends the tag of a search after its f
 /// What is searched beside the run: nonconformances about the lot, and about its order.
 inline constexpr const char* lots_own = "nonconformance";
 inline constexpr const char* orders_own = "order_nonconformance";
+inline constexpr const char* further_runs = "further_runs";  // found by the search "run"
 
 // batch_release_gather.cpp
 /// Looks for what it cannot name, then concludes.

@@ -14,6 +14,8 @@ using rel::Verdict;
 
 using findings = std::vector<rel::FindingT>;
 
+constexpr const char* unknown_run = "The batch run is not known here.";
+
 void add(findings& out, std::string what, std::string subject, Verdict verdict = Verdict::pass,
          std::string reason = {}) {
   auto& one = out.emplace_back();
@@ -61,7 +63,7 @@ void judge_genealogy(const batch_evidence& e, findings& out) {
   }
 }
 
-void judge_recipe(const batch_evidence& e, findings& out) {
+void judge_recipe(const run_evidence& e, findings& out) {
   const auto subject = "recipe/" + e.run->recipe;
   if (e.recipe == nullptr)
     return add(out, "recipe", subject, Verdict::wait, "The recipe is not known here.");
@@ -72,8 +74,8 @@ void judge_recipe(const batch_evidence& e, findings& out) {
       in_force ? "" : "Revision " + e.run->revision + " is obsolete by now.");
 }
 
-void judge_parameters(const batch_evidence& e, findings& out) {
-  const auto subject = "batch_run/" + e.run_id;
+void judge_parameters(const run_evidence& e, findings& out) {
+  const auto subject = "batch_run/" + e.id;
   for (const auto& one : e.run->parameters)
     if (one.history == br::History::awaited)
       add(out, "historian", subject, Verdict::wait,
@@ -86,13 +88,9 @@ void judge_parameters(const batch_evidence& e, findings& out) {
         "Historian data is missing or bad, and quality has not assessed that.");
 }
 
-void judge_run(const batch_evidence& e, const batch_release_policy& policy, findings& out) {
-  if (e.run == nullptr) {
-    const auto verdict = policy.run_required || !e.run_id.empty() ? Verdict::wait : Verdict::pass;
-    return add(out, "run", e.run_id.empty() ? "" : "batch_run/" + e.run_id, verdict,
-               verdict == Verdict::pass ? "" : "The batch run is not known here.");
-  }
-  const auto subject = "batch_run/" + e.run_id;
+void judge_run(const run_evidence& e, const batch_release_policy& policy, findings& out) {
+  const auto subject = "batch_run/" + e.id;
+  if (e.run == nullptr) return add(out, "run", subject, Verdict::wait, unknown_run);
   if (e.run->status != br::Status::complete)
     add(out, "run", subject, Verdict::wait,
         std::string("The run is ") + br::EnumNameStatus(e.run->status) + '.');
@@ -189,7 +187,10 @@ findings judge(const batch_evidence& evidence, const batch_release_policy& polic
   findings out;
   judge_batch(evidence, out);
   judge_genealogy(evidence, out);
-  judge_run(evidence, policy, out);
+  if (evidence.runs.empty())
+    add(out, "run", "", policy.run_required ? Verdict::wait : Verdict::pass,
+        policy.run_required ? unknown_run : "");
+  for (const auto& one : evidence.runs) judge_run(one, policy, out);
   judge_inspections(evidence, policy, out);
   for (const auto& id : evidence.open_nonconformances)
     add(out, "nonconformance", "nonconformance/" + id, Verdict::wait,

@@ -23,13 +23,17 @@ struct batch_release_policy {
   std::uint32_t retests_max = 1;
 };
 
+struct run_evidence {
+  std::string id;
+  const millrace::batch_run::StateT* run = nullptr;
+  const millrace::recipe::StateT* recipe = nullptr;
+};
+
 /// What was gathered; null = not known here.
 struct batch_evidence {
   std::string batch_id;
   const millrace::batch::StateT* batch = nullptr;
-  std::string run_id;  // empty = there is none
-  const millrace::batch_run::StateT* run = nullptr;
-  const millrace::recipe::StateT* recipe = nullptr;
+  std::vector<run_evidence> runs;  // all that have made the batch
   std::vector<std::pair<std::string, const millrace::inspection::StateT*>> inspections;
   std::vector<std::pair<std::string, const millrace::batch::StateT*>> inputs;
   std::vector<std::string> open_nonconformances;

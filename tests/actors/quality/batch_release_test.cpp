@@ -220,6 +220,41 @@ BOOST_AUTO_TEST_CASE(a_gap_of_the_historian_counts_even_if_open_deviations_are_i
   BOOST_CHECK(g.state().status == Status::gathering);
 }
 
+BOOST_AUTO_TEST_CASE(every_run_that_made_the_batch_counts) {
+  auto excursion = finished(), other_lot = finished();
+  excursion.deviations_open = 1;
+  other_lot.outputs[0].batch = "SYR-2";
+  other_lot.deviations_rejected = 1;
+  for (const std::string named : {"", "BR-1"})
+    for (const bool is_paged : {false, true}) {
+      auto g = ready();
+      g.reference<actors::batch_run>("BR-2", other_lot)
+          .reference<actors::batch_run>("BR-3", excursion);
+      StartT start;
+      start.run = named;
+      g.when(start, System::qms);
+      if (is_paged) {
+        g.when_found("nonconformance/1", {}).when_found("order_nonconformance/1", {});
+        g.when_found("run/1", {"BR-1", "BR-2"}, true).when_found("run/1+", {"BR-3"});
+      } else {
+        found(g, {"BR-1", "BR-2", "BR-3"});
+      }
+      BOOST_CHECK_EQUAL(g.state().run, "BR-1");
+      BOOST_CHECK(g.state().further_runs == std::vector<std::string>{"BR-3"});
+      BOOST_CHECK_EQUAL(reasons(g.state()), "1 deviations are not assessed.");
+      g.reference<actors::batch_run>("BR-3", finished());
+      found(g.when(RecheckT(), System::qms), {"BR-1", "BR-2", "BR-3"});
+      BOOST_CHECK_EQUAL(g.state().further_runs.size(), 1u);
+      BOOST_CHECK(g.state().status == Status::awaiting_signature);
+    }
+}
+
+BOOST_AUTO_TEST_CASE(below_level_4_no_further_run_is_recorded) {
+  auto g = ready();
+  g.rule("feature_level", "3").reference<actors::batch_run>("BR-2", finished());
+  found(g.when(StartT(), System::qms), {"BR-1", "BR-2"}).then_event_names({"Found", "Decided"});
+}
+
 BOOST_AUTO_TEST_CASE(a_batch_that_is_free_is_held_in_quarantine_and_let_go) {
   auto g = ready();
   g.rule("batch_release.signature", "no");
