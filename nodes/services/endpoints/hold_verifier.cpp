@@ -17,6 +17,7 @@ namespace {
 
 constexpr std::size_t lots_per_reading_max = 100;
 constexpr std::chrono::milliseconds pause_between_readings{200};
+constexpr std::chrono::seconds failure_tolerance{10}, pause_after_failure{15};
 constexpr std::uint32_t hold_rows_per_page = 500;
 constexpr std::uint32_t deliveries_per_lot_max = 100;
 constexpr std::size_t lapse_reason_bytes_max = 900;
@@ -78,6 +79,7 @@ result<void> hold_verifier::load_open_holds() {
   // The holds of one lot stay together, because the first repair would hide the lapse from the
   // rest.
   std::ranges::stable_sort(found, {}, &lot_claim::lot);
+  if (found.empty()) note_failure({});
   scheduled_ = std::move(found);
   const auto expired = started - std::chrono::minutes(1);  // no caller waits that long
   const std::lock_guard lock(mutex_);
@@ -196,8 +198,9 @@ void hold_verifier::read_batch(claims& from, bool again, connectors::input& sour
                  why);
     for (const auto& entry : by_lot)
       for (const auto& claim : entry.second) finish(claim, why);
-    return;
+    return note_failure("open holds cannot be read back: " + why);
   }
+  note_failure({});
   for (std::size_t i = 0; i < lots.size(); ++i) {
     const auto& reading = readings->at(i);
     const auto& all = by_lot[lots[i]];
@@ -249,6 +252,18 @@ void hold_verifier::report_lapse(const lot_claim& claim, const std::string& reas
   on_lapse_();
   spdlog::warn("plant={} hold={} has lapsed: {} {}", plant_, id, reason,
                sent ? "It is sent again." : "It cannot be sent again: " + sent.error().detail);
+}
+
+/// The first reason stays, because each change of it is a journal entry.
+void hold_verifier::note_failure(const std::string& why) {
+  if (why.empty()) {
+    failing_since_.reset();
+    return failure_.clear();
+  }
+  const auto now = steady::now();
+  const auto since = failing_since_.emplace(failing_since_.value_or(now));
+  if (failure_.empty() && now - since >= failure_tolerance) failure_ = why;
+  next_pass_ = std::min(next_pass_, now + pause_after_failure);
 }
 
 void hold_verifier::finish(const lot_claim& claim, const std::string& problem) {

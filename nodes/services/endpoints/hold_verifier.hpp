@@ -52,6 +52,8 @@ class hold_verifier {
   [[nodiscard]] steady::time_point awaited_progress() const {
     return suspects_.empty() ? steady::time_point() : suspected_at_;
   }
+  /// Why open holds have repeatedly not been read back; else empty. For the input's thread.
+  [[nodiscard]] const std::string& failure() const { return failure_; }
 
  private:
   struct hold_run {
@@ -84,6 +86,7 @@ class hold_verifier {
              const std::optional<lot_activity>& before, const resolved_endpoint& endpoint);
   void report_lapse(const lot_claim& claim, const std::string& reason,
                     const resolved_endpoint& endpoint);
+  void note_failure(const std::string& why);
   void finish(const lot_claim& claim, const std::string& problem);
   void publish(const hold_run& run);
 
@@ -93,6 +96,8 @@ class hold_verifier {
   std::function<void()> on_lapse_;
   claims scheduled_, requested_, suspects_;
   steady::time_point next_pass_, next_batch_, suspected_at_;
+  std::optional<steady::time_point> failing_since_;
+  std::string failure_;
   mutable std::mutex mutex_;  // guards the members below
   std::map<std::string, proof> proofs_;
   std::map<std::string, steady::time_point> asked_;

@@ -166,7 +166,8 @@ void input_poller::after_poll(const result<bool>& polled, const std::string& rep
     const milliseconds set(processor_->resolved().context.settings.integer("poll_interval_ms"));
     next_poll_ = *polled ? now : now + (set.count() > 0 ? set : poll_interval_default);
     failures_ = 0;
-    if (!reported_failure.empty() && ledger_.report_failure({}))
+    const auto unverified = verifier_ ? verifier_->failure() : std::string();
+    if (reported_failure != unverified && ledger_.report_failure(unverified) && unverified.empty())
       spdlog::info("plant={} endpoint={} input works again", plant_, name);
     return;
   }
