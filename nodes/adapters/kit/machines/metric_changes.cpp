@@ -20,11 +20,12 @@ void set_unless_empty(json_value& to, std::string_view name, const json_value& o
   if (!members.empty()) to.set(name, std::move(members));
 }
 
-json_value identified(json_value record) {
+json_value identified(json_value record, std::string_view occurrence = {}) {
   std::string identity;
   for (const auto* name : {"event", "node", "device", "metric", "at", "value", "previous"})
     identity += record.text(name) + '\n';
   identity += record.text("detail");
+  identity += occurrence;
   record.set("id", sha256_hex(identity).substr(0, 24));
   return record;
 }
@@ -73,7 +74,8 @@ class device_tracker {
         values_(member_or_null(stored, "values")),
         times_(member_or_null(stored, "times")),
         doubts_(member_or_null(stored, "doubts")),
-        breaks_(member_or_null(stored, "breaks")) {
+        breaks_(member_or_null(stored, "breaks")),
+        changes_(member_or_null(stored, "n").integer()) {
     const auto bad_states = member_or_null(stored, "bad_states");
     for (const auto& name : watched.states) {
       if (values_.has(name)) states_.set(name, *values_.find(name));
@@ -96,6 +98,7 @@ class device_tracker {
   [[nodiscard]] json_value stored() const {
     if (values_.is_null()) return {};
     auto out = json_value::make_object({{"values", values_}, {"times", times_}});
+    if (changes_ > 0) out.set("n", changes_);
     set_unless_empty(out, "doubts", doubts_);
     set_unless_empty(out, "breaks", breaks_);
     set_unless_empty(out, "bad_states", bad_states_);
@@ -132,6 +135,11 @@ class device_tracker {
       add_state(one);
   }
 
+  /// Numbered, because a machine whose clock stands still repeats a change with the same time.
+  void add_change(json_value record) {
+    out_.differences.push_back(identified(std::move(record), std::to_string(++changes_)));
+  }
+
   void add_state(const reading& one) {
     const auto previous = member_or_null(values_, one.metric);
     if (previous == one.value) return;
@@ -139,7 +147,10 @@ class device_tracker {
     record.set("previous_at", member_or_null(times_, one.metric));
     values_.set(one.metric, one.value);
     times_.set(one.metric, one.at.to_string());
-    out_.differences.push_back(identified(std::move(record)));
+    if (previous.is_null())
+      out_.differences.push_back(identified(std::move(record)));
+    else
+      add_change(std::move(record));
   }
 
   /// The next total includes all that was made while the counter could not be read, so it may span
@@ -168,7 +179,7 @@ class device_tracker {
     } else if (total && before && !add_increment(record, one, *before, *total)) {
       return;
     }
-    out_.differences.push_back(identified(std::move(record)));
+    add_change(std::move(record));
   }
 
   /// False if there is nothing to report.
@@ -196,6 +207,7 @@ class device_tracker {
   const watched_metrics& watched_;
   metric_changes& out_;
   json_value values_, times_, doubts_, breaks_, bad_states_;
+  std::int64_t changes_;
   json_value states_ = json_value::make_object(), states_before_, past_states_;
 };
 
