@@ -6,6 +6,7 @@
 
 #include "nodes/adapters/kit/machines/historian_output.hpp"
 #include "nodes/adapters/sql/database.hpp"
+#include "schemas/text.hpp"
 
 namespace millrace::connectors {
 namespace {
@@ -53,6 +54,12 @@ std::vector<setting> sql_settings() {
   return all;
 }
 
+bool limits_its_rows(const std::string& query) {
+  const auto text = fold_case(query);
+  const auto rest = text.substr(0, text.find_last_not_of(" \t\r\n0123456789") + 1);
+  return rest.ends_with(';') || rest.ends_with(" limit") || rest.ends_with("\nlimit");
+}
+
 result<std::shared_ptr<endpoint_mapping>> validate_sql(const endpoint_context& context) {
   const auto& given = context.settings;
   if (given.has("host") == given.has("odbc"))
@@ -70,6 +77,9 @@ result<std::shared_ptr<endpoint_mapping>> validate_sql(const endpoint_context& c
     return error{"config.invalid", "Use one endpoint for history_query, and another for tables."};
   if (given.has("history_query") && std::ranges::count(given.text("history_query"), '?') != 3)
     return error{"config.invalid", "history_query needs three ?: the tag, the start and the end."};
+  if (limits_its_rows(given.text("history_query")))
+    return error{"config.invalid",
+                 "history_query must not end in LIMIT or ;. Millrace reads its rows in pages."};
   auto rules = endpoint_mapping::load(
       context, *json_value::parse(
                    R"({"path":"","body":{"type":{"$from":"/type"},"payload":{"$from":""}}})"));
