@@ -20,6 +20,7 @@ from sql_plant import Postgres
 DISPATCH, PLACE, LIFT = "production.order.dispatch.v1", "quality.hold.place.v1", "quality.hold.lift.v1"
 # second, value, is good
 SERIES = [(-5, 72, True), (10, 85, True), (15, 90, True), (20, 500, False), (30, 75, True), (40, 75, True), (101, 75, True)]
+INBOUND = json.dumps({name: part for name, part in json.loads(MAPPING).items() if name != "deliveries"})
 QUERY = "SELECT at, value, quality = 192 FROM samples WHERE tag = ? AND at BETWEEN ? AND ? ORDER BY at"
 
 
@@ -69,8 +70,7 @@ class OneNode(PlantSteps):
         self.released("O2")
         self.must("erp", f"work-centers/{self.device}/define", name="Press")
         self.set(Order="O1")
-        inbound = {name: part for name, part in json.loads(MAPPING).items() if name != "deliveries"}
-        self.add(mapping=json.dumps(inbound), counters=items(self.device, "Good"), states=items(self.device, "Order", "Running", "Run"),
+        self.add(mapping=INBOUND, counters=items(self.device, "Good"), states=items(self.device, "Order", "Running", "Run"),
                  values=items(self.device, "Temperature"), poll_interval_ms=50, **settings)
         eventually("the first values are read", lambda: "server_started" in self.input().get("cursor", ""))
 
@@ -265,6 +265,32 @@ class Connector(OneNode, unittest.TestCase):
         self.count(2)
         self.expect_yield("O2", 2)
 
+    def test_a_node_that_is_created_again_is_read_again(self):
+        self.read("N", node_check_ms=100)
+        self.line.ask("create_again", f"{self.device}.Good")
+        self.count(7)
+        self.expect_yield("O1", 7)
+
+    def test_a_node_that_stays_bad_is_reported_once(self):
+        self.read("N", node_check_ms=100)
+        self.change(("Good", 100, "BadNotConnected"))
+        self.expect_rejected(f"no good values of {self.device}/Good (BadNotConnected)")
+        self.change(("Good", 104))
+        self.expect_yield("O1", 4)
+        self.assertEqual(self.rejected(), [])
+
+    def test_a_source_time_that_stands_still_loses_no_count(self):
+        self.read("N")
+        at = self.set(Good=0)
+        self.line.ask("set", [[f"{self.device}.Good", total, at] for total in (1, 2, 3, 0) * 3])
+        self.expect_yield("O1", 9, confirmations=9)
+
+    def test_an_endpoint_that_is_added_again_reports_the_time_between(self):
+        self.read("H")
+        self.cluster.request("DELETE", f"/v1/plants/{self.plant}/endpoints/{self.endpoint}", {"reason": "test"})
+        self.add(mapping=INBOUND, counters=items(self.device, "Good"))
+        self.expect_rejected("is not counted")
+
     def test_a_history_that_has_dropped_the_start_is_a_gap(self):
         self.read("H")
         self.while_disconnected(lambda: self.line.ask("set", [[f"{self.device}.Good", 101 + step] for step in range(3_001)]))
@@ -365,6 +391,19 @@ class Connector(OneNode, unittest.TestCase):
         self.assertNotIn(["Unhold", self.name], self.line.ask("calls"))
         self.assertEqual([self.line.ask("get", f"Line.{name}") for name in ("xAutoStart", "Command")], [False, ""])
 
+    def test_the_doctor_reports_holds_that_cannot_be_read_back(self):
+        self.send()
+        self.update(verify_interval_s=1)
+        self.hold("H")
+        self.wait_for("holds/H", status="enforced")
+        lots = self.line.ask("get", "Line.HeldLots")
+        self.line.ask("set", [["Line.HeldLots", lots, None, "BadNotConnected"]])
+        try:
+            eventually("the doctor says so", lambda: "open holds cannot be read back" in json.dumps(self.cluster.get("/v1/cluster/doctor")))
+        finally:
+            self.line.ask("set", [["Line.HeldLots", lots]])
+        eventually("the failure ends", lambda: not self.input().get("error"))
+
     def test_a_late_lift_leaves_a_lot_blocked_that_is_held_again(self):
         self.send(**{LIFT: {"write": [{"node": NAMESPACE + "Line.Command", "value": "Start"}]}})
         self.hold("H")
@@ -445,6 +484,15 @@ class Historian(OneNode, unittest.TestCase):
         self.must("mes", "batch-runs/B/close")
         self.wait_for("batch-releases/L", status="awaiting_signature")
 
+    def test_a_forced_value_is_no_measurement(self):
+        start = self.series([(-1, 75, True)])
+        self.line.ask("set", [[f"{self.device}.Temperature", 75, start + 5_000, "GoodLocalOverride"],
+                              [f"{self.device}.Temperature", 76, start + 10_000]])
+        self.start_run(f"{self.device}.Temperature", start)
+        self.end_run(start + 10_000)
+        self.expect_quarantine("Historian data is missing or bad")
+        self.assertEqual([one["reason"] for one in self.entries("gap")], ["GoodLocalOverride"])
+
     def test_a_window_that_ends_in_the_future_waits_for_its_values(self):
         start = self.series([(-1, 75, True)])
         self.start_run(f"{self.device}.Temperature", start)
@@ -490,6 +538,8 @@ class Historian(OneNode, unittest.TestCase):
                      f"ALTER ROLE millrace SET timezone = 'Asia/Kolkata'; INSERT INTO samples VALUES {rows}")
         connection = {name: database.settings[name] for name in ("host", "port", "tls", "database", "username")}
         self.assertIn("three ?", self.refused_settings("sql", **connection, history_query="SELECT 1"))
+        for ending in (" LIMIT 5", ";\n"):
+            self.assertIn("must not end in", self.refused_settings("sql", **connection, history_query=QUERY + ending))
         self.add_endpoint("sql", **connection, history_delay_s=1, history_gap_s=30, history_query=QUERY)
         self.cli("test")
         database.kill()

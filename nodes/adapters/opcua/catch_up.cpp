@@ -14,7 +14,7 @@ using machines::reading;
 
 constexpr const char* start_time_node = "i=2257";  // Server/ServerStatus/StartTime
 constexpr const char* started_key = "server_started";
-constexpr std::size_t values_per_advance = 1'000, named_items_max = 5;
+constexpr std::size_t values_per_advance = 1'000;
 
 /// Drops the values up to the one that was read last. Several can have its time.
 void skip_through(machines::history_reader& history, const mark& last) {
@@ -163,15 +163,9 @@ result<bool> catch_up::advance(report_writer& writer, std::deque<edge_report>& r
 void catch_up::finish(report_writer& writer, std::deque<edge_report>& reports) {
   const auto now = gateway::wall_clock();
   if (!lost_.empty()) {
-    std::string names;
-    std::size_t named = 0;
+    const auto names = names_of(items_, std::vector(lost_.begin(), lost_.end()));
     timestamp since = now;
-    for (const auto index : lost_) {
-      since = std::min(since, last_[index].at);
-      if (++named <= named_items_max) names += (named > 1 ? ", " : "") + items_[index].name();
-    }
-    if (named > named_items_max)
-      names += " and " + std::to_string(named - named_items_max) + " more";
+    for (const auto index : lost_) since = std::min(since, last_[index].at);
     writer.add_gap(reports, now,
                    "Values of " + names + " may be missing between " + since.to_string() + " and " +
                        now.to_string() + ". The subscription was interrupted, and " +

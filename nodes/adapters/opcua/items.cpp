@@ -57,6 +57,15 @@ result<sampling> subscribe_to(session& server, std::span<const item> items,
                            given.integer("queue_size")});
 }
 
+std::string names_of(std::span<const item> items, std::span<const std::size_t> indexes) {
+  constexpr std::size_t named_max = 5;
+  std::string names;
+  for (const auto index : indexes.first(std::min(indexes.size(), named_max)))
+    names += (names.empty() ? "" : ", ") + items[index].name();
+  if (indexes.size() <= named_max) return names;
+  return names + " and " + std::to_string(indexes.size() - named_max) + " more";
+}
+
 result<void> check_scalar(const item& source, const machines::reading& value) {
   if (!value.value.is_array() && value.status != unsupported_type) return {};
   return error{"config.invalid",

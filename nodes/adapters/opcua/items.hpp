@@ -20,6 +20,9 @@ struct item {
 [[nodiscard]] result<std::vector<item>> items_of(const setting_values& given);
 [[nodiscard]] result<sampling> subscribe_to(session& server, std::span<const item> items,
                                             const setting_values& given);
+/// For a message: the names of the first few, and the number of the others.
+[[nodiscard]] std::string names_of(std::span<const item> items,
+                                   std::span<const std::size_t> indexes);
 /// Error: config.invalid if the value is an array or a structure.
 [[nodiscard]] result<void> check_scalar(const item& source, const machines::reading& value);
 

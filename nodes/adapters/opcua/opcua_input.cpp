@@ -5,6 +5,7 @@
 #include "nodes/adapters/kit/machines/machine_input.hpp"
 #include "nodes/adapters/opcua/catch_up.hpp"
 #include "nodes/adapters/opcua/instructions.hpp"
+#include "nodes/adapters/opcua/node_watch.hpp"
 #include "nodes/adapters/opcua/opcua_connector.hpp"
 #include "nodes/common/wall_clock.hpp"
 
@@ -67,11 +68,14 @@ class sorting_queue {
 struct live_subscription {
   std::unique_ptr<session> server;
   report_writer writer;
+  node_watch watch;
   sorting_queue queue = {};
   std::optional<catch_up> recovery = {};
   bool has_loss = false;  // since the first values
   std::optional<bool> has_history = {};
   steady::time_point published_at = {};  // start of the last request for changes
+  std::chrono::milliseconds check_interval = {};
+  steady::time_point checked_at = {};
 };
 
 class opcua_input final : public machines::machine_input {
@@ -116,8 +120,13 @@ class opcua_input final : public machines::machine_input {
                        std::deque<edge_report>& reports) override {
     if (live_ && live_->recovery) return recover(reports);
     if (!page.records.empty()) return {};
-    if (live_) return receive_changes(reports);
+    if (live_) {
+      const auto received = receive_changes(reports);
+      return received && live_ ? check_nodes(reports) : received;
+    }
     if (auto connected = connect(known.position); !connected) return connected;
+    if (!known.has_cursor)
+      if (auto noted = report_new_start(reports); !noted) return noted;
     return recover(reports);
   }
 
@@ -126,14 +135,47 @@ class opcua_input final : public machines::machine_input {
     const auto started = steady::now();
     auto opened = open_session(context_);
     if (!opened) return opened.error();
-    live_ = std::make_unique<live_subscription>(
-        live_subscription{std::move(*opened), {context_.name, items_, position}});
+    live_ = std::make_unique<live_subscription>(live_subscription{
+        std::move(*opened), {context_.name, items_, position}, node_watch(items_)});
     live_->published_at = started;
     const auto granted = subscribe_to(*live_->server, items_, context_.settings);
     if (!granted) return granted.error();
+    live_->check_interval =
+        std::chrono::milliseconds(std::max(context_.settings.integer("node_check_ms"),
+                                           2 * (granted->sample_ms + granted->publish_ms)));
     auto current = first_values();
     if (!current) return current.error();
     return live_->recovery.emplace(*live_->server, items_, std::move(*current)).plan(position);
+  }
+
+  /// The input's ledger outlives its cursor's use, and so shows that it has read before.
+  result<void> report_new_start(std::deque<edge_report>& reports) {
+    const auto ledger = context_.reader->state("endpoint_input", context_.name);
+    if (!ledger && ledger.error().code != "actor.unknown") return ledger.error();
+    if (ledger && !ledger->text("cursor").empty())
+      live_->writer.add_gap(reports, gateway::wall_clock(),
+                            "The endpoint was added again or its cursor was reset, so what was "
+                            "made since its last reading is not counted.");
+    return {};
+  }
+
+  result<publication> publish() {
+    auto received = live_->server->publish();
+    if (received)
+      for (const auto& one : *received) live_->watch.note(one.item, one.value);
+    return received;
+  }
+
+  result<void> check_nodes(std::deque<edge_report>& reports) {
+    if (steady::now() - live_->checked_at < live_->check_interval) return {};
+    const auto found = live_->watch.check(*live_->server);
+    live_->checked_at = steady::now();
+    if (found && !found->bad_nodes.empty())
+      live_->writer.add_gap(reports, gateway::wall_clock(), found->bad_nodes);
+    if (found && !found->is_deaf) return {};
+    live_->queue.release(live_->queue.newest(), live_->writer, reports);
+    live_.reset();  // a new subscription catches up
+    return found ? result<void>() : found.error();
   }
 
   result<std::vector<machines::reading>> first_values() {
@@ -147,7 +189,7 @@ class opcua_input final : public machines::machine_input {
         return error{"client.connection",
                      "The server sends no value of " + (items_.begin() + index)->node + '.'};
       }
-      auto received = live_->server->publish();
+      auto received = publish();
       if (!received) return received.error();
       publication later;
       for (auto& one : *received) {
@@ -177,7 +219,7 @@ class opcua_input final : public machines::machine_input {
     const auto started = steady::now();
     auto& queue = live_->queue;
     const auto earlier = queue.newest();
-    auto received = live_->server->publish();
+    auto received = publish();
     const bool has_loss = received && has_overflow(*received);
     if (!received || has_loss) queue.release(earlier, live_->writer, reports);
     const auto refill = !received  ? received.error()

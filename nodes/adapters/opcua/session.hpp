@@ -44,6 +44,8 @@ class session {
   virtual ~session() = default;
   virtual void set_timeout(std::uint32_t timeout_ms) = 0;
   [[nodiscard]] virtual result<machines::reading> read(const std::string& node) = 0;
+  [[nodiscard]] virtual result<std::vector<machines::reading>> read_all(
+      std::span<const std::string> nodes) = 0;
   /// The browse name; empty if there is no such node.
   [[nodiscard]] virtual result<std::string> name_of(const std::string& node) = 0;
   /// These convert JSON to the types that the server declares.

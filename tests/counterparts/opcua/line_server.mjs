@@ -143,6 +143,14 @@ const requests = {
   perform: ([method, ...values]) => perform(method, values),
   trust: (file) => certificates.trustCertificate(fs.readFileSync(file)),
   certificate: () => server.getCertificate().toString("base64"),
+  /** As a controller's download does. The subscriptions keep the old node. */
+  create_again(name) {
+    const [owner, browseName] = name.split(".");
+    const [value, { node, dataType }] = [valueOf(name), variables.get(name)];
+    namespace.deleteNode(node);
+    addVariable(namespace.findNode(`s=${owner}`), browseName, dataType, value);
+    change(name, value);
+  },
   /** Leaves out the number of one message in each subscription, as if that message was lost. */
   skip_message() {
     for (const session of Object.values(server.engine._sessions))

@@ -16,6 +16,8 @@ struct reading {
   bool historical = false;
   std::uint64_t quality = good_quality;
   std::string status = {};  // the protocol's name for a quality that is not good
+  /// The protocol's name for a good value that was not measured, such as one that a person forced.
+  std::string substitution = {};
   /// The metric is now read from another node or server, so its total may be another counter's.
   bool has_new_source = false;
 };

@@ -48,7 +48,9 @@ void window_summary::add(const reading& next) {
   advance(next.at);
   sample taken{next.at, std::nullopt, "bad quality"};
   if (!next.status.empty()) taken.fault = next.status;
-  if (next.quality == good_quality) {
+  if (!next.substitution.empty()) {
+    taken.fault = next.substitution;
+  } else if (next.quality == good_quality) {
     taken.value = measured_number(next.value);
     taken.fault = "not a number";
   }

@@ -9,6 +9,7 @@ namespace millrace::connectors::opcua {
 /// A server forgets the session and the subscription of a killed node after this time. Controllers
 /// allow only a few of both.
 inline constexpr std::uint32_t session_lifetime_ms = 60'000;
+inline constexpr std::size_t nodes_per_request = 50;  // below the limits of small controllers
 
 class channel {
  public:

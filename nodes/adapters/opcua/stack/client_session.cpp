@@ -108,6 +108,23 @@ class client_session final : public session {
     return reading_of((*got)->results[0], gateway::wall_clock());
   }
 
+  result<std::vector<machines::reading>> read_all(std::span<const std::string> nodes) override {
+    std::vector<machines::reading> out;
+    while (out.size() < nodes.size()) {
+      std::vector<node_id> ids;
+      std::vector<UA_ReadValueId> wanted;
+      for (const auto& node :
+           nodes.subspan(out.size(), std::min(nodes_per_request, nodes.size() - out.size())))
+        wanted.push_back(
+            {*ids.emplace_back(node_of(node, namespaces_)), UA_ATTRIBUTEID_VALUE, {}, {}});
+      const auto got = read_values(wanted);
+      if (!got) return got.error();
+      for (const auto& one : std::span((*got)->results, wanted.size()))
+        out.push_back(reading_of(one, gateway::wall_clock()));
+    }
+    return out;
+  }
+
   result<std::string> name_of(const std::string& node) override {
     return browse_name(*node_of(node, namespaces_));
   }
@@ -173,6 +190,10 @@ class client_session final : public session {
                                         std::initializer_list<UA_UInt32> attributes) {
     std::vector<UA_ReadValueId> wanted;
     for (const auto attribute : attributes) wanted.push_back({node, attribute, {}, {}});
+    return read_values(wanted);
+  }
+
+  result<read_response> read_values(std::span<UA_ReadValueId> wanted) {
     UA_ReadRequest request{};
     request.timestampsToReturn = UA_TIMESTAMPSTORETURN_BOTH;
     request.nodesToRead = wanted.data();

@@ -9,7 +9,6 @@
 namespace millrace::connectors::opcua {
 namespace {
 
-constexpr std::size_t items_per_request = 50;  // below the limits of small controllers
 constexpr std::uint32_t changes_per_message = 5'000;
 constexpr int messages_per_publish_max = 100;
 constexpr UA_StatusCode overflow_bits = 0x0480;  // Part 4, 7.39.1: InfoType DataValue, Overflow
@@ -38,7 +37,7 @@ result<sampling> subscription::start(channel& link, std::span<const std::string>
   silence_ms_max_ = bounded_ms(interval * (*created)->revisedMaxKeepAliveCount);
   sampling granted{bounded_ms(interval), 0, wanted.queue_size};
   while (items_ < nodes.size()) {
-    const auto part = nodes.subspan(items_, std::min(items_per_request, nodes.size() - items_));
+    const auto part = nodes.subspan(items_, std::min(nodes_per_request, nodes.size() - items_));
     if (const auto added = monitor(link, part, namespaces, wanted, granted); !added)
       return added.error();
   }

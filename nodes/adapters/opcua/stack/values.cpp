@@ -2,6 +2,7 @@
 #include "nodes/adapters/opcua/stack/values.hpp"
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 #include <cmath>
 
@@ -12,6 +13,9 @@ namespace millrace::connectors::opcua {
 namespace {
 
 constexpr std::string_view uri_prefix = "nsu=";
+constexpr std::array<UA_StatusCode, 4> unmeasured_statuses{
+    UA_STATUSCODE_GOODLOCALOVERRIDE, UA_STATUSCODE_GOODEDITED, UA_STATUSCODE_GOODCLAMPED,
+    UA_STATUSCODE_GOODNODATA};
 
 /// Not given before 1970 and after 9999, which is where servers put "no time".
 timestamp timestamp_of(UA_DateTime at) {
@@ -175,6 +179,8 @@ machines::reading reading_of(const UA_DataValue& value, timestamp otherwise) {
   } else if (!content) {
     out.quality = machines::bad_quality;
     out.status = unsupported_type;
+  } else if (std::ranges::count(unmeasured_statuses, value.status & 0xffff0000) > 0) {
+    out.substitution = status_of(value.status);
   }
   return out;
 }
