@@ -15,7 +15,7 @@ from erp_books import Books
 from erp_history import History
 from erp_interface import Place
 from erp_judge import false_recall, verdicts
-from erp_site import ENDPOINT, PLANT, connected_site
+from erp_site import ENDPOINT, connected_site
 from millrace_cluster import PATIENCE_S, eventually
 
 
@@ -89,19 +89,9 @@ class LifeCycle:
         finally:
             self.site.intercept = self.site.faults
 
-    @contextlib.contextmanager
-    def paused(self):
-        """Deliveries wait, and the input goes on."""
-        path = f"/v1/endpoints/{PLANT}/erp/pause"
-        self.assertEqual(self.site.cluster.request("POST", path, {"until": "2090-01-01T00:00:00Z", "reason": "test"}).status, 200)
-        try:
-            yield
-        finally:
-            self.site.cluster.request("POST", path, {})
-
     def refused_consumption(self, lot, quantity):
         """The planner cancels the order before its release and the MES's report have reached the ERP."""
-        with self.paused():
+        with self.site.paused():
             order = self.released_order(quantity)
             self.h.mes_consumes(order, lot, quantity)
             self.h.cancel_order(order)

@@ -10,6 +10,7 @@ import unittest
 
 import counterparts  # noqa: F401
 from connector_contract import FaultProxy, InputContract, OutputContract
+from erp_catch_up import CatchUp
 from erp_life_cycle import LifeCycle
 from erp_plant import PLANT
 from millrace_cluster import eventually
@@ -660,6 +661,10 @@ class Contract(OutputContract, InputContract, unittest.TestCase):
     def version(self, name):
         description = self.cluster.state(self.plant, f"materials/{name}").get("description", "")
         return int(description) if description.isdigit() else None
+
+
+class CatchUps(CatchUp, unittest.TestCase):
+    erp_type = OdooErp
 
 
 class LifeCycles(LifeCycle, unittest.TestCase):

@@ -88,7 +88,7 @@ class Recorded(unittest.TestCase):
     def connect(self):
         self.odoo(lambda erp: erp.add_pumps())
         settings = SETTINGS | {"url": self.url, "poll_interval_ms": "250", "timeout_ms": "600000", "overlap_s": "1000000",
-                               "verify_interval_s": "86400"}
+                               "verify_interval_s": "86400", "concurrency": "1"}
         self.plant.cluster.command("ops", PLANT, "endpoints",
                                    {"name": "erp", "system": "erp", "connector": "odoo", "direction": "out", "settings": settings})
         status, output = endpoint_test(self.cluster)

@@ -34,7 +34,8 @@ inline constexpr std::string_view other_site_prefix = "site/";
                                                const json_value& query,
                                                const json_value::array& lines, timestamp as_of);
 
-/// Shared by a plant's input and output, so that the renewal of a hold cannot overtake its release.
+/// For a connector that sends one delivery at a time: shared by its input and output, so that the
+/// renewal of a hold cannot overtake its release. The built-in connectors use `scope_lock`.
 [[nodiscard]] std::mutex& erp_writer_mutex(const std::string& plant);
 
 }  // namespace millrace::connectors

@@ -131,7 +131,6 @@ erp_output::erp_output(const erp_session& opened, std::string path, std::string_
 attempt_result erp_output::deliver(const attempt& a) {
   const auto read = read_delivery(a, erp_name_);
   if (!read) return result_of({fault::rejected, read.error().detail}, false);
-  const std::lock_guard lock(erp_writer_mutex(a.plant));
   auto& s = connection();
   s.begin();
   s.may_have_booked = a.may_repeat;
@@ -158,7 +157,7 @@ result<mapped_request> erp_output::preview(const attempt& a) const {
   return request;
 }
 
-delivery_limits erp_output::limits() const { return {timeout_ms_, 0, 1}; }
+delivery_limits erp_output::limits() const { return {timeout_ms_}; }
 
 /// Returns no document for a delivery that needs no counterpart.
 std::string erp_output::dispatch(std::string_view type, const delivery& d) {

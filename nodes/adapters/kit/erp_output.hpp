@@ -4,6 +4,7 @@
 
 #include <map>
 
+#include "nodes/adapters/connector_workers.hpp"
 #include "nodes/adapters/kit/erp_movements.hpp"
 #include "nodes/adapters/kit/erp_session.hpp"
 
@@ -43,13 +44,14 @@ struct counted_lot {
 using counted_lots =
     std::map<std::pair<std::string, std::string>, counted_lot>;  // material, number
 
-/// Run it on one worker: a posting and a hold on the same lot must not interleave.
-class erp_output : public blocking_output {
+/// Wrap it with `run_on_copies`: a posting and a hold on the same lot must not interleave.
+class erp_output : public output_connection {
  public:
   [[nodiscard]] attempt_result deliver(const attempt& a) final;
   /// The requests depend on what the ERP has, so this shows the delivery that they would carry out.
   [[nodiscard]] result<mapped_request> preview(const attempt& a) const final;
   [[nodiscard]] delivery_limits limits() const final;
+  [[nodiscard]] bool take_conflict() final { return connection().take_conflict(); }
 
  protected:
   /// `mirror_prefix` starts the id of a shipment that mirrors a movement of the ERP.

@@ -4,6 +4,7 @@
 #include <ctime>
 #include <utility>
 
+#include "nodes/adapters/connector_workers.hpp"
 #include "nodes/adapters/kit/erp_commands.hpp"
 #include "nodes/adapters/kit/guarded_client.hpp"
 #include "nodes/adapters/kit/rest_settings.hpp"
@@ -48,6 +49,7 @@ std::vector<setting> erp_settings(const std::string& erp_name) {
        .help = "The time limit for one request.",
        .min = 100,
        .max = 600'000},
+      concurrency_setting(4),
       verify_interval_setting()};
   for (auto& shared : http_transport_settings()) settings.push_back(std::move(shared));
   return settings;
@@ -74,7 +76,10 @@ result<std::shared_ptr<guarded_client>> erp_session::open_client(const std::stri
 }
 
 void erp_session::fail(fault what, std::string detail) {
-  if (ok()) failure_ = failure{what, std::move(detail)};
+  if (!ok()) return;
+  // A conflict can look like any internal error, for example in a translated database message.
+  conflict_ |= what == fault::server;
+  failure_ = failure{what, std::move(detail)};
 }
 
 std::optional<std::string> erp_session::take_rejection() {
@@ -86,7 +91,14 @@ std::optional<std::string> erp_session::take_rejection() {
 
 bool erp_session::clear_failure() {
   const auto last = std::exchange(failure_, std::nullopt);
-  return last && last->what != fault::not_yet;
+  if (last && last->what != fault::not_yet) ++*failures_of_copies_;
+  const auto failures = failures_of_copies_->load();
+  return std::exchange(failures_seen_, failures) != failures;
+}
+
+void erp_session::fail_by_conflict() {
+  conflict_ = true;
+  fail(fault::not_yet, "The request collided with another transaction in " + erp_name_ + '.');
 }
 
 result<void> erp_session::outcome() const {

@@ -3,9 +3,11 @@
 // A sequence of calls therefore never writes on the basis of a failed read.
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "nodes/adapters/connector.hpp"
 #include "nodes/adapters/kit/erp_values.hpp"
@@ -34,7 +36,7 @@ struct failure {
 /// The settings that the kit reads, followed by those of the HTTP transport.
 [[nodiscard]] std::vector<setting> erp_settings(const std::string& erp_name);
 
-/// One thread at a time.
+/// One thread at a time. Copies may be used by different threads.
 class erp_session {
  public:
   virtual ~erp_session() = default;
@@ -46,6 +48,8 @@ class erp_session {
   void fail(fault what, std::string detail);
   /// Clears the failure and returns its text if it is a rejection.
   [[nodiscard]] std::optional<std::string> take_rejection();
+  /// Whether a request since the last call may have collided with another transaction.
+  [[nodiscard]] bool take_conflict() { return std::exchange(conflict_, false); }
   /// The failure as an input's error, or as a line of `millrace endpoint test`.
   [[nodiscard]] result<void> outcome() const;
   [[nodiscard]] check_result as_check(std::string name, const std::string& if_passed = {}) const;
@@ -80,9 +84,10 @@ class erp_session {
   /// Checks `url` and `erp_settings`. Makes no request. Error: config.invalid.
   [[nodiscard]] static result<std::shared_ptr<guarded_client>> open_client(
       const std::string& erp_name, const endpoint_context& endpoint);
-  /// Clears the failure. True if it was one after which the server may have been upgraded, or its
-  /// configuration corrected.
+  /// Clears the failure. True if this session or a copy has had one after which the server may have
+  /// been upgraded, or its configuration corrected.
   bool clear_failure();
+  void fail_by_conflict();
   /// Posts JSON. Fails unless the ERP itself has responded in full. `method` is for messages.
   http_outcome post_json(const std::string& path, http_headers headers, const json_value& body,
                          const std::string& method);
@@ -93,6 +98,10 @@ class erp_session {
   std::shared_ptr<guarded_client> client_;
   timestamp server_time_;
   std::optional<failure> failure_;
+  bool conflict_ = false;
+  std::shared_ptr<std::atomic<std::uint64_t>> failures_of_copies_ =
+      std::make_shared<std::atomic<std::uint64_t>>(0);
+  std::uint64_t failures_seen_ = 0;
 };
 
 }  // namespace millrace::connectors::erp

@@ -125,9 +125,10 @@ guarded_client::guarded_client(http_access access, address_guard guard)
 }
 
 http_outcome guarded_client::send(const http_request& request) {
-  const auto deadline = clock::now() + std::chrono::milliseconds(request.timeout_ms);
+  const auto started = clock::now();
+  const auto deadline = started + std::chrono::milliseconds(request.timeout_ms);
   for (bool renewed = false;; renewed = true) {
-    const auto headers = log_in((deadline - clock::now()) / std::chrono::milliseconds(1));
+    const auto headers = log_in(started, deadline);
     if (!headers) {
       http_outcome out;
       out.failure = headers.error().detail;
@@ -170,9 +171,14 @@ std::optional<http_headers> guarded_client::credentials() const {
 }
 
 result<http_headers> guarded_client::log_in(long timeout_ms) {
-  const auto deadline = clock::now() + std::chrono::milliseconds(timeout_ms);
+  const auto started = clock::now();
+  return log_in(started, started + std::chrono::milliseconds(timeout_ms));
+}
+
+result<http_headers> guarded_client::log_in(clock::time_point started, clock::time_point deadline) {
   const std::lock_guard alone(login_mutex_);
   if (auto known = credentials()) return *std::move(known);
+  if (!access_.session_cookie.empty() && logon_failed_at_ > started) return logon_failure_;
   auto headers = fixed_headers(access_);
   std::chrono::milliseconds lifetime = std::chrono::seconds(token_lifetime_s_max);
   if (!access_.token_url.empty()) {
@@ -181,7 +187,10 @@ result<http_headers> guarded_client::log_in(long timeout_ms) {
     lifetime = *issued;
   }
   if (!access_.csrf_url.empty())
-    if (const auto issued = fetch_csrf_token(headers, deadline); !issued) return issued.error();
+    if (const auto issued = fetch_csrf_token(headers, deadline); !issued) {
+      logon_failed_at_ = clock::now();
+      return logon_failure_ = issued.error();
+    }
   const std::lock_guard lock(mutex_);
   valid_until_ = clock::now() + lifetime * 9 / 10;
   return credentials_ = std::move(headers);
@@ -220,6 +229,9 @@ result<void> guarded_client::fetch_csrf_token(http_headers& into, clock::time_po
     if (name == "set-cookie")
       cookies += (cookies.empty() ? "" : "; ") + value.substr(0, value.find(';'));
   if (!cookies.empty()) into.emplace_back("Cookie", cookies);
+  if (!access_.session_cookie.empty() &&
+      ("; " + cookies).find("; " + access_.session_cookie) != std::string::npos)
+    std::erase_if(into, [](const auto& header) { return header.first == "Authorization"; });
   return {};
 }
 

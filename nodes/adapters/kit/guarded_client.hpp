@@ -60,6 +60,7 @@ class guarded_client {
  private:
   friend class guarded_transfer;
   using clock = std::chrono::steady_clock;
+  [[nodiscard]] result<http_headers> log_in(clock::time_point started, clock::time_point deadline);
   [[nodiscard]] http_outcome perform(http_request request, const http_headers& extra,
                                      clock::time_point deadline);
   [[nodiscard]] result<std::chrono::seconds> fetch_oauth_token(http_headers& into,
@@ -69,7 +70,9 @@ class guarded_client {
   const http_access access_;
   const address_guard guard_;
   std::atomic<bool> cancelled_{false};
-  std::mutex login_mutex_;    // one token request at a time
+  std::mutex login_mutex_;  // one token request at a time; guards the next two members
+  error logon_failure_;
+  clock::time_point logon_failed_at_;
   mutable std::mutex mutex_;  // guards the members below
   http_headers credentials_;
   clock::time_point valid_until_;

@@ -23,6 +23,9 @@ struct http_access {
   std::string proxy, proxy_username, proxy_password;
   std::size_t response_bytes_max = 16 << 20;
   std::vector<std::string> secrets = {};  // further values to remove from error responses
+  /// The start of a cookie's name. If the CSRF response sets it, later requests omit the password.
+  /// Requests that are under way then share one logon, also if it fails.
+  std::string session_cookie = {};
 };
 
 }  // namespace millrace

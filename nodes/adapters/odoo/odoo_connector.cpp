@@ -145,7 +145,7 @@ connector odoo_connector() {
   out.open_output = [](const endpoint_context& endpoint) -> result<std::unique_ptr<output>> {
     const auto opened = odoo::session::open(endpoint);
     if (!opened) return opened.error();
-    return run_on_workers(std::make_unique<odoo::odoo_output>(*opened), 1);
+    return run_on_copies<odoo::odoo_output>(*opened);
   };
   out.open_input = [](const endpoint_context& endpoint) -> result<std::unique_ptr<input>> {
     const auto opened = odoo::session::open(endpoint);

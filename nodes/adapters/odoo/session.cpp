@@ -82,7 +82,7 @@ void session::fail_with(long status, const json_value& body, const std::string& 
   const auto summary = "Odoo returned HTTP " + std::to_string(status) + " for " + method +
                        (message.empty() ? "." : ": " + message);
   if (collided)
-    fail(fault::not_yet, "The request collided with another transaction in Odoo.");
+    fail_by_conflict();
   else if (status == 422 && !message.empty())
     fail(fault::rejected, "Odoo: " + message);
   else if (status == 500)

@@ -369,7 +369,7 @@ class sap_input final : public input {
       const auto lot =
           session_.need(match_plant_lot(*session_.endpoint().reader, key.second, key.first));
       if ((lot.any_blocked() || was_ever_held(lot)) && !in_shadow()) {
-        const std::lock_guard lock(erp_writer_mutex(session_.endpoint().plant));
+        const scope_lock alone(session_.endpoint().plant, scope_of_lot(lot.id));
         stock_block stock(session_, lot.id);
         stock.block();
         stock.release();

@@ -77,12 +77,13 @@ class logon_refusals {
                                                  given.text("password"))];
   }
   [[nodiscard]] bool stops(time_point opened_at) const { return opened_at < last_.load(); }
-  void note(const http_outcome& response) {
+  void note(const http_outcome& response, time_point opened_at) {
     // A gateway's 401 names an OAuth2 error after the status, and does not count in SAP.
     if (response.login_failed && response.failure.ends_with("HTTP 401"))
       last_ = std::chrono::steady_clock::now();
-    else if (response.ok())
-      last_ = time_point();
+    // A request that was under way at the refusal says nothing about the password.
+    else if (auto last = last_.load(); response.ok() && last < opened_at)
+      last_.compare_exchange_strong(last, time_point());
   }
 
  private:
@@ -115,6 +116,9 @@ result<odata_session> odata_session::open(const endpoint_context& endpoint) {
   if (endpoint.settings.has("client"))
     access.headers.emplace_back("sap-client", out.option("client"));
   access.csrf_url = join_url(out.root_, "API_MATERIAL_DOCUMENT_SRV/");
+  // Parallel requests with an outdated password would lock the user at once.
+  if (endpoint.settings.integer("concurrency") > 1 && !access.username.empty())
+    access.session_cookie = "SAP_SESSIONID";
   auto client = guarded_client::open(std::move(access));
   if (!client) return client.error();
   out.client_ = *std::move(client);
@@ -134,10 +138,13 @@ std::string odata_session::send(http_request outgoing) {
   outgoing.headers.emplace_back("Accept", xml ? "application/xml" : "application/json");
   if (outgoing.method != "GET") outgoing.headers.emplace_back("Content-Type", "application/json");
   const auto response = client_->send(outgoing);
-  if (endpoint_.settings.has("username")) refusals.note(response);
+  if (endpoint_.settings.has("username")) refusals.note(response, opened_at_);
   if (!response.ok() && refusals.stops(opened_at_) && response.login_failed) fail(logon_refused());
-  if (!response.ok())
-    fail(failure_of(response, outgoing.method != "GET", endpoint_.settings.list("retry_on")));
+  if (!response.ok()) {
+    auto why = failure_of(response, outgoing.method != "GET", endpoint_.settings.list("retry_on"));
+    conflict_ |= !why.tried;
+    fail(std::move(why));
+  }
   if (response.truncated)
     fail(attempt_failed("The response exceeds 16 MiB. Lower page_size.", outgoing.method != "GET"));
   const auto seconds = curl_getdate(std::string(response.header("date")).c_str(), nullptr);

@@ -2,6 +2,8 @@
 // null, so a sequence of calls never writes on the basis of a failed read.
 #pragma once
 
+#include <utility>
+
 #include "nodes/adapters/kit/connector_support.hpp"
 #include "nodes/adapters/kit/guarded_client.hpp"
 #include "nodes/adapters/kit/translation.hpp"
@@ -30,7 +32,7 @@ struct entity_page {
 };
 
 /// Entities have the model's fields, navigation properties as arrays, and "etag". One thread at a
-/// time.
+/// time. Copies may be used by different threads, and share one logon.
 class odata_session {
  public:
   /// Makes no request. Error: config.invalid.
@@ -41,6 +43,8 @@ class odata_session {
   [[nodiscard]] bool ok() const { return !failure_; }
   [[nodiscard]] const std::optional<attempt_result>& failure() const { return failure_; }
   void fail(attempt_result why);
+  /// Whether a request since the last call has met a locked or changed object.
+  [[nodiscard]] bool take_conflict() { return std::exchange(conflict_, false); }
   /// The value of a read of the plant; defers the delivery if there is none.
   template <class Value>
   Value need(result<Value> read) {
@@ -87,6 +91,7 @@ class odata_session {
   std::shared_ptr<guarded_client> client_;
   timestamp server_time_;
   std::optional<attempt_result> failure_;
+  bool conflict_ = false;
   std::chrono::steady_clock::time_point opened_at_ = std::chrono::steady_clock::now();
 };
 

@@ -1,6 +1,7 @@
 // Settings, output and $metadata check of the sap_s4 connector.
 #include "nodes/adapters/sap/sap_connector.hpp"
 
+#include "nodes/adapters/connector_workers.hpp"
 #include "nodes/adapters/kit/rest_settings.hpp"
 #include "nodes/adapters/rest/rest_message.hpp"
 #include "nodes/adapters/sap/postings.hpp"
@@ -32,7 +33,7 @@ result<json_value> supported_envelope(const attempt& a) {
   return error{"mapping.no_delivery", "SAP has no counterpart for " + envelope->text("type") + '.'};
 }
 
-class sap_output final : public blocking_output {
+class sap_output final : public output_connection {
  public:
   explicit sap_output(odata_session opened) : session_(std::move(opened)) {}
 
@@ -42,7 +43,6 @@ class sap_output final : public blocking_output {
     const bool recent = a.repeat_age_ms < session_.endpoint().settings.integer("settle_ms");
     posting p{child(*envelope, "data"), a.reference, a.may_repeat && recent, a.may_repeat,
               a.overtakes};
-    const std::lock_guard lock(erp_writer_mutex(a.plant));
     session_.begin();
     auto out = attempt_booked(posting_handlers.at(envelope->text("type"))(session_, p));
     out.not_sent = out.document.empty();
@@ -66,6 +66,18 @@ class sap_output final : public blocking_output {
   delivery_limits limits() const override {
     return {static_cast<std::uint32_t>(session_.endpoint().settings.integer("timeout_ms"))};
   }
+
+  delivery_scope scope_of(const attempt& a) const override {
+    const auto envelope = supported_envelope(a);
+    if (!envelope) return {};  // it makes no request
+    auto scope = scope_of_delivery(a.key, *envelope);
+    // SAP issues its whole delivery, whose other lots are not known here.
+    scope.whole_plant |= envelope->text("type") == "logistics.shipment.goods_issue.v1" &&
+                         !child(*envelope, "data").text("shipment").starts_with(mirrored_issue);
+    return scope;
+  }
+
+  bool take_conflict() override { return session_.take_conflict(); }
 
  private:
   odata_session session_;
@@ -134,6 +146,7 @@ std::vector<setting> sap_settings() {
       number("overlap_s", "300", 1,
              "How far back each poll reads again; must exceed SAP's update delay"),
       number("page_size", "100", 1, "Entities per request when polling"),
+      concurrency_setting(1),
       verify_interval_setting()};
   for (const auto& shared : {http_auth_settings(), http_transport_settings()})
     all.insert(all.end(), shared.begin(), shared.end());
@@ -143,8 +156,7 @@ std::vector<setting> sap_settings() {
 result<std::unique_ptr<output>> open_sap_output(const endpoint_context& endpoint) {
   auto opened = odata_session::open(endpoint);
   if (!opened) return opened.error();
-  // One worker: a posting and a hold on the same lot must not interleave.
-  return run_on_workers(std::make_unique<sap_output>(*std::move(opened)), 1);
+  return run_on_copies<sap_output>(*opened);
 }
 
 }  // namespace

@@ -2,12 +2,13 @@
 // current state of both sides, so they may be repeated, interrupted or overtaken.
 #pragma once
 
+#include "nodes/adapters/delivery_scope.hpp"
 #include "nodes/adapters/kit/erp_commands.hpp"
 #include "nodes/adapters/sap/material_documents.hpp"
 
 namespace millrace::connectors::sap {
 
-/// Hold `erp_writer_mutex` while it exists. Failures are left in the session.
+/// Hold the lot's `scope_lock` while it exists. Failures are left in the session.
 class stock_block {
  public:
   /// Reads both sides.

@@ -1,6 +1,8 @@
 // Transport, login and error classes of Tryton's JSON-RPC.
 #include "nodes/adapters/tryton/session.hpp"
 
+#include <algorithm>
+#include <array>
 #include <utility>
 
 #include "nodes/adapters/kit/guarded_client.hpp"
@@ -16,6 +18,14 @@ constexpr int rounds_per_call_max = 8;  // one for each warning or expired sessi
 std::string text_at(const json_value& value, std::string_view pointer) {
   const auto* found = value.at(pointer);
   return found != nullptr ? found->text() : std::string();
+}
+
+/// Tryton passes on the message of SQLite or PostgreSQL once its own retries have failed.
+bool is_conflict(std::string_view reported) {
+  return std::ranges::any_of(
+      std::array{"ConcurrencyException", "database is locked", "could not serialize access",
+                 "could not obtain lock", "deadlock detected"},
+      [&](const char* start) { return reported.starts_with(start); });
 }
 
 }  // namespace
@@ -67,6 +77,7 @@ void session::log_in() {
       post(database_path_, "common.db.login",
            list(name, dict({{"password", endpoint().settings.text("password")}})));
   const auto key = text_at(response, "/result/1");
+  if (is_conflict(text_at(response, "/error/0"))) return fail_by_conflict();
   if (key.empty())
     return fail(fault::setup,
                 "Tryton did not log in " + name + ": " + text_at(response, "/error/0"));
@@ -108,8 +119,8 @@ void session::fail_with(const json_value& reported) {
   const auto type = text_at(reported, "/0");
   if (type == "UserError")
     fail(fault::rejected, "Tryton: " + text_at(reported, "/1/0"));
-  else if (type == "ConcurrencyException" || type == "database is locked")
-    fail(fault::not_yet, "The request collided with another transaction in Tryton.");
+  else if (is_conflict(type))
+    fail_by_conflict();
   else
     fail(fault::server, "Tryton failed: " + type);
 }

@@ -94,7 +94,7 @@ class tryton_input : public input {
         match_plant_lot(*s.endpoint().reader, number, field(*row, "product.code").text(), true));
     if (!lot.any_blocked()) return;
     disturbed_.ids.insert(lot.id);
-    const std::lock_guard lock(erp_writer_mutex(s.endpoint().plant));
+    const scope_lock alone(s.endpoint().plant, scope_of_lot(lot.id));
     if (renew_hold_date(s, link_lot(s, lot.material, lot.id)) && model == "stock.lot")
       redated_.insert(lot.id);
     static_cast<void>(s.take_rejection());  // one lot must not stop the input for good
@@ -188,7 +188,7 @@ connector tryton_connector() {
   out.open_output = [](const endpoint_context& endpoint) -> result<std::unique_ptr<output>> {
     auto opened = erp::tryton::session::open(endpoint);
     if (!opened) return opened.error();
-    return run_on_workers(std::make_unique<erp::tryton::tryton_output>(*opened), 1);
+    return run_on_copies<erp::tryton::tryton_output>(*opened);
   };
   out.open_input = [](const endpoint_context& endpoint) -> result<std::unique_ptr<input>> {
     auto opened = erp::tryton::session::open(endpoint);

@@ -75,6 +75,16 @@ class Site:
     def outbox(self) -> dict[str, Any]:
         return dict(self.cluster.get(f"/v1/endpoints/{PLANT}/erp") or {})
 
+    @contextlib.contextmanager
+    def paused(self) -> Iterator[None]:
+        """Deliveries wait, and the input goes on."""
+        path = f"/v1/endpoints/{PLANT}/erp/pause"
+        assert self.cluster.request("POST", path, {"until": "2090-01-01T00:00:00Z", "reason": "test"}).status == 200
+        try:
+            yield
+        finally:
+            self.cluster.request("POST", path, {})
+
     def kill_leader_soon(self) -> None:
         self.restart_nodes()
         self.faults.kill_soon(self.cluster.leader(PLANT))
@@ -104,6 +114,7 @@ def connected_site(start_erp: Callable[[pathlib.Path], Erp], nodes: int = 1, los
         site = Site(erp, stack.enter_context(Cluster(nodes, program=program, env=erp.secrets)), Faults(erp.is_write, loss, seed))
         site.cluster.commission(PLANT, "UTC")
         settings = erp.settings() | {"url": proxy.url, "poll_interval_ms": "5000", "verify_interval_s": "15"} | settings
+        settings = {name: value for name, value in settings.items() if value}  # an older program lacks some
         got = site.command("ops", "endpoints", name="erp", system="erp", connector=erp.connector, settings=settings)
         assert got.status in (200, 201), got
         yield site

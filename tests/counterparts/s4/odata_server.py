@@ -173,13 +173,20 @@ class ODataServer(Stub):
             self.tables = before
             raise
 
+    def logs_on(self, request: Request) -> bool:
+        """A request without a password needs a session, and never counts as a failed logon."""
+        if "authorization" not in request.headers:
+            return request.headers.get("cookie") in self.sessions
+        expected = "Basic " + base64.b64encode(f"{USER}:{self.password}".encode()).decode()
+        with self.lock:
+            accepted = request.headers["authorization"] == expected and self.failed_logons < self.fails_to_user_lock
+            self.failed_logons = 0 if accepted else self.failed_logons + 1
+        return accepted
+
     def serve(self, request: Request) -> tuple[Any, ...]:
         del self.requests[:-100]
-        expected = "Basic " + base64.b64encode(f"{USER}:{self.password}".encode()).decode()
-        if request.headers.get("authorization") != expected or self.failed_logons >= self.fails_to_user_lock:
-            self.failed_logons += 1
+        if not self.logs_on(request):
             return 401, "<html>Logon failed</html>"
-        self.failed_logons = 0
         url, headers = urllib.parse.urlsplit(request.path), {"Date": email.utils.formatdate(usegmt=True)}
         service, resource = url.path.removeprefix("/sap/opu/odata/sap/").split("/")
         if request.headers.get("x-csrf-token") == "Fetch":
