@@ -323,6 +323,67 @@ class ConfigFiles(unittest.TestCase):
         (self.files / "millrace.toml").unlink()
         self.assertIn("not from an export", self.config("export", self.source, code=2).stderr)
 
+    def test_an_export_deletes_no_unapplied_entry_of_a_file(self):
+        first = contents(self.files)
+        for file, text, named in (
+                (self.files / "clients.toml", '\n[clients.new]\nsystems = ["wms"]\n', "clients/new"),
+                (self.files / "clients.toml", '\n[clients.new]\nsystems = wms\n', "clients.toml"),
+                (self.files / "rules.toml", '\n[regions.eu.rules]\n"approval.regrade" = "yes"\n', "regions/eu/rules/approval.regrade"),
+                (self.hamburg, "\n[reconciliations.weekly]\nevery_s = 604800\n", "plants/hamburg/reconciliations/weekly"),
+                (self.endpoint, 'check_path = "/ping"\n', "no setting check_path")):
+            with self.subTest(text):
+                append(file, text)
+                edited = contents(self.files)
+                self.assertIn(named, self.config("export", self.source, code=2).stderr)
+                self.assertEqual(contents(self.files), edited)
+                self.config("export", self.source, "--prune")
+                self.assertEqual(contents(self.files), first)
+        edit(self.mapping, "/blocks", "/locks")
+        self.assertIn("cluster's value in plants/hamburg/endpoints/erp: mapping", self.config("export", self.source).stderr)
+
+    def test_access_to_every_plant_is_not_given_unnoticed(self):
+        clients = self.files / "clients.toml"
+        edit(clients, '["hamburg"]', "[]")
+        self.assertIn("at least one plant", self.config("apply", self.source, code=2).stderr)
+        edit(clients, "plants = []\n", "")
+        self.assertIn('~ plants = ["hamburg"] -> (every plant)', self.config("diff", self.source, code=1).stdout)
+
+    def export_with_mapping(self, **members):
+        target = self.target()
+        send(target, "PATCH", "/v1/plants/hamburg/endpoints/erp", {"settings": {"mapping": MAPPING | members}})
+        self.config("export", target)
+        return target
+
+    def test_a_placeholder_never_gets_another_users_password(self):
+        def rules(body):
+            return {"*": {"path": "/x", "body": body}}
+
+        def login(user, password="[secret]"):
+            return {"user": user, "password": password}
+
+        saved = {"logins": [login("a", "HUSH-a"), login("b", "HUSH-b")], "tokens": {"token": ["HUSH-1", "HUSH-2"]}} | login("c", "HUSH-c")
+        target = self.export_with_mapping(deliveries=rules(saved))
+        exported = json.loads(self.mapping.read_text())["deliveries"]["*"]["body"]
+        for edits in ({"logins": [login("x"), login("b")]}, {"logins": [login("b") | {"n": 1}]}, {"tokens": {"token": ["[secret]"]}},
+                      {"user": "d"}):
+            self.mapping.write_text(json.dumps(MAPPING | {"deliveries": rules(exported | edits)}))
+            self.assertIn("no value that is certain", self.config("apply", target, code=1).stderr)
+        self.mapping.write_text(json.dumps(MAPPING | {"deliveries": rules(exported | {"logins": [login("b")], "n": 1})}))
+        self.config("apply", target)
+        stored = json.loads(target.get("/v1/plants/hamburg/endpoints/erp")["settings"]["mapping"])
+        self.assertEqual(stored["deliveries"], rules(saved | {"logins": [login("b", "HUSH-b")], "n": 1}))
+
+    def test_credentials_in_lua_are_not_exported(self):
+        hidden = ["local token = 'HUSH'", "t = {['api_key']='HUSH', site = 'kept-1'}", "password = [[HUSH]]", "secret = [==[HUSH",
+                  "HUSH]==]", "pwd =", '  "HU\\"SH"', "authorization = 'Bearer ' .. 'HUSH' mode = 'kept-2'", "passwd = 43219876",
+                  "user, password = 'bob', 'HUSH'", "url = '/x?api_key=HUSH' -- old: password=HUSH", "t.token = t['kept-3'] or 'HUSH'"]
+        target = self.export_with_mapping(script=hidden)
+        text = self.mapping.read_text()
+        self.assertNotRegex(text, "HU|SH|43219876")
+        self.assertEqual(text.count("kept-"), 3)
+        self.assertEqual(run("mapping", "check", self.mapping, "--system", "erp").stderr, "")
+        self.assertEqual(self.changes(target), {})
+
     def test_what_the_files_lack_is_named(self):
         target = self.target()
         for text in "rules/release.timeout_s=777", "plants/lyon/endpoints/config-qms":

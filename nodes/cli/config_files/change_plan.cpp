@@ -134,8 +134,9 @@ class planner {
       plan_.obstacles.push_back(
           {change.key.path(),
            "the export has left out the credential at " + at +
-               " of the mapping. Write it into a copy of the mapping outside version control, "
-               "and name that copy as `mapping` in an --overlay"});
+               " of the mapping, and the cluster has no value that is certain to belong there. "
+               "Write it into a copy of the mapping outside version control, and name that copy as "
+               "`mapping` in an --overlay"});
   }
 
   void compare(const item_key& key, const config_item& wanted) {
@@ -156,7 +157,12 @@ class planner {
       change.after.fields.emplace("name", change.before.fields["name"]);
     restore_secrets(change);
     const auto kept = merge_settings(change);
-    add_differences(shown(change.before), shown(change.after), change.details);
+    auto before = shown(change.before), after = shown(change.after);
+    if (key.type == item_type::client) {  // the absence of a limit is a right
+      if (change.action == change_action::update) before.emplace("plants", "(every plant)");
+      after.emplace("plants", "(every plant)");
+    }
+    add_differences(before, after, change.details);
     if (change.details.empty()) change.action = change_action::keep;
     change.details.insert(change.details.end(), kept.begin(), kept.end());
     if (!change.details.empty()) plan_.changes.push_back(std::move(change));

@@ -294,7 +294,7 @@ void add_config_command(CLI::App& app, int& exit_code) {
     });
   };
   verb("export", "Write plants, endpoints, mappings, rules, service levels and client rights",
-       "remove the files of what the cluster no longer has", &config_files::run_export);
+       "remove from the files what the cluster does not have", &config_files::run_export);
   auto* diff = verb("diff", "Show how the cluster differs from the files; exit with 1 if it does",
                     "show what `apply --prune` would remove", &config_files::run_diff);
   auto* apply =

@@ -75,13 +75,12 @@ class directory_writer {
   result<export_report> run(const directory_manifest& earlier, bool prune) {
     const auto stale = stale_files();
     if (!stale) return stale.error();
-    if (!stale->empty() && !prune) {
-      error refusal{"config.invalid",
-                    "Nothing was written. Apply or delete these files, or pass --prune."};
-      for (const auto& path : *stale)
-        refusal.findings.push_back({path, "the cluster has no such item"});
-      return refusal;
-    }
+    error refusal{"config.invalid",
+                  "Nothing was written. Apply, correct or delete these, or pass --prune.",
+                  compare_earlier_files(earlier)};
+    for (const auto& path : *stale)
+      refusal.findings.push_back({path, "the cluster has no such item"});
+    if (!refusal.findings.empty() && !prune) return refusal;
     auto manifest = next_manifest(earlier, config_);
     auto content = read_back();
     const bool changes = !stale->empty() || !differing(content).empty();
@@ -106,6 +105,53 @@ class directory_writer {
         directory_, {},
         config_.scope.whole_cluster ? std::set<std::string>() : config_.scope.plants, {},
         connectors_);
+  }
+
+  /// The directory as an earlier export and later edits left it, within the scope of this export.
+  [[nodiscard]] result<directory_content> read_earlier(const directory_manifest& earlier) const {
+    std::error_code ignored;
+    auto plants = config_.scope.whole_cluster ? std::set<std::string>() : config_.scope.plants;
+    std::erase_if(
+        plants, [&](const auto& one) { return !fs::exists(directory_ / "plants" / one, ignored); });
+    if (earlier.incomplete || (!config_.scope.whole_cluster && plants.empty()))
+      return directory_content{};
+    return read_directory(directory_, earlier, plants, {}, connectors_);
+  }
+
+  /// Returns what the export would delete from inside a file, and notes the values that it
+  /// replaces. The content of a file with a fault is unknown, so the fault counts as a loss.
+  [[nodiscard]] std::vector<finding> compare_earlier_files(const directory_manifest& earlier) {
+    const auto content = read_earlier(earlier);
+    if (!content) return content.error().findings;
+    std::vector<finding> losses;
+    for (const auto& [key, item] : content->config.items) {
+      const auto* present = config_.find(key);
+      if (present == nullptr) {
+        // `stale_files` has those with a file of their own.
+        if (key.type != item_type::plant && key.type != item_type::endpoint &&
+            (key.type != item_type::service_level ||
+             item.fields != built_in_service_level(key.name)))
+          losses.push_back({key.path(), "the cluster has no such item"});
+        continue;
+      }
+      std::set<std::string> replaced;
+      for (const auto& [name, value] : item.fields)
+        if (!present->fields.contains(name) || present->fields.at(name) != value)
+          replaced.insert(name);
+      for (const auto& [name, values] : item.settings) {
+        const auto found = present->settings.find(name);
+        if (found == present->settings.end() && !values.empty())
+          losses.push_back({key.path(), "the cluster's endpoint has no setting " + name});
+        else if (found != present->settings.end() &&
+                 !std::ranges::equal(values, found->second, {}, comparable_content,
+                                     comparable_content))
+          replaced.insert(name);
+      }
+      if (!replaced.empty())
+        report_.notes.push_back("Replaced with the cluster's value in " + key.path() + ": " +
+                                comma_list(replaced) + '.');
+    }
+    return losses;
   }
 
   [[nodiscard]] file_groups differing(const result<directory_content>& content) const {

@@ -104,6 +104,10 @@ void check_client(const std::string& name, config_item& item, fault_list& faults
   if (!is_client_name(name) || name.starts_with(gateway::oidc_name_prefix) || name == "." ||
       name == "..")
     faults.emplace_back("the name needs 1 to 100 characters, no parentheses and no oidc: prefix");
+  if (const auto plants = item.fields.find("plants");
+      plants != item.fields.end() && plants->second.items().empty())
+    faults.emplace_back(
+        "plants: must list at least one plant. To give access to every plant, delete the line");
   if (!fit_to_table("millrace.client_set.Rights", item, faults)) return;
   if (!item.fields.contains("systems") && !item.fields.contains("read_only"))
     faults.emplace_back("systems: name one, unless the client is read_only");
