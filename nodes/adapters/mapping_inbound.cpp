@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "nodes/adapters/envelopes.hpp"
 #include "nodes/adapters/kit/part_topics.hpp"
 #include "nodes/adapters/kit/record_list.hpp"
 #include "nodes/adapters/kit/stops.hpp"
@@ -371,10 +372,14 @@ result<const json_value*> inbound_mapping::list_in(const json_value& document) c
 result<json_value> inbound_mapping::read(std::string_view text,
                                          const json_record_handler& take) const {
   std::size_t count = 0;
-  return read_json_records(text, file_->find("inbound")->text("records"), [&](json_value record) {
-    auto within = connectors::check_record_count(++count);
-    return within ? take(std::move(record)) : within;
-  });
+  auto rest =
+      read_json_records(text, file_->find("inbound")->text("records"), [&](json_value record) {
+        auto within = connectors::check_record_count(++count);
+        return within ? take(std::move(record)) : within;
+      });
+  if (!rest) return rest;
+  if (const auto list = list_in(*rest); list && *list != nullptr) connectors::note_envelope(*rest);
+  return rest;
 }
 
 std::string inbound_mapping::key(const json_value& record) const {

@@ -1,12 +1,22 @@
 // Bodies are cut when they are noted, so a large response is not kept in memory for the log.
 #include "nodes/adapters/transcript.hpp"
 
+#include <algorithm>
+
+#include "nodes/adapters/envelopes.hpp"
 #include "nodes/adapters/kit/guarded_client.hpp"
 
 namespace millrace::connectors {
 namespace {
 
 thread_local transcript* open_transcript = nullptr;
+thread_local std::vector<std::string> noted_envelopes;
+
+bool has_any_value(const json_value& node) {
+  return !node.text().empty() || std::ranges::any_of(node.items(), has_any_value) ||
+         std::ranges::any_of(node.members(),
+                             [](const auto& one) { return has_any_value(one.value); });
+}
 
 }  // namespace
 
@@ -21,7 +31,19 @@ std::string kept_part(std::string_view text, std::size_t bytes_max, bool& is_cut
 
 transcript::transcript() : outer_(std::exchange(open_transcript, this)) {}
 
-transcript::~transcript() { open_transcript = outer_; }
+transcript::~transcript() {
+  open_transcript = outer_;
+  if (outer_ == nullptr) noted_envelopes.clear();
+}
+
+void note_envelope(const json_value& rest) {
+  if (open_transcript == nullptr || !has_any_value(rest)) return;
+  // A file may be read twice, first to see whether it is complete.
+  if (auto text = rest.dump(); noted_envelopes.empty() || noted_envelopes.back() != text)
+    noted_envelopes.push_back(std::move(text));
+}
+
+std::vector<std::string> take_envelopes() { return std::exchange(noted_envelopes, {}); }
 
 void transcript::note(wire_exchange exchange) {
   if (open_transcript == nullptr) return;

@@ -12,6 +12,7 @@
 #include "nodes/assembly/engine_settings.hpp"
 #include "nodes/assembly/file_endpoints.hpp"
 #include "nodes/gateway/access/admission.hpp"
+#include "nodes/gateway/endpoints/push_watcher.hpp"
 #include "nodes/gateway/feeds/feed_service.hpp"
 #include "nodes/gateway/gateway.hpp"
 #include "nodes/gateway/upkeep/upkeep.hpp"
@@ -250,7 +251,8 @@ result<void> assembled_node::listen(const http::tls_files& served) {
     return error{"port.unavailable", "cannot listen on " + host + ": it has no IPv4 address"};
   upkeep_->set_certificate(served.certificate);
   auto started = http::server::start(
-      {*ip, config_.http_port, config_.http_threads, config_.http, served}, gateway_);
+      {*ip, config_.http_port, config_.http_threads, config_.http, served},
+      gateway::watch_pushes(gateway_, gateway_->shared(), config_.message_log_bytes));
   if (!started) return started.error();
   server_ = std::move(*started);
   gateway_->set_server_figures([raw = server_.get()] { return raw->figures(); });

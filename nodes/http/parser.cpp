@@ -39,12 +39,12 @@ result<void> parser::begin(std::string_view header_block) {
   p.body_limit(impl_->body_limit);
   boost::system::error_code ec;
   p.put(boost::asio::const_buffer(header_block.data(), header_block.size()), ec);
-  if (ec == beast_http::error::body_limit) return too_large(impl_->body_limit);
-  if (ec && ec != beast_http::error::need_more) return error{"request.malformed", ec.message()};
-  if (!p.is_header_done()) return error{"request.malformed", "the header is not complete"};
   impl_->headers.clear();
   for (const auto& field : p.get())
     impl_->headers.push_back({std::string(field.name_string()), std::string(field.value())});
+  if (ec == beast_http::error::body_limit) return too_large(impl_->body_limit);
+  if (ec && ec != beast_http::error::need_more) return error{"request.malformed", ec.message()};
+  if (!p.is_header_done()) return error{"request.malformed", "the header is not complete"};
   p.eager(true);
   return {};
 }

@@ -8,6 +8,7 @@
 #include <boost/asio/write.hpp>
 
 #include "nodes/http/problem.hpp"
+#include "nodes/http/refusal_observer.hpp"
 #include "nodes/http/status_line.hpp"
 #include "nodes/http/stream_state.hpp"
 
@@ -19,6 +20,12 @@ constexpr std::uint32_t linger_ms_max = 2'000;
 constexpr std::size_t copied_body_bytes_max = 1 << 20;  // a larger response is moved, then freed
 constexpr std::uint32_t last_request_ms_max =
     1'000;  // of who has just connected to a node that stops
+
+/// Returns `why`.
+error reported_refusal(handler& to, const request& head, error why) {
+  if (auto* observer = dynamic_cast<refusal_observer*>(&to)) observer->body_refused(head, why);
+  return why;
+}
 
 std::string_view path_without_query(const request& r) {
   return std::string_view(r.target).substr(0, r.target.find('?'));
@@ -265,11 +272,12 @@ bool session::begin_request() {
   const auto block = rest.substr(0, *end);
   auto framed = check_header_block(block, state_.bounds);
   if (!framed) return refuse(framed.error()), false;
+  auto begun = parser_.begin(block);
   if (const auto limit = state_.bounds.body_limit(block);
       framed->content_length.value_or(0) > limit)
-    return refuse({"request.too_large", "the body exceeds " + std::to_string(limit) + " bytes"}),
-           false;
-  if (const auto begun = parser_.begin(block); !begun) return refuse(begun.error()), false;
+    begun = error{"request.too_large", "the body exceeds " + std::to_string(limit) + " bytes"};
+  if (!begun)
+    return refuse(reported_refusal(*state_.handler, parser_.head(), begun.error())), false;
   if (!admit_body(framed->content_length.value_or(0))) return false;
   in_at_ += *end;
   minor_version_ = parser_.minor_version();
@@ -289,7 +297,7 @@ bool session::begin_request() {
 /// Feeds the body; false when more bytes are needed or the request went its way.
 bool session::continue_body() {
   const auto used = parser_.put(std::string_view(in_).substr(in_at_));
-  if (!used) return refuse(used.error()), false;
+  if (!used) return refuse(reported_refusal(*state_.handler, parser_.head(), used.error())), false;
   in_at_ += *used;
   if (!admit_body(parser_.body_size())) return false;  // chunks do not announce the total
   if (parser_.complete()) return dispatch(), false;
@@ -317,7 +325,7 @@ bool session::admit_sender() {
     retry = [self = shared_from_this()] { self->home().enqueue([self] { self->process(); }); };
   const auto head = parser_.head();
   const auto sender = state_.handler->admit_large_body(head, retry);
-  if (!sender) return refuse(sender.error()), false;
+  if (!sender) return refuse(reported_refusal(*state_.handler, head, sender.error())), false;
   sender_deferred_ = *sender == body_sender::undecided;
   if (sender_deferred_) return false;
   const auto type = *sender == body_sender::anonymous ? body_class::anonymous

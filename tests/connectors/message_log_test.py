@@ -133,6 +133,57 @@ class OneNode(Logged):
         for content in (shown["content"], base64.b64decode(shown["content_base64"])):
             self.assertEqual(json.loads(content), record | {"password": "[secret]"})
 
+    def test_a_number_outside_the_records_of_a_message_is_found(self):
+        stock_plant(self.cluster, "notices")
+        for name, connector, records in ("json", "rest", "/items"), ("file", "file", "/items"), ("xml", "file", "/Notice/Item"):
+            settings = {"mapping": RECEIPTS | {"inbound": RECEIPTS["inbound"] | {"records": records}}}
+            self.cluster.must("ops", "notices", "endpoints", {"name": name, "system": "erp", "connector": connector, "settings": settings})
+        item = "<Item><document>X</document><lot>X</lot><count>1</count></Item>"
+        for name, number, body in (
+                ("json", "ASN-1", {"id": "ASN-1", "token": "HUSH", "items": [{"document": "J", "lot": "J", "count": 1}]}),
+                ("json", "ASN-2", {"items": [], "head": {"id": "ASN-2"}}),
+                ("file", "ASN-3", {"id": "ASN-3", "items": [{"document": "F", "lot": "F", "count": 1}]}),
+                ("xml", "ASN-4", f'<Notice id="ASN-4"><Head><Truck>HH-77</Truck><Token>HUSH</Token></Head>{item}</Notice>')):
+            for query in "?dry_run=true", "":
+                self.cluster.must("erp", "notices", f"endpoints/{name}/records{query}", body)
+            [message] = self.find(q=number)
+            self.assertEqual((message["endpoint"], message["outcome"]), (name, "envelope"))
+            self.assertNotIn("HUSH", self.show(message)["input"])
+        self.assertEqual(self.find(q="hh-77"), [message])
+        self.cluster.must("erp", "notices", "endpoints/json/records", {"items": [{"document": "K", "lot": "K", "count": 1}]})
+        self.assertEqual(len(self.find(plant="notices", outcome="envelope")), 4)
+
+    def test_a_number_in_another_encoding_is_found_or_the_search_is_incomplete(self):
+        stock_plant(self.cluster, "encodings")
+        table = {"name": "in", "system": "erp", "connector": "file", "settings": {"mapping": RECEIPTS}}
+        self.cluster.must("ops", "encodings", "endpoints", table)
+        self.connect("encodings", "json", mapping=RECEIPTS)
+
+        def search(number):
+            return self.cluster.get("/v1/messages?" + urllib.parse.urlencode({"plant": "encodings", "q": number}))
+
+        for encoding in "utf-16", "utf-16-le", "utf-16-be":
+            text = f'{{"n": "Öl-{encoding}-9", "password": "HUSH"}}'
+            self.cluster.must("erp", "encodings", "endpoints/json/records", text.encode(encoding))
+            [message] = search(f"öl-{encoding}-9")["items"]
+            self.assertEqual(json.loads(self.show(message)["input"])["password"], "[secret]")
+        self.assertTrue(search("ПАРТИЯ-9")["complete"])
+        self.cluster.must("erp", "encodings", "endpoints/in/records", "document;lot;count;note\nD;L;4;Šmid-Müller-55\n".encode("cp1252"))
+        self.assertEqual(len(search("šmid-MÜLLER-55")["items"]), 1)
+        self.assertEqual((search("ПАРТИЯ-9")["complete"], search("PART-9")["complete"]), (False, True))
+
+    def test_a_number_in_a_response_header_is_found(self):
+        stock_plant(self.cluster, "headers")
+        headers = {"Location": "/docs/4900000123", "X-Request-Id": "REQ-31337", "Server": "erp/7788"}
+        self.connect("headers", "erp", url=self.enterContext(Stub(lambda _: (201, {}, headers))).url)
+        self.hold("A", "headers")
+        self.assertEqual([len(self.find(q=number)) for number in ("4900000123", "req-31337", "7788")], [1, 1, 0])
+
+    def test_the_command_line_names_an_endpoint_that_does_not_exist(self):
+        for words, code in (("typo",), 1), (("typo", "--plant", "lyon"), 1), (("receipts", "NEVER-SENT", "--plant", "hamburg"), 0):
+            listed = run("message", "list", "--url", self.cluster.url, "--endpoint", *words)
+            self.assertEqual((listed.returncode, "there is no endpoint" in listed.stderr), (code, code == 1), listed.stderr)
+
     def test_bad_parameters_are_refused(self):
         for query in ("direction=up", "outcome=fine", "system=sap", "from=yesterday", "cursor=x", "limit=0", "q=" + "x" * 201, "plant=no"):
             self.assertIn(self.cluster.request("GET", "/v1/messages?" + query).status, (400, 404, 422), query)

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <map>
 
+#include "nodes/adapters/envelopes.hpp"
 #include "nodes/common/json_input.hpp"
 #include "nodes/tables/header.hpp"
 #include "nodes/tables/xml_stream.hpp"
@@ -13,6 +14,7 @@ namespace millrace::documents {
 namespace {
 
 constexpr std::size_t outside_paths_max = 20;
+constexpr std::size_t envelope_values_max = 50'000;  // the message log cuts it before this
 constexpr std::string_view schema_instance = "http://www.w3.org/2001/XMLSchema-instance";
 
 class open_element {
@@ -87,7 +89,11 @@ class xml_record_reader final : public tables::xml_handler {
     const bool ends_record = at_record(), is_inside = in_record();
     auto closed = std::move(open_.back());
     open_.pop_back();
-    if (!is_inside && closed.has_content()) note_outside();
+    if (!is_inside && closed.has_content()) {
+      note_outside();
+      if (envelope.items().size() < envelope_values_max)
+        envelope.push(json_value().set(name, closed.take()));
+    }
     path_.pop_back();
     matched_ = std::min(matched_, path_.size());
     if (!is_inside) return {};
@@ -107,6 +113,7 @@ class xml_record_reader final : public tables::xml_handler {
 
   std::string root;
   std::vector<std::string> outside;
+  json_value envelope;  // the elements outside the records
 
  private:
   [[nodiscard]] bool in_record() const { return matched_ == wanted_.size(); }
@@ -146,7 +153,10 @@ result<std::vector<std::string>> read_xml_records(std::string_view text, const s
   }
   if (const auto fed = stream.feed(text); !fed) return fed.error();
   if (const auto finished = stream.finish(); !finished) return finished.error();
-  if (reader.has_records_or_is_empty()) return std::move(reader.outside);
+  if (reader.has_records_or_is_empty()) {
+    connectors::note_envelope(reader.envelope);
+    return std::move(reader.outside);
+  }
   std::string others;
   for (const auto& path : reader.outside) others += (others.empty() ? " It has " : ", ") + path;
   return error{"document.invalid", "The XML document <" + reader.root + "> has no element at " +

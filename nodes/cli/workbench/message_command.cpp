@@ -25,6 +25,19 @@ json_value with_short_links(json_value message) {
   return message.set("links", links);
 }
 
+/// For an empty list only, because the messages of a removed endpoint stay in the log.
+result<void> check_endpoint_exists(api_session& api, const std::string& plant,
+                                   const std::string& name) {
+  if (name.empty() || name == "documents") return {};
+  const auto all = api.get("/v1/cluster/endpoints");
+  if (!all || !value_at(*all, "/complete").truth()) return {};
+  for (const auto& one : value_at(*all, "/items").items())
+    if (one.text("name") == name && (plant.empty() || one.text("plant") == plant)) return {};
+  return error{"endpoint.unknown", "No message matches, and there is no endpoint " + name +
+                                       (plant.empty() ? "" : " in plant " + plant) +
+                                       ". See `millrace endpoint list`."};
+}
+
 result<int> list_logged_messages(api_session& api, const message_options& o) {
   query_parameters parameters(o.query.begin(), o.query.end());
   parameters.emplace_back("plant", o.session.plant);
@@ -45,6 +58,10 @@ result<int> list_logged_messages(api_session& api, const message_options& o) {
     cursor = page->text("next");
   } while (!cursor.empty() && list.items.size() < limit);
   list.more = !cursor.empty();
+  if (list.items.empty())
+    if (const auto known = check_endpoint_exists(api, o.session.plant, o.query.at("endpoint"));
+        !known)
+      return known.error();
   return print_list(
       api, list, {"at", "endpoint", "direction", "outcome", "summary", "document", "links", "id"});
 }

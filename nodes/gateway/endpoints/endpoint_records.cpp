@@ -2,10 +2,12 @@
 // A push returns 200 only when every record in it is committed, counted or kept.
 #include <cctype>
 
+#include "nodes/adapters/transcript.hpp"
 #include "nodes/adapters/webhook_signature.hpp"
 #include "nodes/audit/audit_file.hpp"
 #include "nodes/gateway/endpoints/endpoint_handlers.hpp"
 #include "nodes/ingress/object_rights.hpp"
+#include "nodes/services/messages/inbound_extras.hpp"
 #include "nodes/services/messages/message_secrets.hpp"
 #include "schemas/errors.hpp"
 #include "schemas/text.hpp"
@@ -164,7 +166,16 @@ endpoint_response push_records(const endpoint_call& in) {
     if (const auto proven = (*processor)->input().authenticate(message); !proven)
       return error{unauthenticated.code, proven.error().detail};
   if (message.body.empty()) return error{"request.invalid", "The body is empty."};
-  return reports_json((*processor)->take_pushed(message));
+  const connectors::transcript recording;
+  auto reports = (*processor)->take_pushed(message);
+  // A record is logged together with its envelope, but this message may have had none.
+  if (reports && reports->empty() && in.inputs().log != nullptr &&
+      in.c->target.get("dry_run") != "true") {
+    const auto& endpoint = (*processor)->resolved();
+    messages::log_envelopes(*in.inputs().log, endpoint.context,
+                            std::make_shared<const std::vector<std::string>>(endpoint.secrets));
+  }
+  return reports_json(std::move(reports));
 }
 
 endpoint_response list_rejected(const endpoint_call& in) {

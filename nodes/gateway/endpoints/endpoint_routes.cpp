@@ -5,6 +5,7 @@
 #include "nodes/adapters/connector_reference.hpp"
 #include "nodes/gateway/endpoints/endpoint_handlers.hpp"
 #include "nodes/gateway/endpoints/hold_verification.hpp"
+#include "nodes/gateway/endpoints/refusal_note.hpp"
 #include "nodes/gateway/endpoints/server_routes.hpp"
 #include "nodes/gateway/routes/route_table.hpp"
 
@@ -22,6 +23,14 @@ endpoint_response describe_connectors(const endpoint_call& in) {
 
 endpoint_response push_documents(const endpoint_call& in) {
   return push_records({in.g, in.c, in.plant, endpoints::documents_endpoint, {}});
+}
+
+endpoint_response list_with_refusals(const endpoint_call& in) {
+  return with_refusals(in, list_endpoints(in));
+}
+
+endpoint_response show_with_refusals(const endpoint_call& in) {
+  return with_refusals(in, show_endpoint(in));
 }
 
 void respond_later(const endpoint_call& in, endpoint_response response) {
@@ -62,11 +71,11 @@ void bind_endpoint_routes(route_table& routes) {
   const std::string one = "/v1/plants/{plant}/endpoints/{name}";
   bind("GET /v1/connectors", describe_connectors);
   bind("GET /v1/connectors/{name}", describe_connectors);
-  bind("GET /v1/cluster/endpoints", list_endpoints);
+  bind("GET /v1/cluster/endpoints", list_with_refusals);
   bind("POST /v1/plants/{plant}/documents", push_documents);
-  bind("GET /v1/plants/{plant}/endpoints", list_endpoints);
+  bind("GET /v1/plants/{plant}/endpoints", list_with_refusals);
   bind("POST /v1/plants/{plant}/endpoints", add_endpoint);
-  bind("GET " + one, show_endpoint);
+  bind("GET " + one, show_with_refusals);
   bind("PATCH " + one, update_endpoint);
   bind("DELETE " + one, remove_endpoint);
   bind("GET " + one + "/versions", list_endpoint_versions);

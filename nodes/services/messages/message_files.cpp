@@ -11,6 +11,7 @@
 
 #include "nodes/common/path.hpp"
 #include "schemas/native.hpp"
+#include "schemas/text.hpp"
 
 namespace millrace::messages {
 namespace {
@@ -36,10 +37,20 @@ result<void> append_to_file(const std::filesystem::path& path, std::string_view 
   return {};
 }
 
+/// A binary record, such as a compressed workbook, hides its numbers as a cut does.
 bool is_cut_message(const stored_message& message) {
   for (std::size_t i = 0; i < message.exchanges(); ++i)
     if (!message.texts[stored_message::index_of(i, part::cut)].empty()) return true;
-  return !message[field::cut].empty() || !message[field::omitted].empty();
+  return !message[field::cut].empty() || !message[field::omitted].empty() ||
+         message[field::input].find('\0') != std::string_view::npos;
+}
+
+/// The search reads text that is not UTF-8 as Windows-1252, which is a guess for all but ASCII.
+bool may_hide_number(const stored_message& message, std::string_view number) {
+  const auto is_not_ascii = [](unsigned char c) { return c >= 0x80; };
+  const auto is_guessed = [](std::string_view text) { return !is_utf8(text); };
+  return is_cut_message(message) || (std::ranges::any_of(number, is_not_ascii) &&
+                                     std::ranges::any_of(message.texts, is_guessed));
 }
 
 message_query without_number(message_query query) {
@@ -111,7 +122,8 @@ class message_files::scan {
       if (!read_payload(*payload, message_) || message_.micros >= before) continue;
       if (message_.micros < std::max(query_.since_micros, found.complete_from)) return;
       if (!filter_.accepts(message_)) {
-        found.passed_cut_message |= is_cut_message(message_) && scope_.accepts(message_);
+        found.passed_cut_message |=
+            may_hide_number(message_, query_.number) && scope_.accepts(message_);
         continue;
       }
       auto shown = message_json(message_, node_, query_.level);

@@ -41,7 +41,7 @@ enum class field : std::uint8_t {
   count
 };
 
-/// A search by number reads the parts from `target` on.
+/// A search by number reads the parts from `target` on, and most of `response_headers`.
 enum class part : std::uint8_t {
   method,
   status,

@@ -209,8 +209,8 @@ json_value message_log::search(message_query query, std::uint64_t node) {
   if (found.is_damaged) gaps.push(name + " cannot read a part of its message log");
   if (found.passed_cut_message)
     gaps.push(name +
-              " has messages that were too large to be logged in full, and the number may be in "
-              "the rest");
+              " has messages that may hide the number: they were too large to be logged in full, "
+              "were refused, or are not UTF-8 text");
   auto state = json_value::make_object({{"node", node},
                                         {"bytes", files_.bytes()},
                                         {"bytes_max", limits_.bytes_max},

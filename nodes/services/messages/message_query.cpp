@@ -4,6 +4,9 @@
 #include <algorithm>
 
 #include "nodes/adapters/kit/escapes.hpp"
+#include "nodes/adapters/kit/files/xml_text.hpp"
+#include "nodes/adapters/kit/redaction.hpp"
+#include "schemas/text.hpp"
 
 namespace millrace::messages {
 namespace {
@@ -13,6 +16,12 @@ namespace {
 bool any_reading(std::string_view text, const auto& visit) {
   if (visit(text)) return true;
   std::string decoded;
+  if (!is_utf8(text))
+    if (auto converted = documents::decode_text(text, "windows-1252")) {
+      decoded = *std::move(converted);
+      text = decoded;
+      if (visit(text)) return true;
+    }
   for (int layer = 0; layer < connectors::escape_layers_max; ++layer)
     for (const auto& scheme : connectors::escape_schemes) {
       if (text.find(scheme.introducer) == std::string_view::npos) continue;
@@ -22,6 +31,36 @@ bool any_reading(std::string_view text, const auto& visit) {
       text = decoded;
       if (visit(text)) return true;
     }
+  return false;
+}
+
+/// Such a header has a time, size or version, which would match many short numbers.
+bool is_transport_header(std::string_view line) {
+  constexpr std::string_view names[] = {"date:",
+                                        "expires:",
+                                        "last-modified:",
+                                        "age:",
+                                        "cache-control:",
+                                        "keep-alive:",
+                                        "server:",
+                                        "content-type:",
+                                        "content-length:",
+                                        "via:",
+                                        "retry-after:",
+                                        "x-powered-by:",
+                                        "strict-transport-security:"};
+  return std::ranges::any_of(names, [line](auto name) { return line.starts_with(name); });
+}
+
+bool any_searched_text(const stored_message& message, const auto& visit) {
+  for (std::size_t i = 0; i < message.texts.size(); ++i)
+    if (stored_message::is_searched(i) && any_reading(message.texts[i], visit)) return true;
+  for (std::size_t i = 0; i < message.exchanges(); ++i) {
+    const auto headers = message.texts[stored_message::index_of(i, part::response_headers)];
+    for (const auto line : connectors::split_at_any(headers, "\n"))
+      if (!is_transport_header(line) && any_reading(line.substr(line.find(':') + 1), visit))
+        return true;
+  }
   return false;
 }
 
@@ -69,9 +108,7 @@ bool message_filter::accepts(const stored_message& message) const {
   for (const auto& [f, value] : query_.equal)
     if (message[f] != value) return false;
   const auto has_number = [this](std::string_view text) { return pattern_.occurs_in(text); };
-  for (std::size_t i = 0; i < message.texts.size(); ++i)
-    if (stored_message::is_searched(i) && any_reading(message.texts[i], has_number)) return true;
-  return false;
+  return any_searched_text(message, has_number);
 }
 
 void message_filter::add_words(const stored_message& message, word_filter& to) {
@@ -79,9 +116,8 @@ void message_filter::add_words(const stored_message& message, word_filter& to) {
     to.add(text);
     return false;
   };
-  for (std::size_t i = 0; i < message.texts.size(); ++i)
-    if (i < stored_message::field_count || stored_message::is_searched(i))
-      any_reading(message.texts[i], add);
+  for (std::size_t i = 0; !stored_message::is_searched(i); ++i) add(message.texts[i]);
+  any_searched_text(message, add);
 }
 
 }  // namespace millrace::messages

@@ -1,6 +1,7 @@
 // A text without a secret is moved through, so the usual message is not copied here.
 #include "nodes/services/messages/message_secrets.hpp"
 
+#include "nodes/adapters/kit/files/xml_text.hpp"
 #include "nodes/adapters/kit/named_secrets.hpp"
 #include "nodes/adapters/kit/redaction.hpp"
 #include "nodes/services/endpoints/credentials.hpp"
@@ -9,7 +10,27 @@ namespace millrace::messages {
 
 using connectors::hidden_secret;
 
+namespace {
+
+/// Neither a secret nor a number could be found in UTF-16. Other text is returned as it is.
+std::string without_utf16(std::string text) {
+  if (text.size() < 4) return text;
+  const bool is_little = text.starts_with("\xFF\xFE") || (text[1] == 0 && text[3] == 0);
+  const bool is_big = text.starts_with("\xFE\xFF") || (text[0] == 0 && text[2] == 0);
+  if (is_little == is_big) return text;
+  // A cut can split a character, and adds three bytes.
+  constexpr std::size_t damaged_bytes_max = 8;
+  for (std::size_t less = 0; less <= damaged_bytes_max && less < text.size(); ++less)
+    if (auto decoded = documents::decode_text(std::string_view(text).substr(0, text.size() - less),
+                                              is_little ? "utf-16le" : "utf-16be"))
+      return *std::move(decoded);
+  return text;
+}
+
+}  // namespace
+
 std::string secret_remover::from_body(std::string text, bool* has_password) const {
+  text = without_utf16(std::move(text));
   if (!known_.empty()) text = connectors::redact_secrets(std::move(text), known_);
   std::string out;
   std::size_t copied = 0;

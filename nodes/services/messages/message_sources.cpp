@@ -3,8 +3,10 @@
 
 #include <set>
 
+#include "nodes/adapters/envelopes.hpp"
 #include "nodes/adapters/rest/rest_message.hpp"
 #include "nodes/adapters/transcript.hpp"
+#include "nodes/services/messages/inbound_extras.hpp"
 #include "nodes/services/messages/message_log.hpp"
 #include "nodes/services/messages/message_secrets.hpp"
 #include "schemas/json.hpp"
@@ -175,10 +177,38 @@ std::function<void(attempt_result)> logging_callback(message_log& log, const att
   };
 }
 
+void log_extra(message_log& log, inbound_extra entry, shared_secrets secrets) {
+  const auto bytes = message_overhead_bytes + entry.content.size();
+  log.add(bytes, [kept = std::move(entry), known = std::move(secrets)](new_message& to) mutable {
+    const secret_remover remover(*known);
+    to[field::plant] = kept.plant;
+    to[field::endpoint] = kept.endpoint;
+    if (kept.system != System::none) to[field::system] = EnumNameSystem(kept.system);
+    to[field::direction] = "in";
+    to[field::outcome] = kept.outcome;
+    if (kept.outcome == refused_outcome) to[field::problem] = "problem";
+    to[field::source] = logged_note(remover, kept.source);
+    to[field::detail] = logged_note(remover, kept.detail);
+    to[field::input] = remover.from_body(std::move(kept.content));
+    if (kept.is_cut) to[field::cut] = "cut";
+  });
+}
+
+void log_envelopes(message_log& log, const connectors::endpoint_context& endpoint,
+                   const shared_secrets& secrets) {
+  for (const auto& text : connectors::take_envelopes()) {
+    inbound_extra entry{envelope_outcome, endpoint.plant, endpoint.name, endpoint.system};
+    entry.content = connectors::kept_part(text, logged_input_bytes_max, entry.is_cut);
+    entry.detail = "The parts of a message outside its records, which are logged one by one.";
+    log_extra(log, std::move(entry), secrets);
+  }
+}
+
 void log_record(message_log& log, const connectors::endpoint_context& endpoint,
                 const shared_secrets& secrets, const connectors::input_record& record,
                 const endpoints::record_report& report) {
   if (!log.is_on()) return;
+  log_envelopes(log, endpoint, secrets);
   logged_record entry{endpoint.plant, endpoint.name, endpoint.system, secrets};
   entry.content = connectors::kept_part(record.content, logged_input_bytes_max, entry.is_cut);
   entry.format = connectors::kept_part(record.format, logged_input_bytes_max, entry.is_cut);
