@@ -1,6 +1,8 @@
 // Every finding carries the JSON pointer of the member that is wrong.
 #include "nodes/adapters/mapping_check.hpp"
 
+#include "nodes/adapters/delivery_rules.hpp"
+
 #include <algorithm>
 
 #include "nodes/adapters/mapping_template.hpp"
@@ -30,7 +32,8 @@ class mapping_checker {
       found("/time_zone", "must be an IANA time zone");
     if (const auto* defaults = document_.find("defaults")) {
       only(*defaults, "/defaults",
-           {"document", "document_optional", "error", "on_202", "retry_on", "lookup"});
+           {"document", "document_optional", "error", "on_202", "on_html", "retry_on", "lookup"});
+      one_of(*defaults, "/defaults", "on_html", {"booked", "unknown"});
       response("/defaults", *defaults);
     }
     const auto* deliveries = document_.find("deliveries");
@@ -38,6 +41,7 @@ class mapping_checker {
       found("/deliveries", "must be an object with at least one delivery type");
     if (deliveries != nullptr)
       for (const auto& [type, one] : deliveries->members()) rule("/deliveries/" + type, one);
+    blocks_can_end();
     const bool for_deliveries = uses_time_zone_;
     if (const auto* section = document_.find("inbound")) inbound("/inbound", *section);
     return {std::move(findings_), for_deliveries};
@@ -45,6 +49,18 @@ class mapping_checker {
 
  private:
   using word_list = std::initializer_list<std::string_view>;
+
+  void blocks_can_end() {
+    constexpr std::pair<std::string_view, std::string_view> blocks[] = {
+        {hold_place_type, hold_lift_type},
+        {"quality.supplier.block_procurement.v1", "quality.supplier.unblock_procurement.v1"},
+        {"quality.supplier.restrict_material.v1", "quality.supplier.unrestrict_material.v1"}};
+    for (const auto& [block, release] : blocks)
+      if (sends_type(document_, block) && ignores_type(document_, release))
+        found("/deliveries/" + delivery_rule_name(document_, release),
+              "ignores " + std::string(release) + " although " + std::string(block) +
+                  " is sent, so the block would stay in the system. Map both, or ignore both");
+  }
 
   void must_be_object_of(const char* name, bool nested) {
     const auto* part = document_.find(name);

@@ -35,7 +35,7 @@ class Offline(WithFiles):
 
     def test_the_starters_cover_every_type_and_map_their_samples(self):
         covered = set()
-        for system in ("erp", "mes", "qms", "wms", "ops"):
+        for system in ("erp", "mes", "qms", "wms", "ops", "historian"):
             mapping, samples = self.folder / f"{system}.json", self.folder / f"{system}-samples.json"
             self.assertEqual(run("mapping", "new", mapping, "--system", system, "--samples", samples).returncode, 0)
             self.assertEqual(run("mapping", "check", mapping, "--system", system).stdout, "No faults found.\n")
@@ -74,7 +74,7 @@ class Offline(WithFiles):
                 (rule({}) | {"defaults": {"lookup": {"path": "/{/ref}", "document": "/n"}}}, "/defaults/lookup/path"),
                 ({"deliveries": {"*": {"path": "", "body": {"$from": "/data/batch"}}}}, "has no /data/batch"),
                 ({"deliveries": {"quality.hold.v1": {"ignore": "typo"}}}, "There is no delivery type quality.hold.v1"),
-                ({"deliveries": SHOP["deliveries"] | {LIFT: {"ignore": "never"}}}, "their releases are ignored"),
+                ({"deliveries": rule({})["deliveries"] | {"production.order.cancel.v1": {"ignore": "never"}}}, "its reversal is ignored"),
                 ({"inbound": {"rules": [{"commands": [{"kind": "batch", "id": "B", "command": "place-hold", "body": {"hold": "H"}}]}]}},
                  "place-hold needs the field reason"),
                 ({"inbound": {"rules": [{"commands": [{"kind": "order", "id": "O", "command": "release", "body": {"now": 1}}]}]}},
@@ -86,6 +86,16 @@ class Offline(WithFiles):
         for rule in ({"ignore": True}, {"ignore": ""}, {"ignore": "why", "path": "/"}):
             checked = run("mapping", "check", self.file(SHOP | {"deliveries": {PLACE: rule}}), "--system", "mes")
             self.assertIn("must be a reason", checked.stderr)
+
+    def test_a_block_cannot_be_sent_without_its_release(self):
+        sent, ignored = {"path": "", "body": {}}, {"ignore": "no"}
+        for rules, is_refused in (({PLACE: sent, LIFT: ignored}, True), ({PLACE: sent, "*": ignored}, True),
+                                  ({"*": sent, LIFT: ignored}, True),
+                                  ({"quality.supplier.block_procurement.v1": sent, "*": ignored}, True),
+                                  ({"quality.supplier.restrict_material.v1": sent, "*": ignored}, True),
+                                  ({LIFT: sent, "*": ignored}, False)):
+            checked = run("mapping", "check", self.file(SHOP | {"deliveries": rules}), "--system", "mes")
+            self.assertEqual("Map both, or ignore both" in checked.stderr, is_refused, rules)
 
     def test_the_shipped_mappings_have_no_wrong_pointer(self):
         for path in (ROOT / "config/mappings").glob("*.json"):
@@ -122,6 +132,63 @@ class OnANode(WithFiles):
         eventually("it is enforced", lambda: self.cluster.state(self.plant, f"holds/{name}").get("status") == "enforced")
         return self.cluster.state(self.plant, f"holds/{name}")
 
+    def not_notified_in_preview(self):
+        return [one["system"] for one in self.cluster.get(f"/v1/views/hold-preview?plant={self.plant}&batch=B")["not_notified"]]
+
+    def update(self, mapping):
+        return self.cluster.request("PATCH", f"/v1/plants/{self.plant}/endpoints/mes", {"settings": {"mapping": mapping}})
+
+    def test_releases_cannot_be_ignored_while_the_system_blocks_a_lot(self):
+        self.start("blocking")
+        self.post("endpoints", self.definition(mapping=SHOP))
+        self.assertEqual(self.not_notified_in_preview(), ["erp", "wms"])
+        self.hold()
+        silent = SHOP | {"deliveries": {"*": {"ignore": "No more locks."}}}
+        self.assertIn(b"has blocked stock for the hold H", self.update(silent).body)
+        self.post("batches/B/release-hold", {"hold": "H", "reason": "fine"}, "qms")
+        eventually("it is released", lambda: self.cluster.state(self.plant, "holds/H")["status"] == "released")
+        self.assertEqual((self.update(silent).status, [one.path for one in self.mes.requests]), (200, ["/locks", "/unlocks"]))
+
+    def test_a_web_page_is_no_acknowledgement_unless_the_mapping_says_so(self):
+        html = {"Content-Type": "text/html; charset=utf-8"}
+        for n, (body, headers, defaults, outcome) in enumerate((
+                ("<html><body>Please log on</body></html>", html, None, "retry"), ("Please log on", html, {}, "retry"),
+                ("\n<!DOCTYPE HTML><title>Log on</title>", {}, {}, "retry"),
+                ("<p>Saved</p>", html, {"on_html": "booked"}, "acknowledged"),
+                ('{"n": 1}', html, {}, "acknowledged"), ("OK", html, {}, "acknowledged"), ("", html, None, "acknowledged"))):
+            with self.subTest(body):
+                self.start(f"page-{n}")
+                self.mes.respond = lambda _, response=(200, body, headers): response
+                self.post("endpoints", self.definition(**({} if defaults is None else {"mapping": SHOP | {"defaults": defaults}})))
+                self.post("batches/B/place-hold", {"hold": "H", "reason": "burrs"}, "qms")
+                message = eventually("it is sent", lambda: self.cluster.get(f"/v1/messages?plant={self.plant}")["items"])[-1]
+                self.assertEqual((message["outcome"], "HTML page" in message.get("detail", "")), (outcome, outcome == "retry"))
+                if outcome == "retry":
+                    self.assertNotEqual(self.cluster.state(self.plant, "holds/H")["status"], "enforced")
+                    self.assertIn("may be a logon page", self.cli("endpoint", "test", "mes").stdout)
+                    self.mes.respond = lambda _: (200, {})
+
+    def test_a_replay_hides_credentials_and_names_a_rule_that_it_did_not_try(self):
+        def mapping(key):
+            body = {"token": f"HUSH-{key}", "k": {"$const": "api_key"}, "lot": {"$from": "/data/batch"}}
+            rules = SHOP["deliveries"] | {PLACE: {"path": f"/locks?api_key=HUSH-url-{key}", "body": body}}
+            return SHOP | {"constants": {"api_key": f"HUSH-const-{key}"}, "deliveries": rules}
+
+        self.start("masked")
+        self.post("endpoints", self.definition(mapping=mapping("a")))
+        self.hold()
+        report = self.post("endpoints/mes/replay", {"mapping": mapping("b")})
+        self.assertNotIn("HUSH", json.dumps(report))
+        self.assertEqual({one["pointer"]: one["after"] for one in report["items"][0]["changes"]},
+                         {"/path": "/locks?api_key=[secret]", "/body/token": "[secret]", "/body/k": "[secret]"})
+        self.cli("config", "export", self.folder)
+        exported = self.cli("mapping", "replay", self.folder / "plants/masked/endpoints/mes.mapping.json", "--endpoint", "mes")
+        self.assertEqual(exported.returncode, 0, exported.stdout + exported.stderr)
+        untried = copy.deepcopy(mapping("a"))
+        untried["deliveries"][LIFT]["path"] = "/elsewhere"
+        self.assertEqual(self.post("endpoints/mes/replay", {"mapping": untried})["incomplete"],
+                         [f"the log has no message that tries the change of /deliveries/{LIFT}"])
+
     def test_a_faulty_mapping_is_saved_with_warnings(self):
         self.start("faulty")
         added = self.cli("endpoint", "add", "mes", "--system", "mes", "--connector", "rest", "--set", f"url={self.mes.url}",
@@ -141,6 +208,7 @@ class OnANode(WithFiles):
         self.start("ignoring")
         mapping = SHOP | {"deliveries": {"*": {"ignore": "The MES has no locks."}}}
         self.assertNotIn("warnings", self.post("endpoints", self.definition(mapping=mapping)))
+        self.assertEqual(self.not_notified_in_preview(), ["erp", "mes", "wms"])
         self.assertIn("mes", self.hold()["not_notified"])
         proofs = self.cluster.get("/v1/plants/ignoring/holds/H/verification")["systems"]
         self.assertIn({"system": "mes", "proof": "not_notified"}, proofs)
@@ -215,7 +283,8 @@ class OnANode(WithFiles):
     def test_a_replay_shows_what_would_differ_and_sends_nothing(self):
         self.start("replay")
         self.post("endpoints", self.definition(mapping=SHOP))
-        self.assertIn("was not tried", self.cli("mapping", "replay", self.file(SHOP), "--endpoint", "mes").stderr)
+        empty = self.cli("mapping", "replay", self.file(SHOP), "--endpoint", "mes")
+        self.assertEqual((empty.returncode, "was not tried" in empty.stderr), (1, True))
         for _ in range(2):
             self.post("endpoints/mes/records", {"id": "H", "lot": "B", "why": "burrs", "text": "sharp edges"}, "mes")
         self.enforced("H")
@@ -252,7 +321,7 @@ class OnANode(WithFiles):
         mapping["inbound"]["rules"][0] |= {"subject": {"$const": "site"}, "version": "{/n}"}
         self.post("endpoints", self.definition(mapping=mapping))
         report = self.post("endpoints/mes/replay", {"mapping": mapping | {"constants": {"site": "2"}}})
-        self.assertEqual(report["incomplete"], ["a replay cannot check how the change of /constants affects /inbound/rules/0/subject"])
+        self.assertEqual(report["incomplete"][0], "a replay cannot check how the change of /constants affects /inbound/rules/0/subject")
 
     def test_rows_of_a_table_file_are_replayed(self):
         self.start("table")
@@ -263,6 +332,16 @@ class OnANode(WithFiles):
         mapping["inbound"]["rules"][0]["commands"][0]["body"]["reason"] = {"$text": "QMS: {/why}"}
         [item] = self.post("endpoints/csv/replay", {"mapping": mapping})["items"]
         self.assertEqual(item["changes"], [{"pointer": "/commands/0/body/reason", "before": "Rost an Ösen", "after": "QMS: Rost an Ösen"}])
+
+
+class InANodesFile(WithFiles):
+    def test_the_hold_preview_names_a_system_whose_mapping_ignores_holds(self):
+        mapping, mes = self.file({"mapping": "m", "version": 1, "deliveries": {"*": {"ignore": "No locks."}}}), self.enterContext(Stub())
+        entry = f'[[endpoints]]\nurl = "{mes.url}"\nsystem = '
+        with Cluster(settings=f'{entry}"erp"\n{entry}"mes"\nmapping = "{mapping}"\n') as cluster:
+            stock_plant(cluster, "hamburg")
+            eventually("only the ERP would be notified", lambda: ["mes", "wms"] == [
+                one["system"] for one in cluster.get("/v1/views/hold-preview?plant=hamburg&batch=B")["not_notified"]])
 
 
 class BeforeTheUpgradeIsFinished(unittest.TestCase):

@@ -7,14 +7,13 @@
 
 #include "nodes/adapters/authoring/delivery_types.hpp"
 #include "nodes/adapters/authoring/mapping_secrets.hpp"
+#include "nodes/adapters/delivery_rules.hpp"
 #include "nodes/adapters/kit/named_secrets.hpp"
 #include "nodes/adapters/mapping_template.hpp"
 #include "schemas/model.hpp"
 
 namespace millrace::authoring {
 namespace {
-
-constexpr std::string_view place_type = "quality.hold.place.v1", lift_type = "quality.hold.lift.v1";
 
 void append_listed(std::string& list, std::string_view item) {
   list.append(list.empty() ? "" : ", ").append(item);
@@ -141,9 +140,17 @@ class delivery_reviewer {
   std::vector<finding>& findings_;
 };
 
-bool is_ignored_type(const json_value& rules, std::string_view type) {
-  const auto* rule = rules.has(type) ? rules.find(type) : rules.find("*");
-  return rule != nullptr && rule->has("ignore");
+void review_reversals(const json_value& file, System receiver, std::vector<finding>& findings) {
+  constexpr std::pair<std::string_view, std::string_view> reversals[] = {
+      {"production.confirmation.post.v1", "production.confirmation.cancel.v1"},
+      {"logistics.shipment.goods_issue.v1", "logistics.shipment.goods_issue_reversal.v1"},
+      {"production.order.dispatch.v1", "production.order.cancel.v1"}};
+  for (const auto& [first, reversal] : reversals)
+    if (find_delivery_type(first)->is_sent_to(receiver) && sends_type(file, first) &&
+        file.find("deliveries")->has(reversal) && ignores_type(file, reversal))
+      findings.push_back({"/deliveries/" + std::string(reversal),
+                          std::string(first) + " is sent, but its reversal is ignored, so the "
+                                               "system would keep what Millrace has taken back."});
 }
 
 void review_deliveries(const json_value& file, System receiver, std::vector<finding>& findings) {
@@ -170,11 +177,7 @@ void review_deliveries(const json_value& file, System receiver, std::vector<find
         {"/deliveries", "These types are sent to " + std::string(EnumNameSystem(receiver)) +
                             " and have no rule, so they would become dead letters: " + uncovered +
                             R"(. Map each, or give it the rule {"ignore": "REASON"}.)"});
-  if (find_delivery_type(place_type)->is_sent_to(receiver) && is_ignored_type(rules, lift_type) &&
-      !is_ignored_type(rules, place_type))
-    findings.push_back({"/deliveries/" + std::string(rules.has(lift_type) ? lift_type : "*"),
-                        "Holds are sent but their releases are ignored, so lots would stay "
-                        "blocked in the system."});
+  review_reversals(file, receiver, findings);
 }
 
 void review_fields(const std::string& at, const json_value& node, const reflection::Object& table,

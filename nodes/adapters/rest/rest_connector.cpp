@@ -7,6 +7,7 @@
 #include "nodes/adapters/mapping_inbound.hpp"
 #include "nodes/adapters/rest/rest_input.hpp"
 #include "nodes/adapters/rest/rest_transfer.hpp"
+#include "nodes/adapters/rest/web_page.hpp"
 #include "schemas/text.hpp"
 
 namespace millrace::connectors {
@@ -190,7 +191,11 @@ std::vector<check_result> check_rest_endpoint(const endpoint_context& context) {
   const auto status = "GET returned HTTP " + std::to_string(response.status) + '.';
   std::vector<check_result> out{
       {"connection", response.status >= 500 && response.status != 501 ? failed : passed, status}};
-  if (response.ok())
+  if (response.ok() && is_unexpected_page(*at->map, response.header("content-type"), response.body))
+    out.push_back({"credentials", skipped,
+                   "GET returned an HTML page, which may be a logon page. Set check_path to a path "
+                   "that returns JSON."});
+  else if (response.ok())
     out.push_back({"credentials", passed});
   else if (!path.empty() || response.status == 401 || response.status == 403 ||
            response.status == 407)

@@ -5,6 +5,8 @@
 #include <set>
 #include <thread>
 
+#include "nodes/adapters/rest/web_page.hpp"
+
 namespace millrace {
 namespace {
 
@@ -35,6 +37,23 @@ attempt_result postponed(std::string why) {
 
 std::string status_text_of(const rest_answer& response) {
   return response.status == 0 ? response.failure : std::to_string(response.status);
+}
+
+attempt_result checked_verdict(const rest_answer& response, const http_headers& headers,
+                               const outgoing& m) {
+  auto out = verdict_of(response, m.request, m.what);
+  if (out.what != attempt_result::verdict::acknowledged) return out;
+  std::string_view content_type;
+  for (const auto& [name, value] : headers)
+    if (name == "content-type") content_type = value;
+  if (!is_unexpected_page(*m.at->map, content_type, response.body)) return out;
+  attempt_result unknown;
+  unknown.detail = "HTTP " + std::to_string(response.status) +
+                   " with an HTML page, which may be a logon page. Check the URL and the "
+                   "credentials. If the system acknowledges in this way, set \"on_html\": "
+                   "\"booked\" in the mapping's \"defaults\"";
+  unknown.unknown = unknown.answered = true;
+  return unknown;
 }
 
 mapped_request batch_of(const std::vector<outgoing>& messages) {
@@ -202,7 +221,7 @@ void rest_transfer::conclude(outgoing& m, attempt_result verdict, rest_answer* r
 
 batch_end rest_transfer::finish() {
   if (messages_.size() == 1) {
-    const auto verdict = verdict_of(answer_, messages_[0].request, messages_[0].what);
+    const auto verdict = checked_verdict(answer_, response_headers_, messages_[0]);
     conclude(messages_[0], verdict, &answer_);
     return verdict.what == attempt_result::verdict::retry ? batch_end::failed : batch_end::heard;
   }
@@ -211,7 +230,7 @@ batch_end rest_transfer::finish() {
   for (std::size_t i = 0; i < messages_.size(); ++i) {
     attempt_result r;
     if (answer.how == batch_end::heard) {
-      r = verdict_of(answer.parts[i], messages_[i].request, messages_[i].what);
+      r = checked_verdict(answer.parts[i], {}, messages_[i]);
       r.tried &= answer.parts[i].status != 0;  // not named by a system that answers: it is well
     } else if (answer.how == batch_end::refused) {
       r.detail = "HTTP " + std::to_string(answer_.status) + ": not a batch response";

@@ -97,8 +97,6 @@ result<int> replay_mapping_file(const authoring_options& o) {
                    " messages would differ" +
                    (value_at(*report, "/complete").truth() ? "" : " in what could be compared") +
                    ". Nothing was sent.");
-    if (value_at(*report, "/replayed").integer() == 0)
-      terminal::note("The log has no message to replay, so the mapping was not tried.");
     if (value_at(*report, "/more").truth())
       terminal::note("Older messages were not replayed. Raise --limit to include them.");
     for (const auto& one : value_at(*report, "/warnings").items())

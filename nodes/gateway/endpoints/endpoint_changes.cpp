@@ -5,12 +5,15 @@
 #include "cluster/api/custom_kinds.hpp"
 #include "nodes/adapters/authoring/mapping_review.hpp"
 #include "nodes/adapters/contract_checks.hpp"
+#include "nodes/adapters/delivery_rules.hpp"
 #include "nodes/adapters/feed/feed_sink.hpp"
 #include "nodes/gateway/command_parts.hpp"
 #include "nodes/gateway/endpoints/endpoint_handlers.hpp"
 #include "nodes/gateway/endpoints/last_test.hpp"
 #include "nodes/gateway/operator_request.hpp"
+#include "nodes/gateway/quality/acknowledgers.hpp"
 #include "nodes/ingress/endpoint_rights.hpp"
+#include "nodes/services/endpoints/next_readable_page.hpp"
 #include "schemas/platform/endpoint_set_kind.hpp"
 #include "schemas/system/upgrade_kind.hpp"
 
@@ -84,10 +87,42 @@ result<void> check_connector_enabled(const endpoint_call& in, const std::string&
                    "--finish`."};
 }
 
+bool is_blocked_in(const millrace::hold::StateT& state, System system) {
+  return std::ranges::any_of(state.acknowledgers, [&](const auto& one) {
+    return one.system == system && one.plant.empty() && one.acknowledged_at.given() &&
+           !one.released_at.given() && !was_not_notified(one);
+  });
+}
+
+/// A system that has blocked a lot must still get the release of that hold.
+result<void> check_releases_are_sent(const endpoint_call& in,
+                                     const endpoints::definition& endpoint) {
+  const auto map = mapping::load(endpoints::values_of(endpoint).text("mapping"));
+  if (!endpoint.output || !map || !ignores_type((*map)->file(), hold_lift_type)) return {};
+  for (const auto status : millrace::hold::EnumValuesStatus()) {
+    if (status == millrace::hold::Status::released) continue;
+    list_query query{in.plant, "hold", {{"status", EnumNameStatus(status)}}, {}, 200};
+    do {
+      const auto page = endpoints::next_readable_page(in.blocking(), query);
+      if (!page) return page.error();
+      for (const auto& one : page->items)
+        if (is_blocked_in(endpoints::unpack_table<millrace::hold::StateT>(one.state),
+                          endpoint.system))
+          return invalid_field("settings/mapping",
+                               "ignores " + std::string(hold_lift_type) +
+                                   ", but the system has blocked stock for the hold " +
+                                   one.where.id + ". Map that type until the hold is released");
+      query.after = page->next;
+    } while (!query.after.empty());
+  }
+  return {};
+}
+
 result<void> complete_definition(const endpoint_call& in, const json_value& body,
                                  endpoints::definition& endpoint) {
   if (auto merged = merge_definition(body, endpoint); !merged) return merged;
   if (auto valid = in.inputs().factory.validate(in.plant, endpoint); !valid) return valid;
+  if (auto sent = check_releases_are_sent(in, endpoint); !sent) return sent;
   // Any feature of level 4 stands for the level here.
   if (!in.g.in_force || in.g.in_force(feature::secrets)) return {};
   if (connectors::find_feed(endpoint.connector) != nullptr)
@@ -100,10 +135,12 @@ result<void> complete_definition(const endpoint_call& in, const json_value& body
                          "older nodes cannot use OPC UA or a historian; run `millrace cluster "
                          "upgrade --finish` first");
   const auto map = mapping::load(given.text("mapping"));
-  if (!map || !authoring::ignores_deliveries(**map)) return {};
+  if (!map ||
+      (!authoring::ignores_deliveries(**map) && (*map)->file().at("/defaults/on_html") == nullptr))
+    return {};
   return invalid_field("settings/mapping",
-                       "older nodes cannot load a delivery rule with `ignore`; run `millrace "
-                       "cluster upgrade --finish` first");
+                       "older nodes cannot load a delivery rule with `ignore`, or `on_html`; run "
+                       "`millrace cluster upgrade --finish` first");
 }
 
 endpoint_response put_definition(const endpoint_call& in, const json_value& body,

@@ -3,11 +3,14 @@
 #include <set>
 
 #include "nodes/adapters/authoring/mapping_review.hpp"
+#include "nodes/adapters/authoring/mapping_secrets.hpp"
 #include "nodes/adapters/authoring/mapping_trial.hpp"
+#include "nodes/adapters/delivery_rules.hpp"
 #include "nodes/adapters/mapping_inbound.hpp"
 #include "nodes/audit/audit_file.hpp"
 #include "nodes/gateway/endpoints/endpoint_handlers.hpp"
 #include "nodes/gateway/messages/message_search.hpp"
+#include "nodes/services/messages/inbound_extras.hpp"
 
 namespace millrace::gateway {
 namespace {
@@ -44,9 +47,10 @@ void copy_unreplayed_commands(const json_value* list, const std::string& at,
 std::map<std::string, json_value> unreplayed_parts(const json_value& file) {
   std::map<std::string, json_value> out;
   const auto response_rules = [&](const json_value* rule, const std::string& at) {
-    copy_members(
-        rule, at,
-        {"document", "document_optional", "error", "on_202", "retry_on", "lookup/document"}, out);
+    copy_members(rule, at,
+                 {"document", "document_optional", "error", "on_202", "on_html", "retry_on",
+                  "lookup/document"},
+                 out);
   };
   response_rules(file.find("defaults"), "/defaults");
   if (const auto* rules = file.find("deliveries"))
@@ -82,6 +86,27 @@ void note_unreplayed_changes(const json_value& saved, const json_value& changed,
         if (value.dump().find(word) != std::string::npos)
           gaps.insert("a replay cannot check how the change of /" + shared + " affects " + at);
   }
+}
+
+bool differs_between(const json_value& saved, const json_value& changed, const std::string& at) {
+  const auto *before = saved.at(at), *after = changed.at(at);
+  return before != nullptr && after != nullptr ? *before != *after : before != after;
+}
+
+/// `tried` has the places of the rules that a replayed message has used.
+void note_untried_changes(const json_value& saved, const json_value& changed,
+                          const std::set<std::string>& tried, std::set<std::string>& gaps) {
+  if (tried.empty()) {
+    gaps.insert("the log has no message to replay, so the mapping was not tried");
+    return;
+  }
+  std::set<std::string> places{"/inbound"};
+  for (const auto* file : {&saved, &changed})
+    if (const auto* rules = file->find("deliveries"))
+      for (const auto& rule : rules->members()) places.insert("/deliveries/" + rule.key);
+  for (const auto& at : places)
+    if (!tried.contains(at) && differs_between(saved, changed, at))
+      gaps.insert("the log has no message that tries the change of " + at);
 }
 
 /// An endpoint with one version of its mapping. It opens no output, so it cannot send.
@@ -144,12 +169,16 @@ class replay_side {
 struct replay_run {
   const replay_side &saved, &changed;
   std::string zone;
-  std::set<std::string> seen = {}, gaps = {};
+  json_value saved_file = saved.file(), changed_file = changed.file();
+  std::set<std::string> seen = {}, gaps = {}, tried = {};
   std::int64_t replayed = 0, differing = 0, cut = 0;
   json_value::array items = {};
 
   /// Further attempts of a delivery, and records that came again, count once.
   result<void> take(const json_value& message) {
+    if (const auto outcome = message.text("outcome");
+        outcome == messages::envelope_outcome || outcome == messages::refused_outcome)
+      return {};
     const auto encoded = message.text("input_base64");
     if (!seen.insert(endpoints::short_digest(encoded)).second) return {};
     const auto raw = audit::from_base64(encoded);
@@ -162,6 +191,10 @@ struct replay_run {
     const auto after = changed.apply(message, content, zone);
     if (!before || !after) return (before ? after : before).error();
     ++replayed;
+    for (const auto* file : {&saved_file, &changed_file})
+      tried.insert(message.text("direction") == "in"
+                       ? "/inbound"
+                       : "/deliveries/" + delivery_rule_name(*file, message.text("summary")));
     auto changes = authoring::differences(*before, *after);
     if (changes.empty()) return {};
     ++differing;
@@ -169,11 +202,23 @@ struct replay_run {
     auto summary = message.members();
     std::erase_if(summary,
                   [](const auto& m) { return m.key == "input_base64" || m.key == "format"; });
-    items.push_back(json_value::make_object({{"message", std::move(summary)},
-                                             {"before", *before},
-                                             {"after", *after},
-                                             {"changes", std::move(changes)}}));
+    items.push_back(
+        shown_difference(*before, *after, std::move(changes)).set("message", std::move(summary)));
     return {};
+  }
+
+  /// A changed credential is listed, with "[secret]" on both sides.
+  [[nodiscard]] json_value shown_difference(const json_value& before, const json_value& after,
+                                            json_value::array changes) const {
+    auto secrets = authoring::mask_mapping(saved_file).values;
+    for (auto& one : authoring::mask_mapping(changed_file).values)
+      secrets.push_back(std::move(one));
+    auto out = json_value::make_object({{"before", authoring::mask_mapped(before, secrets)},
+                                        {"after", authoring::mask_mapped(after, secrets)}});
+    for (auto& one : changes)
+      for (const auto* side : {"before", "after"})
+        if (const auto* masked = out.find(side)->at(one.text("pointer"))) one.set(side, *masked);
+    return out.set("changes", std::move(changes));
   }
 
   /// True if older messages remain.
@@ -211,23 +256,25 @@ endpoint_response replay_mapping(const endpoint_call& in) {
   if (limit < 1 || limit > replay_messages_max) return invalid_field("limit", "must be 1 to 10000");
   const auto stored = in.read_endpoint();
   if (!stored) return stored.error();
-  const auto text = mapping_text_in(*body);
-  const auto map = mapping::load(text);
+  const auto saved = replay_side::open(in, *stored->definition);
+  if (!saved) return saved.error();
+  const auto map = mapping::load(mapping_text_in(*body));
   if (!map) return map.error();
+  // The file may come from `config export`.
+  const auto text = authoring::unmask_mapping((*map)->file(), saved->file()).file.dump();
   auto draft = *stored->definition;
   auto values = endpoints::values_of(draft);
   values.values["mapping"] = {text};
   endpoints::set_values(draft, values);
   const auto changed = replay_side::open(in, draft);
   if (!changed) return changed.error();
-  const auto saved = replay_side::open(in, *stored->definition);
-  if (!saved) return saved.error();
   const auto zone = in.blocking().reader(in.plant)->time_zone();
   if (!zone) return zone.error();
   replay_run run{*saved, *changed, *zone};
   const auto more = run.read_log(in, limit);
   if (!more) return more.error();
   note_unreplayed_changes(saved->file(), changed->file(), run.gaps);
+  note_untried_changes(saved->file(), changed->file(), run.tried, run.gaps);
   if (run.cut > 0)
     run.gaps.insert(std::to_string(run.cut) + " messages were too large to be logged in full");
   return json_value::make_object(

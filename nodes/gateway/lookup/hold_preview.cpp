@@ -6,10 +6,12 @@
 #include "actors/inventory/made_from.hpp"
 #include "actors/platform/onboarding.hpp"
 #include "cluster/api/bindings.hpp"
+#include "nodes/adapters/delivery_rules.hpp"
 #include "nodes/gateway/domain/read_group.hpp"
 #include "nodes/gateway/domain/recall.hpp"
 #include "nodes/gateway/endpoints/endpoint_routes.hpp"
 #include "nodes/gateway/lookup/lookup_routes.hpp"
+#include "nodes/services/endpoints/endpoint_service.hpp"
 #include "schemas/logistics/shipment_generated.h"
 
 namespace millrace::gateway {
@@ -46,8 +48,25 @@ struct previewed_lot {
 
 struct previewed_plant {
   std::set<System> bound;
+  std::set<System> without_holds;  // bound, but the mapping does not send holds
   bool in_shadow = false;
 };
+
+/// Of the endpoint that delivers to a bound system. Empty if it has none.
+std::string output_mapping_of(const core& g, const endpoint_set::StateT& set,
+                              const std::string& plant, System system) {
+  if (const auto* replicated = bindings::output_for(set, system))
+    return endpoints::values_of(*replicated->definition).text("mapping");
+  if (g.endpoint_runtime == nullptr) return {};
+  const auto entry = g.endpoint_runtime->resolve_file_entry(plant, system);
+  return entry ? entry->context.settings.text("mapping") : std::string();
+}
+
+bool leaves_out_holds(const std::string& mapping_text) {
+  if (mapping_text.empty()) return false;
+  const auto map = mapping::load(mapping_text);
+  return map && (*map)->file().has("deliveries") && !sends_type((*map)->file(), hold_place_type);
+}
 
 class hold_preview : public std::enable_shared_from_this<hold_preview> {
  public:
@@ -114,10 +133,14 @@ class hold_preview : public std::enable_shared_from_this<hold_preview> {
                         onboarding::Stage::shadow;
                   });
       reads.actor({entry.first, bindings::set_kind, bindings::set_id},
-                  [&site](const actor_view& v) {
+                  [&site, &g = reads.shared()](const actor_view& v) {
                     const auto set = unpack_table<endpoint_set::StateT>(v.state);
-                    for (const auto system : EnumValuesSystem())
-                      if (bindings::is_bound(set, system)) site.bound.insert(system);
+                    for (const auto system : EnumValuesSystem()) {
+                      if (!bindings::is_bound(set, system)) continue;
+                      site.bound.insert(system);
+                      if (leaves_out_holds(output_mapping_of(g, set, v.where.plant, system)))
+                        site.without_holds.insert(system);
+                    }
                   });
     }
     if (connectors_in_force(reads.shared())) return;
@@ -208,7 +231,8 @@ class hold_preview : public std::enable_shared_from_this<hold_preview> {
     json_array all(out);
     for (const auto& [name, site] : plants_)
       for (const auto system : {System::erp, System::mes, System::wms, System::qms})
-        if (site.bound.contains(system) ? site.in_shadow : system != System::qms)
+        if (site.bound.contains(system) ? site.in_shadow || site.without_holds.contains(system)
+                                        : system != System::qms)
           json_object(all.next()).text("plant", name).text("system", EnumNameSystem(system));
   }
 
