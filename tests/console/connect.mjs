@@ -190,4 +190,22 @@ await run({
     await user.open("/endpoints/hamburg/receipts");
     await user.sees('"id": "PMP-9"', user.card("Result"));
   },
+
+  async "a refused push shows on the overview and on the endpoint's page"(user, page) {
+    const refused = await fetch(`${world.url}/v1/plants/hamburg/endpoints/receipts/records`, {
+      method: "POST",
+      headers: { Authorization: "Bearer dev-qms" },
+      body: JSON.stringify({ lot: "PMP-10" }),
+    });
+    assert.equal(refused.status, 403);
+    await user.signIn();
+    await user.open("/");
+    await user.sees("A push to receipts was refused");
+    await user.open("/endpoints/hamburg/receipts");
+    await user.sees(/A push was refused at .*HTTP 403/);
+    await page.getByLabel("Sample message").getByText('"lot"').dblclick();
+    await type(page, "other");
+    await user.sees("The sample does not fit these rules");
+    await user.inspect("endpoint-refused");
+  },
 });

@@ -26,6 +26,7 @@ import {
   isFeed,
   settingsOf,
 } from "./draft";
+import { CurrentProblems } from "./Endpoints";
 import { FeedStatus } from "./Feed";
 import { MappingEditor } from "./MappingEditor";
 import { ask, loadPreview, previewFields } from "./preview";
@@ -284,6 +285,7 @@ function Editor({ initial, stored, connectors }: { initial: Draft; stored?: Endp
       }
       actions={saved && !saved.feed && messages}
     >
+      {saved && !saved.feed && <CurrentProblems plant={plant} name={name} />}
       {saved?.feed && <FeedStatus plant={plant} name={name} />}
       <Card title="Connection" note={connector.summary}>
         <div class="padded stack">
@@ -321,7 +323,9 @@ export function EndpointPage({ plant, id: name }: { plant: string; id: string })
           <Page
             title={`Endpoint ${name}`}
             note="This endpoint is built in or comes from a node's file, so it cannot be edited here."
-          />
+          >
+            <CurrentProblems plant={plant} name={name} />
+          </Page>
         )
       }
     </Loaded>

@@ -83,6 +83,24 @@ function Faults(endpoint: Endpoint) {
   ) : null;
 }
 
+/** For an endpoint's own page. */
+export function CurrentProblems({ plant, name }: { plant: string; name: string }) {
+  const { data } = useGet("/v1/plants/{plant}/endpoints/{name}", { plant, name });
+  if (!data) return null;
+  const open = (data.output?.dead ?? 0) + openRecords(data.input);
+  return (
+    <>
+      <Faults {...data} />
+      {data.output?.paused && <Notice tone="warn" title="Deliveries are paused" />}
+      {open > 0 && (
+        <Notice tone="bad" title={`This endpoint has ${count(open, "open problem")}`}>
+          <a href={href("/problems", { plant })}>Show the dead letters and rejected records</a>
+        </Notice>
+      )}
+    </>
+  );
+}
+
 function Health(endpoint: Endpoint) {
   const { plant, name, output, input, warnings } = endpoint;
   const open = (output?.dead ?? 0) + openRecords(input);

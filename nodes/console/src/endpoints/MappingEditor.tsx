@@ -5,7 +5,7 @@ import { CodeEditor } from "../editor/CodeEditor";
 import { capitalize, count } from "../lib/format";
 import { indented } from "../lib/json";
 import { useRoute } from "../lib/router";
-import { deliveryLabel, titleOf } from "../messages/model";
+import { deliveryLabel, isMapped, titleOf } from "../messages/model";
 import { Badge } from "../ui/Badge";
 import { Card } from "../ui/layout";
 import { Empty, Failure } from "../ui/states";
@@ -50,7 +50,10 @@ function SamplePicker({
   const starter = useQuery(system + direction, () => get("/v1/mappings/new", { system, direction }), Infinity).data;
   const logged = useQuery(
     name,
-    async () => (isSaved ? (await get("/v1/messages", { plant, endpoint: name, limit: LOGGED_SAMPLES })).items : []),
+    async () =>
+      isSaved
+        ? (await get("/v1/messages", { plant, endpoint: name, limit: LOGGED_SAMPLES })).items.filter(isMapped)
+        : [],
     10_000,
   ).data;
   const examples = useMemo(() => {
@@ -121,10 +124,11 @@ function OpenFile({ onChange }: Pick<Props, "onChange">) {
   );
 }
 
-function Verdict({ errors, warnings }: Preview) {
+function Verdict({ errors, warnings, results, sample_error }: Preview) {
   if (errors.length) return <Badge tone="bad">{count(errors.length, "error")}</Badge>;
-  return warnings.length ? (
-    <Badge tone="warn">{count(warnings.length, "warning")}</Badge>
+  if (warnings.length) return <Badge tone="warn">{count(warnings.length, "warning")}</Badge>;
+  return sample_error || results.some(({ status }) => status === "rejected") ? (
+    <Badge tone="warn">The sample does not fit these rules</Badge>
   ) : (
     <Badge tone="good">No faults found</Badge>
   );

@@ -25,7 +25,12 @@ type Trace = Awaited<ReturnType<typeof trace>>;
 
 /** Traces the hold's supplier lot, and then each of its origins that no trace has reached. */
 async function traceHold(id: string, plant?: string) {
-  const { supplier_lot, supplier, origins, incomplete } = await get("/v1/views/holds/{id}", { id, plant, limit: 1 });
+  const hold = await get("/v1/views/holds/{id}", { id, plant, limit: 1 });
+  const { supplier_lot, supplier, origins, incomplete, parts } = hold;
+  // A preview knows today's endpoints, but a system may have been left out when the hold was placed.
+  const skipped = parts.flatMap((part) =>
+    part.systems.filter(({ proof }) => proof === "not_notified").map(({ system }) => ({ plant: part.plant, system })),
+  );
   const traces: Trace[] = [];
   const reached = new Set<string>();
   for (const subject of [...(supplier_lot ? [{ supplier_lot, supplier }] : []), ...origins] as Subject[]) {
@@ -34,7 +39,7 @@ async function traceHold(id: string, plant?: string) {
     for (const lot of traces.at(-1)!.pages.flatMap((page) => page.batches))
       if (!lot.serial) reached.add(`${lot.plant}/${lot.batch}`);
   }
-  return impactOf(traces, incomplete);
+  return impactOf(traces, incomplete, skipped);
 }
 
 /** Traces can overlap. A lot's rows are taken from the first trace that has the lot. */
@@ -55,7 +60,7 @@ function withoutRepeats(traces: Trace[]) {
   });
 }
 
-function impactOf(traces: Trace[], otherGaps: string[] = []) {
+function impactOf(traces: Trace[], otherGaps: string[] = [], skipped: { plant: string; system: string }[] = []) {
   const asOf = new Date().toISOString();
   const pages = withoutRepeats(traces);
   const lots = pages.flatMap((page) => page.batches);
@@ -83,7 +88,9 @@ function impactOf(traces: Trace[], otherGaps: string[] = []) {
     allocated,
     customers: customers.sort((a, b) => a.name.localeCompare(b.name)),
     notNotified: unique(
-      pages.flatMap((page) => page.not_notified.map(({ plant, system }) => `${label(system)} in ${plant}`)),
+      [...pages.flatMap((page) => page.not_notified), ...skipped].map(
+        ({ plant, system }) => `${label(system)} in ${plant}`,
+      ),
     ),
     complete: traces.every(({ last }) => last.complete) && !gaps.length,
     gaps,

@@ -10,7 +10,7 @@ import { Card, Facts, Page } from "../ui/layout";
 import { Loaded, Notice } from "../ui/states";
 import { ActorLink, Disclosure, Time, TransactionLink } from "../ui/values";
 import { Gaps, Links, Outcome } from "./MessageList";
-import { type MessageDetails, OUTCOMES, messageHref, partyOf, titleOf } from "./model";
+import { type MessageDetails, OUTCOMES, isMapped, messageHref, partyOf, titleOf } from "./model";
 
 const ATTEMPTS_SHOWN = 5;
 
@@ -60,7 +60,13 @@ function Exchange({ exchange }: { exchange: MessageDetails["exchanges"][number] 
   );
 }
 
-function Inbound({ input, commands = [], plant }: MessageDetails) {
+function Inbound({ input, commands = [], plant, outcome: result }: MessageDetails) {
+  if (!isMapped({ outcome: result }))
+    return (
+      <Side title="Content">
+        <Body text={input} />
+      </Side>
+    );
   return (
     <div class="sides">
       <Side title="Record">
@@ -87,7 +93,7 @@ function BothSides(message: MessageDetails) {
   const last = exchanges.at(-1);
   return (
     <div class="stack">
-      {cut && <Notice tone="info" title="This message was too large to be logged in full" />}
+      {cut && <Notice tone="info" title="This message is not logged in full" />}
       {omitted && <Notice tone="info" title={`The log omits ${count(omitted, "earlier request")}`} />}
       {direction === "in" && <Inbound {...message} />}
       {direction === "out" && !last && <p class="muted">No request was made.</p>}

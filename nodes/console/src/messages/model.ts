@@ -17,6 +17,8 @@ export const OUTCOMES: Record<Message["outcome"], [Tone, string]> = {
   waiting: ["warn", "Waiting"],
   dead: ["bad", "Dead letter"],
   rejected: ["bad", "Rejected"],
+  envelope: ["plain", "Envelope"],
+  refused: ["bad", "Refused"],
 };
 
 export const messageHref = ({ id }: Message) => href("/messages/{id}", { id });
@@ -25,8 +27,16 @@ export const messageHref = ({ id }: Message) => href("/messages/{id}", { id });
 export const deliveryLabel = (type: string) =>
   eventLabel(type.replace(/\.(\w+)\.(place|lift|dispatch|change|cancel|hold|release|post)\./, ".$2.$1."));
 
-export const titleOf = ({ direction, summary, key }: Message) =>
-  direction === "out" ? deliveryLabel(summary ?? "delivery") : `Record ${key ?? ""}`.trim();
+const OTHER_TITLES: Partial<Record<Message["outcome"], string>> = {
+  envelope: "Envelope of records",
+  refused: "Refused push",
+};
+
+/** False for an entry that no mapping has seen. */
+export const isMapped = ({ outcome }: Pick<Message, "outcome">) => !OTHER_TITLES[outcome];
+
+export const titleOf = ({ direction, summary, key, outcome }: Message) =>
+  OTHER_TITLES[outcome] ?? (direction === "out" ? deliveryLabel(summary ?? "delivery") : `Record ${key ?? ""}`.trim());
 
 export const partyOf = ({ direction, system, endpoint }: Message) =>
   `${direction === "out" ? "To" : "From"} ${system ? label(system) : endpoint}`;

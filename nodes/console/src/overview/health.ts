@@ -4,7 +4,7 @@ import { endpointsOf, openRecords } from "../api/endpoints";
 import { checkAvailable } from "../api/session";
 import type { Item, ListPage } from "../api/types";
 import { type HoldSummary, holdHref } from "../holds/wholeHold";
-import { count, duration, label } from "../lib/format";
+import { capitalize, count, duration, label } from "../lib/format";
 import { actorHref, href } from "../lib/router";
 import { parseAddress, sum } from "../lib/util";
 import { contactOf } from "./contact";
@@ -148,6 +148,14 @@ function* endpointFindings({ plant, now, queues, endpoints }: Views): Iterable<F
       const what = /^its feed (fails|has a gap|lags)/.exec(problem)?.[1];
       const detail = what === "fails" ? endpoint.feed?.error : "Reports that use it are incomplete";
       if (what) yield { rank: Rank.exception, title: `Feed ${name} ${what}`, detail, href: details };
+      const refusal = /^a push was refused at \S+ \((.*)\)\. Run /.exec(problem)?.[1];
+      if (refusal)
+        yield {
+          rank: Rank.delivery,
+          title: `A push to ${name} was refused`,
+          detail: capitalize(refusal),
+          href: href("/messages", { plant, endpoint: name }),
+        };
     }
     if (openRecords(input))
       yield {
