@@ -149,12 +149,13 @@ class OnANode(WithFiles):
         eventually("it is released", lambda: self.cluster.state(self.plant, "holds/H")["status"] == "released")
         self.assertEqual((self.update(silent).status, [one.path for one in self.mes.requests]), (200, ["/locks", "/unlocks"]))
 
-    def test_a_web_page_is_no_acknowledgement_unless_the_mapping_says_so(self):
+    def test_a_logon_page_is_no_acknowledgement_unless_the_mapping_says_so(self):
         html = {"Content-Type": "text/html; charset=utf-8"}
         for n, (body, headers, defaults, outcome) in enumerate((
                 ("<html><body>Please log on</body></html>", html, None, "retry"), ("Please log on", html, {}, "retry"),
                 ("\n<!DOCTYPE HTML><title>Log on</title>", {}, {}, "retry"),
-                ("<p>Saved</p>", html, {"on_html": "booked"}, "acknowledged"),
+                ("<p>Saved</p><a>Log in</a>", html, {"on_html": "booked"}, "acknowledged"),
+                ("<html><p>Saved</p></html>", html, None, "acknowledged"),
                 ('{"n": 1}', html, {}, "acknowledged"), ("OK", html, {}, "acknowledged"), ("", html, None, "acknowledged"))):
             with self.subTest(body):
                 self.start(f"page-{n}")
