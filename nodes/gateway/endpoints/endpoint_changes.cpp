@@ -130,10 +130,11 @@ result<void> complete_definition(const endpoint_call& in, const json_value& body
                          "older nodes cannot run a feed; run `millrace cluster upgrade --finish` "
                          "first");
   const auto given = endpoints::values_of(endpoint);
-  if (endpoint.connector == "opcua" || given.has("history_query"))
-    return invalid_field("connector",
-                         "older nodes cannot use OPC UA or a historian; run `millrace cluster "
-                         "upgrade --finish` first");
+  if (endpoint.connector == "opcua" || endpoint.connector == "odoo" || given.has("history_query"))
+    return invalid_field(
+        "connector",
+        "older nodes cannot use OPC UA, Odoo or a historian; run `millrace cluster "
+        "upgrade --finish` first");
   const auto map = mapping::load(given.text("mapping"));
   if (!map ||
       (!authoring::ignores_deliveries(**map) && (*map)->file().at("/defaults/on_html") == nullptr))
