@@ -76,6 +76,22 @@ void link_parked(made& d, const br::StateT& state, const br::ReportConsumptionT&
   }
 }
 
+void recheck_release(made& d, const std::string& lot, context& ctx) {
+  millrace::batch_release::RecheckT command;
+  command.cause = "batch_run/" + std::string(ctx.id());
+  d.tell<millrace::batch_release::schema>(lot, command, Lane::release);
+}
+
+/// The lot's release may await a signature on the evidence of an earlier run alone.
+void emit_noted(made& d, const br::StateT& state, br::MaterialNotedT event, context& ctx) {
+  const auto is_its_lot = [&](const auto& one) { return one.batch == event.batch; };
+  if (event.movement == br::Movement::production && event.status == br::MaterialStatus::posted &&
+      !event.batch.empty() && std::ranges::none_of(state.outputs, is_its_lot) &&
+      in_force(ctx, feature::stock_facts))
+    recheck_release(d, event.batch, ctx);
+  d.emit(std::move(event));
+}
+
 }  // namespace
 
 made report_consumption(const br::StateT& state, const br::ReportConsumptionT& c, context& ctx) {
@@ -135,11 +151,11 @@ made note_material(const br::StateT& state, const br::NoteMaterialT& c, context&
     before.batch = row->batch;
     d.emit(std::move(before));
   }
-  d.emit(std::move(event));
+  emit_noted(d, state, std::move(event), ctx);
   return d;
 }
 
-made on_material_answer(const br::StateT&, br::Movement movement, const std::string& report,
+made on_material_answer(const br::StateT& state, br::Movement movement, const std::string& report,
                         const answer& a, context& ctx) {
   const auto row = ctx.row<br::MaterialRowT>("materials", material_key(movement, report));
   if (!row) return made::fault("a response for report " + report + ", which is not known");
@@ -173,7 +189,7 @@ made on_material_answer(const br::StateT&, br::Movement movement, const std::str
     case engine::Outcome::pending:
       return made::fault("an unexpected response");
   }
-  if (open && event.status != row->status) d.emit(std::move(event));
+  if (open && event.status != row->status) emit_noted(d, state, std::move(event), ctx);
   return d;
 }
 
@@ -186,9 +202,7 @@ void tell_releases(made& d, const br::StateT& state, context& ctx) {
       command.run = ctx.id();
       d.tell<millrace::batch_release::schema>(lot.batch, command, Lane::release);
     } else {
-      millrace::batch_release::RecheckT command;
-      command.cause = "batch_run/" + std::string(ctx.id());
-      d.tell<millrace::batch_release::schema>(lot.batch, command, Lane::release);
+      recheck_release(d, lot.batch, ctx);
     }
   }
 }

@@ -570,6 +570,14 @@ BOOST_AUTO_TEST_CASE(entries_are_canonical_json_for_ever) {
                     "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad");
 }
 
+BOOST_AUTO_TEST_CASE(the_first_output_to_a_lot_wakes_its_release) {
+  auto g = in({Status::running});
+  g.when_from("order/5000001", note(Movement::production, MaterialStatus::posted, "P-1"))
+      .then_effects({"tell batch_release/SYR-1"});
+  g.when_from("order/5000001", note(Movement::production, MaterialStatus::posted, "P-2"))
+      .then_effects({});
+}
+
 BOOST_AUTO_TEST_CASE(closing_wakes_or_starts_the_releases_of_what_it_made) {
   auto g = done();
   g.when_from("order/5000001", note(Movement::production, MaterialStatus::posted, "P-1"));
