@@ -64,6 +64,11 @@ std::optional<decimal> in_unit_of(step& s, const lot::StateT& state, decimal qua
   return known ? convert(*known, quantity, unit, state.unit) : std::nullopt;
 }
 
+/// An unknown lot is a difference in any case, and its number may serve several materials.
+bool is_known(step& s, const sr::LineT& line) {
+  return s.ctx.look_up<lot_reference>(line.batch) != nullptr;
+}
+
 /// If a unit cannot be converted, the sum keeps that line, which is a difference in any case.
 void add_line(step& s, sr::LineT& sum, const sr::LineT& line) {
   if (sum.unit == line.unit) {
@@ -88,8 +93,10 @@ std::vector<sr::LineT> summed(step& s, const std::vector<sr::LineT>& reported) {
   for (const auto& line : reported) {
     if (!s.next.material.empty() && !line.material.empty() && line.material != s.next.material)
       continue;
-    const auto [at, is_new] = positions.try_emplace(
-        line_key(System::none, line.batch, line.location, line.type), out.size());
+    const auto [at, is_new] =
+        positions.try_emplace(line_key(System::none, line.batch, line.location, line.type) +
+                                  (is_known(s, line) ? "" : '\x1f' + line.material),
+                              out.size());
     if (is_new)
       out.push_back(line);
     else
@@ -237,7 +244,7 @@ void compare_part(step& s, System system, std::uint32_t part,
   auto next = s.next.differences;
   std::string repeated;
   for (const auto& line : reported) {
-    if (is_reported(s, system, line.batch, line.location, line.type)) {
+    if (is_reported(s, system, line.batch, line.location, line.type) && is_known(s, line)) {
       repeated = line.batch;
       continue;
     }

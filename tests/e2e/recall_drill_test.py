@@ -151,6 +151,10 @@ class RecallDrill(unittest.TestCase):
         self.assertIn("part 2 repeats a line of lot B", finding)
         self.assertEqual(self.cluster.state("lyon", "stock-reconciliations/drill-M")["status"], "incomplete")
 
+    def test_an_unknown_number_may_recur_in_a_later_part(self):
+        unknown = {"batch": "0001", **each(3)}
+        self.assertEqual(self.findings_for({"lines": [{"batch": "B", **each(40)}, unknown], "last": False}, {"lines": [unknown], "part": 2}), [])
+
     def test_a_place_that_the_system_omits_differs(self):
         def at(**places):
             return {"lines": [{"batch": "B", "location": place, **each(quantity)} for place, quantity in places.items()]}
