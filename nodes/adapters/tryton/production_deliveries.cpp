@@ -37,13 +37,19 @@ void advance(session& s, const json_value& production, std::string_view goal) {
       {"running", "done"}};
   reject_if_cancelled(s, production);
   auto state = production.text("state");
-  for (const auto& [from, step] : steps) {
+  for (const auto& current : steps) {
+    const auto& [from, step] = current;
     if (from == goal) return;
     if (state != from) continue;
     state = s.transition("production", id_of(production), step);
     if (state == from || state == "cancelled")
       s.fail(fault::rejected, "Production " + production.text("number") + " is " + state +
                                   " after '" + std::string(step) + "' in Tryton.");
+    // A hold on a component, which is delivered at the same time, puts the production back.
+    if (std::ranges::any_of(std::begin(steps), &current,
+                            [&](const auto& one) { return one.first == state; }))
+      s.fail(fault::not_yet,
+             "Production " + production.text("number") + " went back to " + state + " in Tryton.");
   }
 }
 
