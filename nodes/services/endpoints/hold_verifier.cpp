@@ -80,6 +80,7 @@ result<void> hold_verifier::load_open_holds() {
   // rest.
   std::ranges::stable_sort(found, {}, &lot_claim::lot);
   if (found.empty()) note_failure({});
+  pass_failed_ = false;
   scheduled_ = std::move(found);
   const auto expired = started - std::chrono::minutes(1);  // no caller waits that long
   const std::lock_guard lock(mutex_);
@@ -198,9 +199,10 @@ void hold_verifier::read_batch(claims& from, bool again, connectors::input& sour
                  why);
     for (const auto& entry : by_lot)
       for (const auto& claim : entry.second) finish(claim, why);
+    pass_failed_ = true;
     return note_failure("open holds cannot be read back: " + why);
   }
-  note_failure({});
+  if (scheduled_.empty() && !pass_failed_) note_failure({});
   for (std::size_t i = 0; i < lots.size(); ++i) {
     const auto& reading = readings->at(i);
     const auto& all = by_lot[lots[i]];

@@ -98,6 +98,7 @@ class hold_verifier {
   steady::time_point next_pass_, next_batch_, suspected_at_;
   std::optional<steady::time_point> failing_since_;
   std::string failure_;
+  bool pass_failed_ = false;  // a batch has failed since the scheduled pass began
   mutable std::mutex mutex_;  // guards the members below
   std::map<std::string, proof> proofs_;
   std::map<std::string, steady::time_point> asked_;
