@@ -351,6 +351,10 @@ class BeforeTheUpgradeIsFinished(unittest.TestCase):
             cluster.commission("hamburg")
             endpoint = {"name": "mes", "system": "mes", "connector": "rest", "settings": {"url": mes.url, "mapping": SHOP}}
             self.assertIn(b"upgrade --finish", cluster.command("ops", "hamburg", "endpoints", endpoint).body)
+            endpoint["settings"] = {"url": mes.url, "ignore_unread": "colour"}
+            self.assertIn(b"cannot use this setting", cluster.command("ops", "hamburg", "endpoints", endpoint).body)
+            endpoint["settings"] = {"url": mes.url, "concurrency": 2}  # new for the ERPs, but not for rest
+            cluster.must("ops", "hamburg", "endpoints", endpoint)
             eventually("both are named", lambda: str(cluster.get("/v1/messages")["incomplete"]).count("upgrade is finished") == 2)
 
 

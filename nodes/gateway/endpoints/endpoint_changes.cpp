@@ -6,10 +6,10 @@
 #include "nodes/adapters/authoring/mapping_review.hpp"
 #include "nodes/adapters/contract_checks.hpp"
 #include "nodes/adapters/delivery_rules.hpp"
-#include "nodes/adapters/feed/feed_sink.hpp"
 #include "nodes/gateway/command_parts.hpp"
 #include "nodes/gateway/endpoints/endpoint_handlers.hpp"
 #include "nodes/gateway/endpoints/last_test.hpp"
+#include "nodes/gateway/endpoints/level_4_settings.hpp"
 #include "nodes/gateway/operator_request.hpp"
 #include "nodes/gateway/quality/acknowledgers.hpp"
 #include "nodes/ingress/endpoint_rights.hpp"
@@ -125,23 +125,7 @@ result<void> complete_definition(const endpoint_call& in, const json_value& body
   if (auto sent = check_releases_are_sent(in, endpoint); !sent) return sent;
   // Any feature of level 4 stands for the level here.
   if (!in.g.in_force || in.g.in_force(feature::secrets)) return {};
-  if (connectors::find_feed(endpoint.connector) != nullptr)
-    return invalid_field("connector",
-                         "older nodes cannot run a feed; run `millrace cluster upgrade --finish` "
-                         "first");
-  const auto given = endpoints::values_of(endpoint);
-  if (endpoint.connector == "opcua" || endpoint.connector == "odoo" || given.has("history_query"))
-    return invalid_field(
-        "connector",
-        "older nodes cannot use OPC UA, Odoo or a historian; run `millrace cluster "
-        "upgrade --finish` first");
-  const auto map = mapping::load(given.text("mapping"));
-  if (!map ||
-      (!authoring::ignores_deliveries(**map) && (*map)->file().at("/defaults/on_html") == nullptr))
-    return {};
-  return invalid_field("settings/mapping",
-                       "older nodes cannot load a delivery rule with `ignore`, or `on_html`; run "
-                       "`millrace cluster upgrade --finish` first");
+  return check_known_at_level_3(endpoint);
 }
 
 endpoint_response put_definition(const endpoint_call& in, const json_value& body,

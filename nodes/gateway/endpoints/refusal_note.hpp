@@ -6,8 +6,8 @@
 
 namespace millrace::gateway {
 
-/// Writes nothing while a note of the last hour is still open, which bounds the journal entries
-/// that an anonymous sender can cause.
+/// Writes nothing while a note of the last hour is still open. An anonymous sender can thus
+/// cause one journal entry an hour, and one after each accepted record.
 [[nodiscard]] result<void> save_refusal(endpoints::blocking_engine& engine,
                                         const std::string& plant, const std::string& name,
                                         timestamp at, const std::string& detail);
