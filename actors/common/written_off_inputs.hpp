@@ -1,17 +1,40 @@
-// An ERP's issue to one of its own productions reaches the lot as a count's loss. The made-from
-// link that follows says so in its report id, so that the mass balance knows which loss it
-// explains.
+// An ERP's issue to one of its own productions reaches the lot as an adjustment whose document
+// names the order. The lot keeps a sum for each order, apart from its counts, so that no tolerance
+// applies. The made-from link that follows names the order too, and accounts for that sum.
 //
-//   report := "loss/" issue "/" order       (issue has no "/")
+//   document := "erp-order/" order
+//   report   := "loss/" issue "/" order       (issue has no "/")
 #pragma once
 
 #include <optional>
 #include <string>
 #include <string_view>
 
+#include "actors/common/row_keys.hpp"
+
 namespace millrace::actors {
 
 inline constexpr std::string_view written_off_prefix = "loss/";
+/// These start the reports of a connector's links for inputs that the MES has reported.
+inline constexpr std::string_view posted_input_prefix = "used/", unposted_input_prefix = "sent/";
+inline constexpr std::string_view erp_issue_prefix = "erp-order/";
+/// Stands for the order of an issue that names none.
+inline constexpr std::string_view no_erp_order = "none";
+
+[[nodiscard]] inline std::string erp_issue_document(std::string_view order) {
+  return std::string(erp_issue_prefix) + std::string(order);
+}
+
+/// The order in the `document` of such an adjustment; empty for any other.
+[[nodiscard]] inline std::string_view erp_order_in(std::string_view document) {
+  return document.starts_with(erp_issue_prefix) ? document.substr(erp_issue_prefix.size())
+                                                : std::string_view();
+}
+
+/// Of the order's sum in the lot's `movements`. It sorts with the lot's postings.
+[[nodiscard]] inline std::string erp_issue_key(std::string_view order) {
+  return key_of("post", {}, order);
+}
 
 [[nodiscard]] inline std::string written_off_report(std::string_view issue,
                                                     std::string_view order) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/common/written_off_inputs.hpp"
 #include "actors/inventory/facts/facts.hpp"
 #include "actors/inventory/units.hpp"
 
@@ -272,8 +273,12 @@ bool consumption_reversed(lot::StateT& state, const lot::ConsumptionReversedT& e
 
 bool adjusted(lot::StateT& state, const lot::StockAdjustedT& e) {
   ++state.movements;
-  state.arrived += e.quantity;
-  if (e.counted) count_difference(state, e.quantity);
+  if (e.counted && !erp_order_in(e.document).empty()) {
+    state.issued -= e.quantity;
+  } else {
+    state.arrived += e.quantity;
+    if (e.counted) count_difference(state, e.quantity);
+  }
   return add(state, e.location, e.stock, e.quantity);
 }
 

@@ -3,8 +3,10 @@
 #include "actors/quality/mass_balance.hpp"
 
 #include <algorithm>
+#include <map>
 
 #include "actors/common/percent.hpp"
+#include "actors/common/written_off_inputs.hpp"
 #include "actors/inventory/made_from.hpp"
 #include "actors/inventory/stock.hpp"
 #include "schemas/production/order_generated.h"
@@ -59,17 +61,31 @@ decimal without_output(decimal quantity, const order_outcome& outcome, decimal t
       .value_or(quantity);
 }
 
-/// What the lot still counts as missing of the inputs of an ERP's productions. If the MES reports
-/// the same input to that order, the connector takes the loss back.
-decimal still_written_off(const lot_account& account) {
-  auto reported = account.orders;
+decimal issued_in_erp(const lot_account& account) {
   decimal sum;
-  for (const auto& input : account.written_off) {
-    const auto use = std::ranges::lower_bound(reported, input.order, {}, &order_use::order);
-    const bool both = use != reported.end() && use->order == input.order;
-    sum += input.quantity - (both ? draw(use->quantity, input.quantity) : decimal());
-  }
+  for (const auto& issue : account.erp_issues) sum += issue.quantity;
   return sum;
+}
+
+/// What users have issued to an ERP's orders, and no link leads to an output of. If the MES has
+/// also consumed the lot for that order, the order itself links it or is a gap.
+std::vector<stock_gap> unlinked_erp_issues(const lot_account& account) {
+  if (account.erp_issues.empty()) return {};
+  std::map<std::string, decimal> linked, reported;
+  for (const auto& link : account.written_off) linked[link.order] += link.quantity;
+  for (const auto& use : account.orders) reported[use.order] += use.quantity;
+  std::vector<stock_gap> out;
+  for (const auto& issue : account.erp_issues) {
+    const auto rest = issue.quantity - draw(linked[issue.order], issue.quantity);
+    if (!issue.explained && !reported[issue.order].is_positive())
+      out.push_back({stock_gap::cause::no_link, rest, issue.order});
+  }
+  // A user can add an issue to an order afterwards. The MES's report of an issue replaces it, but
+  // not its link.
+  if (const auto loose = std::ranges::find(out, no_erp_order, &stock_gap::order);
+      loose != out.end())
+    for (const auto& [order_id, spare] : linked) draw(loose->quantity, spare - reported[order_id]);
+  return out;
 }
 
 /// Made-from links that issued no stock (`already_issued`) name the destination of an earlier
@@ -80,7 +96,7 @@ class known_destinations {
   known_destinations(const lot_account& account, decimal consumed_without_output)
       : linked_(account.made_into - account.unposted),
         other_issues_(account.issued + account.shipped + account.consumed -
-                      consumed_without_output) {
+                      consumed_without_output - issued_in_erp(account)) {
     for (const auto& use : account.orders) {
       if (!is_made_from(use.order)) continue;
       linked_ -= use.quantity;
@@ -88,8 +104,11 @@ class known_destinations {
     }
   }
 
-  decimal cover(decimal gap) {
-    return draw(linked_, gap == linked_ ? gap : std::min(gap, linked_ - other_issues_));
+  /// Links of `reserved` in all are known to be for other issues.
+  decimal cover(decimal gap, decimal reserved = {}) {
+    return draw(linked_, gap == linked_ - reserved
+                             ? gap
+                             : std::min(gap, linked_ - std::max(other_issues_, reserved)));
   }
 
  private:
@@ -132,6 +151,11 @@ void lot_account::add_movement(std::string_view key, const millrace::batch::Move
     orders.back().quantity += quantity;
     return;
   }
+  if (constexpr std::string_view of_erp = "post\x1f\x1f"; key.starts_with(of_erp)) {
+    key.remove_prefix(of_erp.size());
+    erp_issues.push_back({std::string(key.substr(0, key.find('\x1f'))), quantity, at});
+    return;
+  }
   const auto fate = fate_by_movement(flatbuffers::GetStringView(row.movement()));
   if (!flatbuffers::GetStringView(row.batch()).empty()) sent += quantity;
   if (fate == unit_fate::scrapped) scrap += quantity;
@@ -142,6 +166,7 @@ void lot_account::add_movement(std::string_view key, const millrace::batch::Move
 void lot_account::add_explanation(const millrace::batch::ExplanationRowT& row) {
   const auto use = std::ranges::lower_bound(orders, row.order, {}, &order_use::order);
   if (use != orders.end() && use->order == row.order) use->explained = true;
+  for (auto& issue : erp_issues) issue.explained |= issue.order == row.order && issue.at <= row.at;
 }
 
 void lot_account::add_departure(const millrace::batch::ShippedRowT& row) {
@@ -200,7 +225,7 @@ balance_judgement judge_lot(const lot_account& account, const outcome_lookup& ou
   b.entered = account.arrived + missing - draw(lost, account.miscounted);
   for (const auto& line : account.stock) b.in_stock += line.quantity;
   b.in_transit = account.in_transit;
-  b.consumed = account.consumed;
+  b.consumed = account.consumed + issued_in_erp(account);
   b.moved_to_lots = at_least_zero(account.sent - account.in_transit);
   b.shipped = account.departed;
   b.scrapped = account.scrap + b.samples + b.destroyed;
@@ -210,8 +235,6 @@ balance_judgement judge_lot(const lot_account& account, const outcome_lookup& ou
   const auto short_departures = at_least_zero(account.departed - account.shipped);
   const auto unaccounted = remainder_of(b) - lost + short_departures;
   draw(lost, short_departures - b.in_stock);
-
-  if (!account.written_off.empty()) b.consumed += draw(lost, still_written_off(account));
 
   decimal consumed_without_output;
   for (const auto& use : account.orders) {
@@ -223,6 +246,10 @@ balance_judgement judge_lot(const lot_account& account, const outcome_lookup& ou
   }
   known_destinations destinations(account, consumed_without_output);
   for (auto& gap : out.gaps) gap.quantity -= destinations.cover(gap.quantity);
+  for (auto gap : unlinked_erp_issues(account)) {
+    gap.quantity -= destinations.cover(gap.quantity, account.made_into_by_erp);
+    out.gaps.push_back(std::move(gap));
+  }
   std::erase_if(out.gaps, [](const stock_gap& gap) { return gap.quantity.is_zero(); });
   b.consumed += draw(lost, destinations.cover(lost));
   b.unexplained = remainder_of(b);
@@ -276,6 +303,14 @@ std::string reason_for(const stock_gap& gap, const genealogy_node& node) {
              " and finished without an output lot or scrap for it; report the production or "
              "scrap, reverse the consumption, or sign explain-difference with that order at the "
              "lot";
+    case stock_gap::cause::no_link:
+      return "the ERP issued " + amount +
+             (gap.order == no_erp_order
+                  ? " to production without an order"
+                  : " to order " + gap.order + ", and no output lot is linked to it") +
+             "; book the output in the ERP, send made-from with already_issued to the lot that it "
+             "went into, or sign explain-difference with order " +
+             gap.order + " at the lot";
   }
   return {};
 }

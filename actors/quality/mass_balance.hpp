@@ -23,6 +23,14 @@ struct order_use {
   bool explained = false;  // a person has signed that it went into no product
 };
 
+/// What users have issued to one order in the ERP. See actors/common/written_off_inputs.hpp.
+struct erp_issue {
+  std::string order;
+  decimal quantity;
+  timestamp at = {};       // of the last issue
+  bool explained = false;  // a person has signed for it since
+};
+
 /// What a lot's state and rows say about its quantities.
 struct lot_account {
   decimal arrived, counted, issued, consumed, shipped;  // as in batch.State
@@ -32,7 +40,9 @@ struct lot_account {
   decimal departed;                        // the rows of `shipped`, which can exceed the stock
   decimal unposted;                        // reported as consumed, but parked
   decimal made_into;                       // the made-from links to other lots, but for these:
-  std::vector<order_use> written_off;      // inputs of an ERP's productions that are in `counted`
+  std::vector<order_use> written_off;      // the links of `erp_issues`
+  decimal made_into_by_erp;                // the part of `made_into` that is for the MES's inputs
+  std::vector<erp_issue> erp_issues;       // part of `issued`
   timestamp received_at, changed_at, last_issue_at;
   std::vector<millrace::batch::StockLineT> stock;
   std::vector<order_use> orders;  // sorted by order
@@ -91,10 +101,10 @@ enum class unit_fate : std::uint8_t {
 
 /// Stock that left a lot for an unknown destination.
 struct stock_gap {
-  enum class cause : std::uint8_t { count, unaccounted, no_output };
+  enum class cause : std::uint8_t { count, unaccounted, no_output, no_link };
   cause why = cause::count;
   decimal quantity;
-  std::string order = {};  // of no_output
+  std::string order = {};  // of no_output and no_link
 
   bool operator==(const stock_gap&) const = default;
 };

@@ -234,6 +234,18 @@ class LifeCycle:
         hold = self.h.place_hold(other)
         self.wait_for(f"holds/{hold.id}", status="enforced", lots=2)
         self.assertEqual(Books(self.h).stock[made, Place.HOLD], 4)
+        self.assertNotIn("the ERP issued", str(self.unbooked(made)))
+
+    def test_small_input_without_an_output_is_a_gap_that_no_count_hides(self):
+        lot, order = self.h.receive(1000), self.released_order(5)
+        self.h.planner_consumes(order, lot, 5)
+        self.assertTrue(self.h.move(lot, 5, Place.LOSS, Place.STOCK))
+        reason, = self.unbooked(lot)
+        self.assertIn(f"the ERP issued 5 EA of lot hamburg/{lot} to ", reason)
+        made = self.h.planner_finishes(order, 5)
+        self.assertEqual(self.unbooked(lot), [])
+        first, second = self.site.recall(lot)["batches"]
+        self.assertEqual((first["balance"]["entered"], first["balance"]["consumed"], second["batch"]), ("1005", "5", made))
 
     def test_sale_during_an_outage_is_an_escape_and_recalls_wait_for_it(self):
         with self.disconnected():

@@ -14,7 +14,7 @@ from erp_catch_up import CatchUp
 from erp_life_cycle import LifeCycle
 from erp_plant import PLANT
 from millrace_cluster import eventually
-from odoo_company import Company
+from odoo_company import Company, children
 from odoo_erp import MARK, OdooErp
 from odoo_plant import SECRETS, SETTINGS, connected_plant, endpoint_test, set_up, writes
 from odoo_server import Refused, Server
@@ -608,6 +608,91 @@ class Users(Steps, unittest.TestCase):
         content = json.loads(self.cluster.get(f"{ENDPOINT}/rejected/{record['id']}")["content"])
         self.plant.send("ops", f"endpoints/erp/rejected/{record['id']}/correct", content=json.dumps(content | {"key_reused": False}))
         self.plant.wait_for("batches/FRESH", arrived="7")
+
+
+class Routes(Steps, unittest.TestCase):
+    """Each lot is so large that the tolerance for counts would hide the movement."""
+
+    def discard(self, text):
+        record, = self.kept(text)
+        self.plant.send("ops", f"endpoints/erp/rejected/{record['id']}/discard", reason="traced")
+
+    def test_other_lot_on_a_consumption_of_the_mes_is_linked(self):
+        for name, polled in (("READ", True), ("UNREAD", False)):
+            first, second = self.stocked(name, 1000, "HOUSING"), self.stocked(f"{name}-2", 1000, "HOUSING")
+            _, order = self.order_of(10)
+            if not polled:
+                self.recall(name)
+                Steps.fault = lambda request, forward: None if b"write_date desc" in request.body else forward()  # no poll
+            self.consume(order, name, "10")
+            self.plant.send("mes", f"orders/{order}/report-production", report="P", batch=f"{name}-P", quantity="10", unit="EA")
+            self.plant.wait_for_postings(order, 2)
+            if polled:
+                self.recall(name)
+            line = self.clerk.find("stock.move.line", lot_id=first, location_dest_id=self.erp.location("PROD"))
+            self.clerk.write("stock.move.line", line, lot_id=second)
+            Steps.fault = None
+            self.assertEqual(self.complete_recall(f"{name}-2")[0], [f"{name}-2", f"{name}-P"])
+            self.in_millrace(name, 1000)
+            self.in_millrace(f"{name}-2", 990)
+            self.place(f"{name}-2")
+            self.assertRaisesRegex(Refused, "on hold", self.erp.move, "PUMP", self.erp.lot("PUMP", f"{name}-P"), 2, "HOLD", "CUS")
+
+    def test_by_product_that_goes_to_another_warehouse_is_kept(self):
+        housings, (production, _) = self.stocked("SIDE", 1000, "HOUSING"), self.order_of(10)
+        line = self.erp.line("OIL", self.erp.new_lot("OIL", "SIDE-B"), 3, "PROD", "WH2")
+        self.clerk.write("mrp.production", production, move_byproduct_ids=children(
+            {name: line[name] for name in ("product_id", "location_id", "location_dest_id")} | {"product_uom_qty": 3}))
+        move, = self.clerk.read("mrp.production", production, "move_byproduct_ids")
+        planned = [[2, one] for one in self.clerk.read("stock.move", move, "move_line_ids")]
+        self.clerk.write("stock.move", move, move_line_ids=planned + children(line | {"picked": True}))
+        self.erp.finish(production, self.erp.new_lot("PUMP", "SIDE-P"), 10, self.erp.line("HOUSING", housings, 10, "STO", "PROD"))
+        self.assertFalse(self.recall("SIDE")["complete"])
+        self.discard("made 3 of lot SIDE-B, which went to WH2")
+        self.assertEqual(self.complete_recall("SIDE")[0], ["SIDE", "SIDE-P"])
+
+    def test_input_of_a_product_without_tracked_inventory_is_a_gap(self):
+        self.erp.add_product("RESIN")
+        self.erp.products["MIX"] = self.admin.create("product.product", name="Mix", default_code="MIX", is_storable=False)
+        self.stocked("MIXED", 1000, "RESIN")
+        production, order = self.erp.plan("MIX", 10, "RESIN")
+        self.clerk.call("mrp.production", "button_mark_done", production, context={"skip_consumption": True})
+        self.assertIn(f"the ERP issued 10 EA of lot hamburg/MIXED to order {order}", str(self.recall("MIXED")["incomplete"]))
+        self.plant.send("qms", "batches/MIXED/explain-difference", explanation="E", order=order, reason="traced",
+                        signature={"meaning": "approval", "reason": "reviewed"})
+        self.complete_recall("MIXED")
+
+    def test_every_route_outside_the_warehouse_is_kept(self):
+        lot = self.erp.new_lot("PUMP", "ROUTE")
+        for quantity, source, target in ((1010, "SUP", "WH2"), (3, "WH2", "CUS")):
+            self.erp.move("PUMP", lot, quantity, source, target)
+        self.stocked("ROUTE-2")
+        self.complete_recall("ROUTE-2")
+        self.erp.move("PUMP", lot, 1000, "WH2", "STO")
+        self.discard("WH2 has sold 3 EA of lot ROUTE")  # before the plant had the lot
+        for source, target, reason in (("CUS", "WH2", "WH2 has received 7"), ("WH2", "PROD", "WH2 has issued 7 EA of lot ROUTE to Prod")):
+            self.erp.move("PUMP", lot, 7, source, target)
+            self.assertFalse(self.recall("ROUTE")["complete"])
+            self.discard(reason)
+        sale = self.line_of(self.erp.move("PUMP", lot, 2, "STO", "CUS", "NORDIC"))
+        self.in_millrace("ROUTE", 998)
+        self.clerk.write("stock.move.line", sale, location_id=self.erp.location("WH2"))
+        self.discard("WH2 has sold 2 EA of lot ROUTE to NORDIC")
+        self.in_millrace("ROUTE", 1000)
+
+    def test_when_a_done_transfer_gets_another_partner_both_are_recalled(self):
+        lot = self.stocked("PARTY", 1000)
+        self.erp.move("PUMP", lot, 10, "STO", "CUS", "NORDIC")
+        overlap_ends = time.time() + 31
+        eventually("polls no longer read the lines again", lambda: time.time() > overlap_ends)
+        self.complete_recall("PARTY")
+        for line in self.clerk.search("stock.move.line", [["lot_id", "=", lot]], "picking_id"):
+            self.clerk.write("stock.picking", line["picking_id"], partner_id=self.erp.partners["BALTIC"])
+        self.assertEqual(sorted(self.complete_recall("PARTY")[1]), [("PARTY", "BALTIC", "10"), ("PARTY", "NORDIC", "10")])
+        self.in_millrace("PARTY", 990)
+        for supplier in ("ACME", "BALTIC"):
+            found = self.cluster.get(f"/v1/views/recall?supplier={supplier}&supplier_lot=PARTY")
+            self.assertEqual([one["batch"] for one in found["batches"]], ["PARTY"])
 
 
 class ReplayingProxy(FaultProxy):

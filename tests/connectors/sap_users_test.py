@@ -184,6 +184,27 @@ class Users(Connected, unittest.TestCase):
         self.clerk("641", 1, IssuingOrReceivingPlant="2020")
         self.assertIn("went to site/2020", str(self.recall()["incomplete"]))
 
+    def expect_kept(self, text):
+        record, = eventually("a record is kept", self.rejected)
+        self.assertIn(text, record["reason"])
+        self.assertFalse(self.recall()["complete"])
+        self.must("ops", f"endpoints/contract/rejected/{record['id']}/discard", reason="traced")
+
+    def test_batch_in_another_plant_or_in_special_stock_is_kept(self):
+        self.receive()
+        for kind, plant, fields, reason in (
+                ("653", "2020", {"Customer": "K"}, f"Site 2020 has received 2 EA of lot {self.name} from K"),
+                ("261", "2020", {"ManufacturingOrder": "9"}, "to order 9"),
+                ("101", "1010", {"InventorySpecialStockType": "E"}, "1010 (special stock E) has received 2"),
+                ("601", "1010", {"InventorySpecialStockType": "E", "Customer": "K"}, f"has sold 2 EA of lot {self.name} to K")):
+            self.sap.clerk(kind, plant, "M", self.name, 2, **fields)
+            self.expect_kept(reason)
+        self.sap.clerk("101", "2020", "M", f"X{self.name}", 2)
+        self.clerk("261", 1, ManufacturingOrder=self.name)
+        self.sap.clerk("101", "1010", "PUMP", f"P{self.name}", 1, ManufacturingOrder=self.name)
+        self.sap.clerk("531", "2020", "PUMP", f"B{self.name}", 1, ManufacturingOrder=self.name)
+        self.expect_kept(f"B{self.name}, which went to 2020")
+
     def test_issue_that_is_returned_or_cancelled_after_the_receipt_is_a_gap(self):
         self.receive()
         self.sap.product(f"C{self.name}", "1010")

@@ -6,6 +6,7 @@ import json
 import os
 import sqlite3
 import sys
+import time
 import unittest
 
 from millrace_cluster import PATIENCE_S, PREVIOUS, PROGRAM, ROOT, eventually
@@ -86,7 +87,7 @@ class Users(Steps, unittest.TestCase):
     def test_goods_made_in_tryton_are_recalled_and_held(self):
         _, pumps, production, order = self.production("MADE", 6)
         self.clerk.press("production", production, "assign_try", "run")
-        self.assertIn("6 EA of lot hamburg/MADE missing", str(self.recall("MADE")["incomplete"]))
+        self.assertIn(f"the ERP issued 6 EA of lot hamburg/MADE to order {order}, and no output", str(self.recall("MADE")["incomplete"]))
         self.clerk.press("production", production, "done")
         self.erp.move("PUMP", pumps, 2, "STO", "CUS")
         self.assertEqual(self.complete_recall("MADE"), (["MADE", "MADE-P"], [("MADE-P", "2")]))
@@ -111,6 +112,8 @@ class Users(Steps, unittest.TestCase):
         self.plant.wait_for_postings(order, 2)
         self.assertEqual((self.stock("TWICE"), self.erp.stock(housings, "STO")), (15, 15))
         self.assertEqual(self.complete_recall("TWICE"), (["TWICE"], []))
+        balance = self.recall("TWICE")["batches"][0]["balance"]
+        self.assertEqual((balance["entered"], balance["consumed"]), ("20", "5"))
 
     def test_consumption_that_may_be_a_further_one_is_left_to_a_person(self):
         housings, _, production, order = self.production("DOUBT", 8, stock=20)
@@ -427,6 +430,100 @@ class Edits(Steps, unittest.TestCase):
         events = self.cluster.get(f"/v1/events?plant={PLANT}&actor=batch/TYPES")["items"]
         losses = [one["correlationid"] for one in events if "adjusted" in one["type"]]
         self.assertEqual((len(losses), len(set(losses))), (2, 1))
+
+
+@unittest.skipUnless(installed(), "Tryton is not installed (./mill setup test)")
+class Routes(Steps, unittest.TestCase):
+    """Each lot is so large that the tolerance for counts would hide the movement."""
+
+    production = Users.production
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.sold, = cls.erp.receive(("PUMP", "PARTY", 1000))
+        cls.sale = cls.erp.assign_shipment("PUMP", cls.sold, 10)
+        cls.erp.ship(cls.sale)
+        cls.overlap_ends = time.time() + 31
+
+    def test_production_without_an_output_and_an_output_without_a_production(self):
+        _, pumps, production, order = self.production("BARE", 10, stock=1000)
+        self.clerk.press("production", production, "assign_try", "run")
+        self.clerk.call("stock.move.cancel", self.clerk.call("stock.move.search", [["production_output", "=", production]]))
+        self.assertEqual(self.clerk.press("production", production, "done"), "done")
+        self.erp.move("PUMP", pumps, 10, "PROD", "STO")
+        self.erp.move("PUMP", pumps, 3, "STO", "CUS")
+        self.discard("10 EA of lot BARE-P came from production without an order")
+        reason, = self.recall("BARE")["incomplete"]
+        self.assertIn(f"the ERP issued 10 EA of lot hamburg/BARE to order {order}", reason)
+        self.plant.send("mes", "batches/BARE-P/made-from", report="M",
+                        inputs=[{"batch": "BARE", "quantity": "10", "unit": "EA", "already_issued": True}])
+        self.assertEqual((self.complete_recall("BARE"), self.stock("BARE-P")), ((["BARE", "BARE-P"], [("BARE-P", "3")]), 7))
+
+    def test_every_route_outside_the_warehouse_is_kept(self):
+        self.erp.add_warehouse("WH2")
+        self.erp.add_location("WH2-BIN", "WH2-STO")
+        self.erp.locations["DROP"] = self.erp.admin.create("stock.location", name="Drop", type="drop")
+        lot = self.stocked("ROUTE", 1000)
+        for source, target, reason in (("CUS", "WH2-STO", "WH2 has received 7 EA of lot ROUTE from Customer"),
+                                       ("WH2-STO", "PROD", "WH2 has issued 7 EA of lot ROUTE to Production"),
+                                       ("SUP", "DROP", "Drop has received 7"), ("DROP", "CUS", "Drop has sold 7"),
+                                       ("SUP", "CUS", "Supplier has sold 7"), ("lost_found", "CUS", "Found has sold 7")):
+            self.erp.move("PUMP", lot, 7, source, target)
+            self.assertFalse(self.recall("ROUTE")["complete"])
+            self.discard(reason)
+        self.erp.move("PUMP", lot, 1, "WH2-STO", "WH2-BIN")
+        self.assertEqual(self.recall("ROUTE")["incomplete"], [])
+        self.erp.move("PUMP", lot, 1, "STO", "WH2-STO")  # tracing it there would not find a drop shipment
+        self.erp.move("PUMP", lot, 2, "SUP", "CUS")
+        self.discard("Supplier has sold 2")
+
+    def test_sale_elsewhere_before_the_plant_had_the_lot_is_kept(self):
+        self.erp.add_warehouse("WH3")
+        lot = self.new_lot("BEFORE")
+        self.erp.move("PUMP", lot, 10, "SUP", "WH3-STO")
+        self.erp.move("PUMP", lot, 4, "WH3-STO", "CUS")
+        self.stocked("BEFORE-2")
+        self.complete_recall("BEFORE-2")
+        self.erp.move("PUMP", lot, 6, "WH3-STO", "STO")
+        self.discard("WH3 has sold 4 EA of lot BEFORE")
+        self.complete_recall("BEFORE")
+
+    def test_when_a_done_shipment_gets_another_party_both_are_recalled(self):
+        lot, sale = self.sold, self.sale
+        eventually("polls no longer read the moves again", lambda: time.time() > self.overlap_ends)
+        self.complete_recall("PARTY")
+        baltic = self.erp.admin.create("party.party", name="Baltic", code="BALTIC")
+        self.clerk.call("stock.shipment.out.write", [sale],
+                        {"customer": baltic, "delivery_address": self.erp.admin.create("party.address", party=baltic)})
+        self.clerk.call("stock.shipment.in.write", self.clerk.call("stock.shipment.in.search", [["moves.lot", "=", lot]]),
+                        {"supplier": baltic})
+        got = self.recall("PARTY")
+        self.assertEqual((got["incomplete"], sorted((one["customer"], one["quantity"]) for one in got["shipments"]), self.stock("PARTY")),
+                         ([], [("BALTIC", "10"), ("NORDIC", "10")], 990))
+        for supplier in ("ACME", "BALTIC"):
+            found = self.cluster.get(f"/v1/views/recall?supplier={supplier}&supplier_lot=PARTY")
+            self.assertEqual([one["batch"] for one in found["batches"]], ["PARTY"])
+
+    def test_return_that_a_planner_and_the_mes_both_book_is_kept(self):
+        housings, _, production, order = self.production("BOTH", 10, stock=1000)
+        Users.consume(self, order, "BOTH", "10")
+        self.plant.wait_for_postings(order, 1)
+        line = self.erp.line("HOUSING", housings, 4, "PROD", "STO")
+        self.clerk.press("stock.move", self.clerk.create("stock.move", production_output=production, **line), "do")
+        self.complete_recall("BOTH")
+        self.plant.send("mes", f"orders/{order}/return-consumption", report="B", consumption="R", quantity="4", unit="EA")
+        self.discard(f"has returned 4 of lot BOTH from production {order}, and the MES 4")
+
+    def test_done_move_with_a_future_date_is_booked_and_kept(self):
+        line = self.erp.line("PUMP", self.stocked("SOON", 1000), 4, "STO", "CUS")
+        move = self.clerk.create("stock.move", effective_date=days_from_now(3), **line)
+        with self.assertRaises(Warned) as warning:
+            self.clerk.press("stock.move", move, "do")
+        self.clerk.create("res.user.warning", user=self.clerk.id, name=warning.exception.args[0])
+        self.clerk.press("stock.move", move, "do")
+        self.discard("is done, but dated")
+        self.assertEqual(self.complete_recall("SOON"), (["SOON"], [("SOON", "4")]))
 
 
 @unittest.skipUnless(installed(), "Tryton is not installed (./mill setup test)")

@@ -1,6 +1,7 @@
 // Count differences, and a person's explanation of stock that a count found missing.
 #include <algorithm>
 
+#include "actors/common/written_off_inputs.hpp"
 #include "actors/inventory/batch_waves.hpp"
 #include "actors/inventory/facts/losses.hpp"
 #include "actors/inventory/held/held_stock.hpp"
@@ -69,6 +70,31 @@ std::optional<made> why_not_counted(step& s, const lot::AdjustStockT& c, decimal
   return std::nullopt;
 }
 
+struct adjusted_part {
+  lot::StockLineT line;
+  std::string document;
+};
+
+/// An ERP's order can return only what it has taken, or what was issued before a user added it to
+/// the order. The rest is found stock.
+std::vector<adjusted_part> parts_of_gain(step& s, const lot::AdjustStockT& c,
+                                         lot::StockLineT gain) {
+  const auto named = erp_order_in(c.document);
+  if (named.empty() || !in_force(s.ctx, feature::mass_balance)) return {{gain, c.document}};
+  std::vector<adjusted_part> out;
+  for (const auto order : {named, no_erp_order}) {
+    if (const auto issue = s.ctx.row<lot::MovementRowT>("movements", erp_issue_key(order))) {
+      auto back = gain;
+      back.quantity = std::min<decimal>(gain.quantity, issue->quantity);
+      gain.quantity -= back.quantity;
+      if (back.quantity.is_positive()) out.push_back({back, erp_issue_document(order)});
+    }
+    if (order == no_erp_order) break;
+  }
+  if (gain.quantity.is_positive()) out.push_back({gain, "order " + std::string(named)});
+  return out;
+}
+
 }  // namespace
 
 std::vector<lot::StockLineT> lines_of_any_stock(const lot::StateT& state, decimal quantity) {
@@ -82,7 +108,8 @@ made adjust_stock(step& s, const lot::AdjustStockT& c) {
   if (!quantity) return unit_refusal(s, c.unit);
   if (quantity->is_zero())
     return made::refuse(lot::Refusal::quantity_range, "An adjustment by nothing changes nothing.");
-  if (!decimal::checked_add(stock_total(s.next), *quantity))
+  if (!decimal::checked_add(stock_total(s.next), *quantity) ||
+      (!erp_order_in(c.document).empty() && !decimal::checked_add(s.next.issued, -*quantity)))
     return made::refuse(lot::Refusal::quantity_range, "The lot cannot hold that much.");
   if (auto no = why_not_counted(s, c, *quantity)) return std::move(*no);
   const bool loss = quantity->is_negative();
@@ -92,17 +119,21 @@ made adjust_stock(step& s, const lot::AdjustStockT& c) {
   if (loss && quantity_in(lines) < -*quantity)
     return made::refuse(lot::Refusal::short_stock,
                         "Only " + text_of(quantity_in(lines), s.next) + " are there.");
-  for (const auto& line : lines) {
+  auto parts = loss ? std::vector<adjusted_part>() : parts_of_gain(s, c, lines.front());
+  if (loss)
+    for (const auto& line : lines) parts.push_back({line, c.document});
+  for (const auto& part : parts) {
+    const auto& line = part.line;
     lot::StockAdjustedT event;
     event.quantity = loss ? -line.quantity : line.quantity;
     event.location = line.location;
     event.stock = line.type;
     event.reason = c.reason;
-    event.document = c.document;
+    event.document = part.document;
     event.posting_date = c.posting_date;
     event.by = by_whom(s.ctx);
     event.counted = in_force(s.ctx, feature::mass_balance);
-    if (&line == &lines.front()) event.serials = c.serials;
+    if (&part == &parts.front()) event.serials = c.serials;
     s.emit(std::move(event));
   }
   if (loss) {

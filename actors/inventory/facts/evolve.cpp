@@ -1,6 +1,7 @@
 // State and rows that follow from facts and their corrections.
 #include <algorithm>
 
+#include "actors/common/written_off_inputs.hpp"
 #include "actors/inventory/batch_waves.hpp"
 #include "actors/inventory/facts/facts.hpp"
 
@@ -22,6 +23,18 @@ void put_shipment_reversed(evolution& evo, const lot::ShipmentReversedT& e) {
   evo.put_row("shipped", number_key(e.number), *row);
   mark_reversed(evo, key_of("depart", e.shipment, e.item, e.report));
   put_serials(evo, e.serials, {});
+}
+
+/// The row stays at zero, because connectors ask whether the order has ever used the lot.
+void put_erp_issue(evolution& evo, const lot::StockAdjustedT& e) {
+  const auto order = erp_order_in(e.document);
+  if (!e.counted || order.empty()) return;
+  auto row =
+      evo.row<lot::MovementRowT>("movements", erp_issue_key(order)).value_or(lot::MovementRowT());
+  row.what = "erp issue";
+  row.quantity -= e.quantity;
+  if (e.quantity.is_negative()) row.at = evo.stamp();
+  evo.put_row("movements", erp_issue_key(order), row);
 }
 
 void put_judgements(const lot::EventUnion& event, evolution& evo) {
@@ -147,6 +160,7 @@ static void put_unreceived(evolution& evo, const std::string& unit) {
 
 void put_fact_rows(const lot::EventUnion& event, evolution& evo) {
   put_judgements(event, evo);
+  if (const auto* e = event.AsStockAdjusted()) put_erp_issue(evo, *e);
   if (const auto* e = event.AsStockAdjusted())
     put_serials(evo, e->serials, {}, e->quantity.is_negative() ? "702" : "");
   if (const auto* e = event.AsReceiptReversed()) {

@@ -6,6 +6,8 @@
 #include "actors/common/row_keys.hpp"
 #include "cluster/base/sha256.hpp"
 #include "nodes/adapters/kit/erp_keys.hpp"
+#include "nodes/adapters/kit/plant_lot.hpp"
+#include "schemas/text.hpp"
 
 namespace millrace::connectors::erp {
 namespace {
@@ -83,6 +85,20 @@ bool add_key(erp_session& s, const std::string& key, json_value content, page_re
     return false;
   out.push_back({"key " + key, content.set("model", key_model).set("key", key).dump(), key});
   return true;
+}
+
+bool is_known_lot(erp_session& s, const std::string& key, const std::string& number,
+                  const std::string& material, const page_records& out) {
+  return std::ranges::count(out, "key " + key, &input_record::key) > 0 ||
+         !s.need(value_of_key(s.endpoint(), key)).empty() ||
+         (is_actor_id(number) && is_actor_id(material) &&
+          !s.need(match_plant_lot(*s.endpoint().reader, number, material, true)).material.empty());
+}
+
+void add_notice(const std::string& key, const std::string& reason, page_records& out) {
+  const auto content =
+      dict({{"model", notice_model}, {"reason", reason + ", then discard this record."}});
+  out.push_back({"notice of " + key, content.dump(), key});
 }
 
 // The value of an output's key counts its records, because a correction can bring back an earlier

@@ -19,6 +19,8 @@ namespace millrace::connectors::erp {
 inline constexpr std::string_view key_model = "key";
 /// The "model" of a record with one output lot and the "inputs" that went into it.
 inline constexpr std::string_view output_model = "production.output";
+/// The "model" of a record that is only kept, with its "reason".
+inline constexpr std::string_view notice_model = "notice";
 
 using page_records = std::vector<input_record>;
 
@@ -62,6 +64,12 @@ void add_snapshot(std::string_view model, json_value row, const std::string& ver
                   page_records& out);
 /// Adds the record that binds the key, unless it is bound or about to be. True if it was added.
 bool add_key(erp_session& s, const std::string& key, json_value content, page_records& out);
+/// Whether Millrace has the ERP's lot, or gets it with the records in `out`.
+[[nodiscard]] bool is_known_lot(erp_session& s, const std::string& key, const std::string& number,
+                                const std::string& material, const page_records& out);
+/// Adds a record that makes recalls incomplete until a person discards it. `reason` says what to do
+/// first. It must be the same in each poll, or a discarded record would come back.
+void add_notice(const std::string& key, const std::string& reason, page_records& out);
 
 /// The booked movements of one production. Each has "id", and "own" if Millrace posted it. An
 /// output has "is_product" if it is what the production makes.

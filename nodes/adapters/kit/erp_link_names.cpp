@@ -12,8 +12,8 @@ namespace {
 
 constexpr std::size_t movement_digits = 12, version_digits = 6, linked_order_bytes_max = 52;
 /// By `input_origin`.
-constexpr std::array<std::string_view, 3> origin_prefixes{actors::written_off_prefix, "used/",
-                                                          "sent/"};
+constexpr std::array<std::string_view, 3> origin_prefixes{
+    actors::written_off_prefix, actors::posted_input_prefix, actors::unposted_input_prefix};
 
 }  // namespace
 
@@ -43,6 +43,10 @@ std::string erp_link_name::report() const {
 
 std::string order_in_link(const std::string& order) {
   return order.size() <= linked_order_bytes_max ? order : sha256_hex(order).substr(0, 32);
+}
+
+std::string issue_document(const std::string& order) {
+  return actors::erp_issue_document(order_in_link(order));
 }
 
 }  // namespace millrace::connectors

@@ -36,5 +36,7 @@ struct erp_link_name {
 
 /// The order's id, or its digest if the id is too long for a report.
 [[nodiscard]] std::string order_in_link(const std::string& order);
+/// The `document` of an adjustment that issues stock to an ERP's order, or takes that back.
+[[nodiscard]] std::string issue_document(const std::string& order);
 
 }  // namespace millrace::connectors

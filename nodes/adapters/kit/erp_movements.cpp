@@ -1,10 +1,11 @@
-// Stock that leaves for a production is written off like a count's loss. Recalls of its lot are
-// therefore incomplete until a link names the output, whatever order the reports arrive in.
+// Stock that leaves for a production is written off to its order. Recalls of its lot are therefore
+// incomplete until a link names the output, whatever order the reports arrive in.
 #include "nodes/adapters/kit/erp_movements.hpp"
 
 #include <algorithm>
 
 #include "actors/common/row_keys.hpp"
+#include "actors/common/written_off_inputs.hpp"
 #include "nodes/adapters/kit/erp_commands.hpp"
 
 namespace millrace::connectors {
@@ -33,6 +34,9 @@ json_value posting_of(const erp_movement& m) {
 input_command adjustment_of(const erp_movement& m, decimal change) {
   input_command out{"batch", m.lot.id, "adjust-stock",
                     posting_of(m).set("quantity", change.to_string()).set("reason", m.reason)};
+  if (!m.issued_to.empty())
+    out.body.set("document", issue_document(m.issued_to))
+        .set("reason", m.reason + " (" + m.document + ')');
   out.system = System::erp;
   out.wait_on = {"batch.short_stock"};
   return out;
@@ -86,7 +90,24 @@ std::vector<input_command> escapes_of(translation& t, const erp_movement& m, boo
   return out;
 }
 
-void apply_arrival(translation& t, const erp_movement& m) {
+/// Whether an order puts stock back into a lot that it has used: a rest, or a reworked lot.
+bool comes_back(translation& t, const erp_movement& m) {
+  return !m.order.empty() && !m.lot.material.empty() &&
+         !t.row("batch", m.lot.id, "movements", actors::erp_issue_key(order_in_link(m.order)))
+              .is_null() &&
+         receipt_in(t, m.lot.id, m.id).is_null();
+}
+
+void apply_arrival(translation& t, erp_movement m) {
+  if (comes_back(t, m)) {
+    m.issued_to = m.order;
+    m.receipt = {};
+  }
+  if (m.other_end == counterpart::production && m.order.empty() && m.issued_to.empty())
+    t.send_and_wait(m.quantity.to_string() + ' ' + m.unit + " of lot " + m.lot.id +
+                    " came from production without an order (" + m.document +
+                    "). Millrace has the stock, but not its inputs. Name them with made-from and "
+                    "already_issued, then discard this record.");
   const bool is_new = m.lot.material.empty();
   const bool is_return = m.other_end == counterpart::customer && m.stock.empty();
   const auto earlier = !is_new && (is_return || m.other_end == counterpart::unknown)
@@ -152,9 +173,11 @@ void apply_departure(translation& t, const erp_movement& m) {
   send_as_is(t, commands.front());
 }
 
-void apply_loss(translation& t, const erp_movement& m) {
+void apply_loss(translation& t, erp_movement m) {
+  const bool has_no_order = m.other_end == counterpart::production && m.issued_to.empty();
+  if (has_no_order) m.issued_to = actors::no_erp_order;
   const bool reached_somebody =
-      m.other_end == counterpart::supplier || m.other_end == counterpart::unknown;
+      has_no_order || m.other_end == counterpart::supplier || m.other_end == counterpart::unknown;
   for (const auto& one : reached_somebody ? escapes_of(t, m, false) : std::vector<input_command>())
     send_as_is(t, one);
   if (m.other_end != counterpart::supplier) return send_as_is(t, write_off(m));
@@ -173,6 +196,27 @@ void apply_loss(translation& t, const erp_movement& m) {
   auto from_any_stock = back;
   from_any_stock.body.set("location", "*");
   back.fallback = {std::move(from_any_stock)};
+}
+
+bool is_reported_at_site(translation& t, const std::string& lot) {
+  const auto explanations = t.rows("batch", lot, "explanations");
+  return std::ranges::any_of(t.rows("batch", lot, "shipped"), [&](const json_value& left) {
+    const auto explains = [&](const json_value& one) {
+      return one.text("order") == left.text("shipment");
+    };
+    return left.text("customer").starts_with(other_site_prefix) && !left.has("reversed_at") &&
+           std::ranges::none_of(explanations, explains);
+  });
+}
+
+std::string describe_route(const erp_movement& m, const outside_route& route) {
+  const auto goods = m.quantity.to_string() + ' ' + m.unit + " of lot " + m.lot.id;
+  if (route.to == counterpart::other_site)
+    return "Site " + route.to_name + " has received " + goods + " from " +
+           (m.party.empty() ? route.from_name : m.party);
+  return (route.from == counterpart::other_site ? "Site " : "Location ") + route.from_name +
+         (route.to == counterpart::customer ? " has sold " : " has issued ") + goods + " to " +
+         (m.party.empty() ? route.to_name : m.party);
 }
 
 }  // namespace
@@ -194,6 +238,8 @@ json_value receipt_in(translation& t, const std::string& lot, const std::string&
 }
 
 void take_back_movement(translation& t, erp_movement earlier, const std::string& erp_name) {
+  if (!earlier.inbound && earlier.other_end == counterpart::production && earlier.issued_to.empty())
+    earlier.issued_to = actors::no_erp_order;
   earlier.inbound = !earlier.inbound;
   earlier.other_end = counterpart::explained;
   earlier.receipt = {};
@@ -204,28 +250,29 @@ void take_back_movement(translation& t, erp_movement earlier, const std::string&
 
 void link_former_lot(translation& t, const std::string& former, const erp_movement& arrival) {
   link_production(t, arrival.lot.id, arrival.document,
-                  {{former, arrival.quantity, arrival.unit, arrival.id, "edit of a move"}});
+                  {{former, arrival.quantity, arrival.unit, arrival.id, relabelling}});
+}
+
+void add_supplier(translation& t, const erp_movement& receipt) {
+  if (!receipt.receipt.has("supplier_lot")) return;
+  const std::string reason = "A user has changed the supplier of " + receipt.document;
+  auto& added =
+      t.send(System::erp, "batch", receipt.lot.id, "add-supplier-lot",
+             json_value::make_object({{"supplier", receipt.receipt.text("supplier")},
+                                      {"supplier_lot", receipt.receipt.text("supplier_lot")},
+                                      {"reason", reason}}));
+  added.signature_meaning = "reported";
+  added.signature_reason = reason;
+  added.wait_on = {"command.unknown"};  // until the cluster is at feature level 4
 }
 
 void note_movement_elsewhere(translation& t, const erp_movement& movement,
-                             const std::string& site) {
-  const auto& lot = movement.lot;
-  if (lot.material.empty()) return t.filter("The plant does not have this lot.");
-  const auto explanations = t.rows("batch", lot.id, "explanations");
-  for (const auto& left : t.rows("batch", lot.id, "shipped")) {
-    const auto explains = [&](const json_value& one) {
-      return one.text("order") == left.text("shipment");
-    };
-    if (left.text("customer").starts_with(other_site_prefix) && !left.has("reversed_at") &&
-        std::ranges::none_of(explanations, explains))
-      return t.filter("Recalls report that stock of this lot went to another site.");
-  }
-  const auto party = (movement.inbound ? " from " : " to ") + movement.party;
-  t.wait("Site " + site + (movement.inbound ? " has received " : " has sold ") +
-         movement.quantity.to_string() + ' ' + movement.unit + " of lot " + lot.id +
-         (movement.party.empty() ? "" : party) + " (" + movement.document +
-         "). This plant's holds and recalls do not cover that stock. Trace it there, then discard "
-         "this record.");
+                             const outside_route& route) {
+  if (route.from == counterpart::other_site && is_reported_at_site(t, movement.lot.id))
+    return t.filter_if_empty("Recalls report that stock of this lot went to another site.");
+  t.send_and_wait(describe_route(movement, route) + " (" + movement.document +
+                  "). This plant's holds and recalls do not cover that stock. Trace it there, then "
+                  "discard this record.");
 }
 
 std::vector<input_command> restatement_of(const erp_movement& movement, const json_value& from,

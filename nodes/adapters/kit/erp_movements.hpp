@@ -1,5 +1,9 @@
 // What the movements that users book in an ERP mean in Millrace. A connector describes a movement,
 // and these functions choose the commands. docs/guides/write-a-connector.md has the table.
+//
+// Every movement of a lot that Millrace knows is its own posting, a fact with its genealogy and
+// customer, a named gap in recalls, or a kept record. Only counts, scrap and corrections may become
+// count differences. docs/connectors/erp-movements.md lists the exceptions.
 #pragma once
 
 #include "nodes/adapters/kit/erp_links.hpp"
@@ -14,7 +18,7 @@ enum class counterpart : std::uint8_t {
   customer,
   production,
   other_site,  // of the same company
-  unknown,     // a count, or any destination that the ERP does not name
+  unknown,     // a count
   explained    // scrap, a sample or a reversal: the goods reached nobody
 };
 
@@ -41,6 +45,8 @@ struct erp_movement {
   decimal from_block = {};
   /// For the output of a production, the id of its order in Millrace.
   std::string order = {};
+  /// For an input of a production, or one that is taken back, the id of its order if it has one.
+  std::string issued_to = {};
 };
 
 void apply_movement(documents::translation& t, const erp_movement& movement);
@@ -55,15 +61,31 @@ void apply_movement(documents::translation& t, const erp_movement& movement);
 /// must be held meanwhile.
 void take_back_movement(documents::translation& t, erp_movement earlier,
                         const std::string& erp_name);
+/// The `issued_to` of an arrival that is taken back for `link_former_lot`.
+inline constexpr const char* relabelling = "edit of a move";
 /// The edit has given an arrival another lot. The goods are the same, so the holds and recalls of
 /// the former lot have to reach them.
 void link_former_lot(documents::translation& t, const std::string& former,
                      const erp_movement& arrival);
 
-/// Another site has sold stock of one of the plant's lots, or received it directly (`inbound`). The
-/// record waits, which makes recalls incomplete, unless they already report the lot at a site.
+/// A user has changed the supplier of a booked receipt. Recalls and holds of both suppliers then
+/// find the lot.
+void add_supplier(documents::translation& t, const erp_movement& receipt);
+
+/// The ends of a movement that neither starts nor ends in the plant's stock.
+struct outside_route {
+  counterpart from = counterpart::unknown, to = counterpart::unknown;
+  std::string from_name = {}, to_name = {};  // of the site or location
+
+  /// Then it needs no record: each way into or out of those sites has one.
+  [[nodiscard]] bool is_between_sites() const {
+    return from == counterpart::other_site && to == counterpart::other_site;
+  }
+};
+/// For such a movement of one of the plant's lots. The record waits, which makes recalls
+/// incomplete, unless it takes stock from a site and they already report the lot at one.
 void note_movement_elsewhere(documents::translation& t, const erp_movement& movement,
-                             const std::string& site);
+                             const outside_route& route);
 
 /// Changes the type or location of stock as the ERP has done, whatever the lot's rules say.
 /// `from` and `to` have `stock` and `location`.

@@ -293,7 +293,7 @@ bool repeats_booking(erp_session& s, const order_posting& posting, decimal quant
   return booked && *booked + reported + this_report > planned;
 }
 
-bool adopt_movement(erp_session& s, const erp_posting& posting, const std::string& key,
+bool adopt_movement(erp_session& s, const order_posting& posting, const std::string& key,
                     const std::string& changed_at, const std::string& location) {
   if (s.need(value_of_key(s.endpoint(), key)).empty()) {
     // After an outage or a change of leader, the posting can come before the first poll. But the
@@ -307,8 +307,8 @@ bool adopt_movement(erp_session& s, const erp_posting& posting, const std::strin
   const auto body = dict({{"quantity", posting.quantity.to_string()},
                           {"unit", posting.unit},
                           {"location", location},
-                          {"document", key},
-                          {"reason", "The MES has reported this move as " + posting.reference}});
+                          {"document", issue_document(posting.order)},
+                          {"reason", "The MES has reported " + key + " as " + posting.reference}});
   if (const auto sent = s.endpoint().submit({"batch", posting.batch, "adjust-stock", body},
                                             documents::fingerprint(body.dump()));
       !sent)

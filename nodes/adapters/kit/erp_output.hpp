@@ -105,7 +105,7 @@ void wait_for_stock(erp_session& s, const std::string& what, decimal available, 
 /// A user has booked the movement `key`, and the MES reports the same consumption. The input has
 /// written the user's movement off, so this gives the stock back to the lot. The movement then
 /// counts as the posting. False if the input has not read it.
-[[nodiscard]] bool adopt_movement(erp_session& s, const erp_posting& posting,
+[[nodiscard]] bool adopt_movement(erp_session& s, const order_posting& posting,
                                   const std::string& key, const std::string& changed_at,
                                   const std::string& location);
 /// Rejects a posting that may repeat a user's movement on the production, so that a person decides.

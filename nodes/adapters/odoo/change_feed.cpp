@@ -7,6 +7,7 @@
 #include "nodes/adapters/kit/erp_keys.hpp"
 #include "nodes/adapters/kit/erp_locations.hpp"
 #include "nodes/adapters/odoo/holds.hpp"
+#include "nodes/adapters/odoo/records.hpp"
 #include "nodes/adapters/odoo/restores.hpp"
 #include "nodes/adapters/odoo/transfers.hpp"
 #include "schemas/text.hpp"
@@ -69,37 +70,39 @@ bool was_storable(session& s, const json_value& product) {
               .empty();
 }
 
-/// With `elsewhere`, also the lines of lots that concern no location of the warehouse.
-json_value done_lines(session& s, bool elsewhere) {
-  auto domain = list(is("state", "done"), is("product_id.is_storable", true));
-  if (elsewhere) domain.push("|").push(list("lot_id", "!=", false));
-  domain.push("|")
-      .push(is("location_id.warehouse_id", s.site().warehouse))
-      .push(is("location_dest_id.warehouse_id", s.site().warehouse));
+json_value done_lines(session& s) {
+  auto domain = list(is("state", "done"));
   if (const auto day = s.endpoint().settings.text("moves_from"); !day.empty())
     if (const auto from = start_of_day(day, s.need(s.endpoint().reader->time_zone())))
       domain.push(list("date", ">=", to_datetime(*from)));
   return domain;
 }
 
+/// In any warehouse, because an order's inputs and outputs can be in different ones.
 json_value done_production_lines(session& s) {
-  return done_lines(s, false)
+  return done_lines(s)
       .push("|")
       .push(is("location_id.usage", "production"))
       .push(is("location_dest_id.usage", "production"));
 }
 
-/// `write_date` has whole seconds, so this also reads all that a user can edit.
+/// The lines of the warehouse, and those of lots anywhere. `write_date` has whole seconds, so this
+/// also reads all that a user can edit.
 rows changed_lines(session& s, const sweep_window& window) {
-  return s.page(line_model, changed(window, done_lines(s, true)),
-                "write_date quantity_product_uom lot_id location_id location_dest_id",
+  auto domain = done_lines(s).push(is("product_id.is_storable", true));
+  domain.push("|").push(list("lot_id", "!=", false)).push("|");
+  domain.push(is("location_id.warehouse_id", s.site().warehouse))
+      .push(is("location_dest_id.warehouse_id", s.site().warehouse));
+  return s.page(line_model, changed(window, domain, {"", "picking_id."}),
+                "write_date quantity_product_uom lot_id location_id location_dest_id "
+                "picking_id.write_date picking_id.partner_id",
                 window.limit);
 }
 
 /// A line stays as it is when its move is added to an order.
 rows changed_production_lines(session& s, const sweep_window& window) {
   return s.page(line_model, changed(window, done_production_lines(s), {"", "move_id."}),
-                "write_date quantity_product_uom lot_id move_id.write_date "
+                "write_date quantity_product_uom lot_id location_dest_id move_id.write_date "
                 "move_id.raw_material_production_id move_id.production_id move_id.unbuild_id",
                 window.limit);
 }
@@ -156,24 +159,30 @@ void add_former_owner_of_number(session& s, const json_value& lot, page_records&
   if (lasting_key(lot_model, former) == key) add_lot_state(s, former, out);
 }
 
-/// Adds the records that tie a stock.lot to its lot in Millrace, unless that is done.
-void introduce_lot(session& s, const json_value& lot, page_records& out) {
+/// Adds the records that tie a stock.lot to its lot in Millrace, unless that is done. True if
+/// it has added them.
+bool introduce_lot(session& s, const json_value& lot, page_records& out) {
   const auto key = lasting_key(lot_model, lot), created = created_for(s, lot);
-  if (!s.need(value_of_key(s.endpoint(), key)).empty()) return;
+  if (!s.need(value_of_key(s.endpoint(), key)).empty()) return false;
   add_former_owner_of_number(s, lot, out);
   auto content = dict({{"value", created}});
   if (created.empty())
     content.set("number", lot.text("name")).set("material", field(lot, "product_id.default_code"));
-  if (!add_key(s, key, content, out)) return;
+  if (!add_key(s, key, content, out)) return false;
   out.push_back({"lot of " + key, dict({{"model", lot_key_model}, {"key", key}}).dump(), key});
   if (const auto code = field(lot, "product_id.default_code").text(); !code.empty())
     add_key(s, material_key(key), dict({{"value", code}}), out);
   add_lot_state(s, lot, out);
+  return true;
 }
 
 bool is_inside(const session& s, const json_value& location) {
   return location.text("usage") == "internal" &&
          id_of(location, "warehouse_id.id") == s.site().warehouse;
+}
+
+bool is_here(const session& s, const json_value& line) {
+  return is_inside(s, field(line, "location_id")) || is_inside(s, field(line, "location_dest_id"));
 }
 
 std::vector<location_movement> movements_at(session& s, std::int64_t location, timestamp since) {
@@ -206,32 +215,32 @@ void add_locations(session& s, const rows& found, timestamp since, page_records&
         [&] { return movements_at(s, id_of(place), since); }, out);
 }
 
-/// Whether a lot of this plant has reached a customer or another warehouse without passing through
-/// this one, as in a drop shipment, and no plant mirrors that.
+/// Whether a line outside the warehouse moves a lot of this plant, and no plant mirrors it.
 bool is_gap_elsewhere(session& s, const json_value& line, const page_records& out) {
-  const auto &from = field(line, "location_id"), &to = field(line, "location_dest_id");
-  const bool sold = from.text("usage") != "customer" && to.text("usage") == "customer";
-  if (!sold && !(to.text("usage") == "internal" &&
-                 documents::is_one_of(from.text("usage"), {"supplier", "production"})))
+  const auto& lot = field(line, "lot_id");
+  if (lot.is_null() || route_of(line).is_between_sites() ||
+      s.quantity(line, "quantity_product_uom").is_zero())
     return false;
-  const auto mirrored = s.endpoint().settings.list("mirrored_warehouses");
-  if (std::ranges::count(mirrored, field(sold ? from : to, "warehouse_id.code").text()) > 0)
-    return false;
-  const auto key = lasting_key(lot_model, field(line, "lot_id"));
-  return !s.need(value_of_key(s.endpoint(), key)).empty() ||
-         std::ranges::count(out, "key " + key, &input_record::key) > 0;
+  for (const auto& code : s.endpoint().settings.list("mirrored_warehouses"))
+    for (const auto* side : {"location_id.warehouse_id.code", "location_dest_id.warehouse_id.code"})
+      if (field(line, side).text() == code) return false;
+  return is_known_lot(s, lasting_key(lot_model, lot), lot.text("name"),
+                      field(line, "product_id.default_code").text(), out);
 }
 
 json_value state_of_line(session& s, const json_value& line) {
   const auto &from = field(line, "location_id"), &to = field(line, "location_dest_id");
   const auto& lot = field(line, "lot_id");
   const bool inbound = is_inside(s, to);
-  return dict({{"lot", lot.is_null() ? "" : lasting_key(lot_model, lot)},
-               {"quantity", field(line, "quantity_product_uom")},
-               {"way", inbound == is_inside(s, from) ? ""
-                       : inbound                     ? "in"
-                                                     : "out"},
-               {"other_end", (inbound ? from : to).text("usage")}});
+  const bool is_trade = from.text("usage") == "supplier" || to.text("usage") == "customer";
+  return dict(
+      {{"lot", lot.is_null() ? "" : lasting_key(lot_model, lot)},
+       {"quantity", field(line, "quantity_product_uom")},
+       {"way", inbound == is_inside(s, from) ? ""
+               : inbound                     ? "in"
+                                             : "out"},
+       {"other_end", (inbound ? from : to).text("usage")},
+       {"party", is_trade ? id_of(line, "picking_id.partner_id.commercial_partner_id.id") : 0}});
 }
 
 /// What Millrace asked for. If the move has another quantity now, its first line has the
@@ -347,7 +356,41 @@ void add_short_outputs(session& s, const moves_by_order& by_order, page_records&
 
 constexpr std::string_view linked_line_fields =
     "quantity_product_uom create_date write_date date product_id.default_code "
-    "product_id.uom_id.name lot_id.name lot_id.create_date ";
+    "product_id.uom_id.name lot_id.name lot_id.create_date product_id.is_storable "
+    "location_id.usage location_id.warehouse_id.code location_dest_id.usage "
+    "location_dest_id.warehouse_id.code ";
+
+/// Whether the line changes the stock of a lot in Millrace, so that a link can name it.
+bool is_mirrored(const session& s, const json_value& line) {
+  return field(line, "product_id.is_storable").truth() && is_here(s, line);
+}
+
+/// An input is a gap only until some output is linked to it. So if there is one, the outputs that
+/// no link can lead to need a record.
+void add_lost_outputs(session& s, const moves_by_order& by_order, const rows& lost,
+                      page_records& out) {
+  for (const auto& line : lost) {
+    const auto& order = field(line, "move_id.production_id");
+    bool has_input = false, has_output = false;
+    for (const auto& [id, moves] : by_order) {
+      if (id != id_of(order) &&
+          (group_of(moves) == 0 || group_of(moves) != id_of(order, "production_group_id")))
+        continue;
+      has_input |= !moves.inputs.empty();
+      has_output |= !moves.outputs.empty();
+    }
+    if (!has_input || !has_output) continue;
+    const auto lot = field(line, "lot_id.name").text();
+    add_notice(lasting_key(line_model, line),
+               "Order " + order.text("name") + " has used this plant's stock and made " +
+                   s.quantity(line, "quantity_product_uom").to_string() + " of " +
+                   (lot.empty() ? field(line, "product_id.display_name").text() : "lot " + lot) +
+                   (is_here(s, line) ? ", whose inventory Odoo does not track"
+                                     : ", which went to " + route_of(line).to_name) +
+                   ". Holds and recalls of the inputs do not reach it. Trace it",
+               out);
+  }
+}
 
 /// An unbuild order is a production in reverse: the recovered parts come from the unbuilt lot.
 void add_unbuilds(session& s, const rows& found, page_records& out) {
@@ -356,12 +399,12 @@ void add_unbuilds(session& s, const rows& found, page_records& out) {
     if (const auto id = id_of(line, "move_id.unbuild_id"); id != 0) ids.push(id);
   if (ids.items().empty()) return;
   std::map<std::int64_t, production_moves> by_unbuild;
-  for (const auto& line :
-       s.all(line_model,
-             done_production_lines(s)
-                 .push(list("quantity", ">", 0))
-                 .push(list("move_id.unbuild_id", "in", ids)),
-             std::string(linked_line_fields) + "move_id.unbuild_id.name location_dest_id.usage")) {
+  for (const auto& line : s.all(line_model,
+                                done_production_lines(s)
+                                    .push(list("quantity", ">", 0))
+                                    .push(list("move_id.unbuild_id", "in", ids)),
+                                std::string(linked_line_fields) + "move_id.unbuild_id.name")) {
+    if (!is_mirrored(s, line)) continue;
     auto& moves = by_unbuild[id_of(line, "move_id.unbuild_id.id")];
     const bool is_input = field(line, "location_dest_id.usage").text() == "production";
     (is_input ? moves.inputs : moves.outputs).push_back(line);
@@ -378,6 +421,7 @@ void add_links(session& s, const rows& found, page_records& out) {
       if (id_of(line, side) != 0) orders.push(id_of(line, side));
   if (orders.items().empty()) return;
   moves_by_order by_order;
+  rows lost;
   auto domain = done_production_lines(s).push(list("quantity", ">", 0));
   domain.push("|").push("|").push("|");
   for (const std::string side : {"move_id.raw_material_production_id", "move_id.production_id"})
@@ -386,9 +430,15 @@ void add_links(session& s, const rows& found, page_records& out) {
   constexpr std::string_view order_fields = "name create_date product_id production_group_id";
   for (auto& line : s.all(line_model, domain,
                           std::string(own_line_fields) + std::string(linked_line_fields) +
+                              "picking_id.origin product_id.display_name location_dest_id.name " +
                               prefixed("move_id.raw_material_production_id.", order_fields) +
                               prefixed("move_id.production_id.", order_fields))) {
-    line.set("own", is_own(s, line));
+    if (!is_mirrored(s, line)) {
+      if (id_of(line, "move_id.production_id.id") != 0) lost.push_back(line);
+      continue;
+    }
+    // The order in Millrace knows nothing of a lot that a user has put on Millrace's line.
+    line.set("own", is_own(s, line) && lot_asked_for(line) == id_of(line, "lot_id.id"));
     if (const auto id = id_of(line, "move_id.raw_material_production_id.id"); id != 0) {
       by_order[id].inputs.push_back(line);
       continue;
@@ -406,6 +456,17 @@ void add_links(session& s, const rows& found, page_records& out) {
       add_outputs(s, line_model, moves, lot_of_line, out);
     }
   add_short_outputs(s, by_order, out);
+  add_lost_outputs(s, by_order, lost, out);
+}
+
+/// Adds what Millrace posted to its own line. A user may have edited it before the first poll.
+void describe_posting(session& s, json_value& line, page_records& out) {
+  line.set("posted", to_float(posted_quantity(s, line)));
+  if (lot_asked_for(line) == id_of(line, "lot_id.id")) return;
+  const auto lot = s.first(lot_model, list(is("id", lot_asked_for(line))),
+                           std::string(lot_fields) + " product_id.default_code");
+  if (!lot.is_null()) introduce_lot(s, lot, out);
+  line.set("posted_lot", lot.is_null() ? "" : lasting_key(lot_model, lot));
 }
 
 }  // namespace
@@ -472,18 +533,31 @@ json_value change_feed::check_anchor(const json_value& anchor, page_records& out
 /// A new lot arrives with its first line, unless Millrace has it from another system.
 void change_feed::add_lots(const rows& lots, page_records& out) {
   auto& s = session_;
+  auto new_lots = list();
   for (const auto& lot : lots) {
     const auto key = lasting_key(lot_model, lot);
     const auto material = field(lot, "product_id.default_code").text();
     if (id_of(lot, "write_uid") != s.site().user) touched_.insert(key);
     if (!s.need(value_of_key(s.endpoint(), key)).empty())
       add_lot_state(s, lot, out);
-    else if (!created_for(s, lot).empty() ||
-             (is_actor_id(lot.text("name")) && is_actor_id(material) &&
-              !s.need(match_plant_lot(*s.endpoint().reader, lot.text("name"), material, true))
-                   .material.empty()))
-      introduce_lot(s, lot, out);
+    else if ((!created_for(s, lot).empty() ||
+              is_known_lot(s, key, lot.text("name"), material, out)) &&
+             introduce_lot(s, lot, out))
+      new_lots.push(id_of(lot));
   }
+  add_earlier_exits(new_lots, {}, out);
+}
+
+/// Earlier sweeps have skipped what was sold or used elsewhere before the plant had these lots.
+void change_feed::add_earlier_exits(const json_value& new_lots, const rows& known_lines,
+                                    page_records& out) {
+  if (new_lots.items().empty()) return;
+  auto& s = session_;
+  auto domain = done_lines(s).push(list("lot_id", "in", new_lots));
+  domain.push(list("id", "not in", ids_of(known_lines)))
+      .push(list("location_dest_id.usage", "in", list("customer", "production")));
+  domain.push("!").push(is("location_id.warehouse_id", s.site().warehouse));
+  if (const auto exits = s.all(line_model, domain, "id"); !exits.empty()) add_lines(exits, out);
 }
 
 void change_feed::add_lines(const rows& found, page_records& out) {
@@ -494,7 +568,9 @@ void change_feed::add_lines(const rows& found, page_records& out) {
       std::string(own_line_fields) +
           "create_date write_date date quantity_product_uom reference product_id.default_code "
           "product_id.uom_id.name move_id.scrap_id picking_id.origin "
-          "move_id.production_id.name move_id.production_id.create_date " +
+          "move_id.production_id.name move_id.production_id.create_date "
+          "move_id.raw_material_production_id.name move_id.raw_material_production_id.create_date "
+          "move_id.unbuild_id.name " +
           prefixed("move_id.move_line_ids.", "create_uid quantity_product_uom") +
           prefixed("picking_id.partner_id.commercial_partner_id.", "ref name") +
           prefixed("lot_id.", lot_fields) + prefixed("location_id.", place) +
@@ -503,12 +579,13 @@ void change_feed::add_lines(const rows& found, page_records& out) {
           prefixed("move_id.unbuild_id.location_dest_id.", place));
   // A line gets its id when it is reserved, which can be long before it is booked.
   std::ranges::stable_sort(lines, {}, [](const json_value& line) { return line.text("date"); });
+  auto new_lots = list();
+  rows recorded;
   for (auto& line : lines) {
-    const bool own = is_own(s, line);
-    const bool here =
-        is_inside(s, field(line, "location_id")) || is_inside(s, field(line, "location_dest_id"));
+    const bool own = is_own(s, line), here = is_here(s, line);
     if (auto lot = field(line, "lot_id"); here && !lot.is_null()) {
-      introduce_lot(s, lot.set("product_id", field(line, "product_id")), out);
+      if (introduce_lot(s, lot.set("product_id", field(line, "product_id")), out))
+        new_lots.push(id_of(lot));
       if (!own) touched_.insert(lasting_key(lot_model, lot));
     }
     // Millrace's own line changes nothing, so its id need not be checked for reuse.
@@ -520,15 +597,17 @@ void change_feed::add_lines(const rows& found, page_records& out) {
     else if (state.text("way").empty() &&
              !s.need(value_of_key(s.endpoint(), key)).starts_with(fact_print(essence)))
       continue;
+    recorded.push_back(dict({{"id", id_of(line)}}));
     if (!own && state.text("way") == "out") line.set("from_block", to_float(held_part_of(s, line)));
     for (const auto* order : {"move_id.raw_material_production_id", "move_id.unbuild_id"})
       if (const auto& target = field(field(line, order), "location_dest_id");
           !target.is_null() && !is_inside(s, target) && state.text("other_end") == "production")
         line.set("output_location", json_value(target));
-    if (own) line.set("posted", to_float(posted_quantity(s, line)));
+    if (own) describe_posting(s, line, out);
     line.set("model", line_model).set("location", s.site().stock_name);
     add_fact(s, key, line, essence, std::move(state), out);
   }
+  add_earlier_exits(new_lots, recorded, out);
 }
 
 }  // namespace millrace::connectors::erp::odoo

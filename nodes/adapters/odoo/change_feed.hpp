@@ -13,7 +13,8 @@ inline constexpr std::string_view lot_key_model = "key.lot";
 /// are facts with a state, because users can edit both:
 ///
 ///   lot  := {"name", "expires"}
-///   line := {"lot": lasting key, "quantity", "way": "in" | "out" | "", "other_end": usage}
+///   line := {"lot": lasting key, "quantity", "way": "in" | "out" | "", "other_end": usage,
+///            "party": the id of its customer or vendor}
 class change_feed final : public erp_feed {
  public:
   /// `s` outlives the feed.
@@ -30,6 +31,7 @@ class change_feed final : public erp_feed {
 
   void add_lots(const rows& lots, page_records& out);
   void add_lines(const rows& found, page_records& out);
+  void add_earlier_exits(const json_value& new_lots, const rows& known_lines, page_records& out);
 
   session& session_;
   timestamp since_;  // of the current sweep

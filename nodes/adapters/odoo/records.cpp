@@ -70,6 +70,8 @@ class record_mapper : erp_mapper {
       map_unbooked_input(lot_of(field(row_, "lot_id"), row_), iso_of(row_, "date"));
     else if (model == moved_location_model)
       keep_moved_location(t_, "Odoo", row_);
+    else if (model == notice_model)
+      t_.reject(row_.text("reason"));
     else if (model == key_model)
       bind_record_key(row_.text("number"), row_.text("material"));
     else if (model == lot_key_model)
@@ -188,7 +190,13 @@ class record_mapper : erp_mapper {
     return m;
   }
 
-  void apply_line(const json_value& state, erp_movement m) {
+  /// The order of an input or an output, or its unbuild order.
+  std::string order_at(const json_value& line, std::string_view side) {
+    const auto unbuild = field(line, "move_id.unbuild_id.name").text();
+    return unbuild.empty() ? order_of(field(line, side)) : unbuild;
+  }
+
+  erp_movement described(const json_value& state, erp_movement m) {
     m.lot = lot_of(field(row_, "lot_id"), row_);
     m.inbound = state.text("way") == "in";
     // No link can follow an input whose order delivers to another warehouse.
@@ -200,7 +208,9 @@ class record_mapper : erp_mapper {
     m.party = party_of(row_);
     if (m.other_end == counterpart::other_site) m.party = site_of(place);
     if (row_.has("from_block")) m.from_block = std::min(m.quantity, amount(row_, "from_block"));
-    m.order = order_of(field(row_, "move_id.production_id"));
+    if (m.inbound) m.order = order_at(row_, "move_id.production_id");
+    if (!m.inbound && m.other_end == counterpart::production)
+      m.issued_to = order_at(row_, "move_id.raw_material_production_id");
     m.reason = (m.inbound ? "Moved from " : "Moved to ") + place.text("name") + " in Odoo";
     if (m.inbound) {
       m.receipt = dict({{"material", field(row_, "product_id.default_code")}});
@@ -210,22 +220,39 @@ class record_mapper : erp_mapper {
       if (m.other_end == counterpart::supplier) set_given(m.receipt, "supplier", m.party);
       if (m.receipt.has("supplier")) set_given(m.receipt, "supplier_lot", m.receipt.text("erp_id"));
     }
+    return m;
+  }
+
+  void apply_line(const json_value& state, const erp_movement& part) {
+    const auto m = described(state, part);
     if (!stopped()) apply_movement(t_, m);
+  }
+
+  /// The key of the lot that Millrace posted the line with, or else the line's lot.
+  std::string posted_lot() {
+    return field(row_, row_.has("posted_lot") ? "posted_lot" : "fact.state.lot").text();
   }
 
   void take_back(const json_value& state, erp_movement m) {
     m.lot = lot_with_key(state.text("lot"), "", row_);
     m.inbound = state.text("way") == "in";
+    const bool was_posted = row_.has("posted") && state.text("lot") == posted_lot();
+    if (!m.inbound && state.text("other_end") == "production" && !was_posted &&
+        !row_.has("output_location")) {
+      m.other_end = counterpart::production;
+      m.issued_to = order_at(row_, "move_id.raw_material_production_id");
+    }
+    if (const auto& now = field(row_, "fact.state");
+        m.inbound && now.text("way") == "in" && now.text("lot") != state.text("lot"))
+      m.issued_to = relabelling;
     if (!stopped()) take_back_movement(t_, m, "Odoo");
   }
 
   void map_line_elsewhere() {
     auto m = movement_of(amount(row_, "quantity_product_uom"), {});
     m.lot = lot_of(field(row_, "lot_id"), row_);
-    m.inbound = field(row_, "location_dest_id.usage").text() != "customer";
     m.party = party_of(row_);
-    note_movement_elsewhere(t_, m,
-                            site_of(field(row_, m.inbound ? "location_dest_id" : "location_id")));
+    note_movement_elsewhere(t_, m, route_of(row_));
   }
 
   /// Applies the difference between the line and what Millrace has of it.
@@ -233,20 +260,26 @@ class record_mapper : erp_mapper {
     t_.summarize("Move of " + row_.text("quantity_product_uom") + ' ' +
                  field(row_, "product_id.default_code").text());
     const auto revision = available(admit_revision(t_, endpoint_, row_));
-    if (row_.has("elsewhere") && revision.previous.is_null()) return map_line_elsewhere();
+    if (row_.has("elsewhere")) map_line_elsewhere();
     const auto& now = field(row_, "fact.state");
     auto before = revision.previous;
     if (before.is_null())
-      before = json_value(now).set("quantity", row_.has("posted") ? field(row_, "posted") : 0);
+      before = json_value(now)
+                   .set("quantity", row_.has("posted") ? field(row_, "posted") : 0)
+                   .set("lot", posted_lot());
     const auto moved = [&](const json_value& state) {
       return state.text("way").empty() ? decimal() : amount(state);
     };
+    const bool arrives = now.text("way") == "in";
+    const bool other_party = before.has("party") && before.text("party") != now.text("party");
     const bool same_way =
+        (arrives || !other_party) &&
         std::ranges::all_of(std::array{"lot", "way", "other_end"},
                             [&](const char* name) { return before.text(name) == now.text(name); });
     const auto kept = same_way ? std::min(moved(before), moved(now)) : decimal();
     const auto less = moved(before) - kept, more = moved(now) - kept;
-    const bool arrives = now.text("way") == "in";
+    if (other_party && kept.is_positive())
+      add_supplier(t_, described(now, movement_of(kept, revision.suffix)));
     if (!arrives && less.is_positive()) take_back(before, movement_of(less, revision.suffix));
     if (more.is_positive()) apply_line(now, movement_of(more, revision.suffix));
     if (arrives && less.is_positive()) take_back(before, movement_of(less, revision.suffix));
@@ -264,9 +297,6 @@ class record_mapper : erp_mapper {
         unbuild.empty() ? field(row_, "move_id.production_id.name").text() : unbuild;
     t_.summarize("Inputs of " + number);
     admit_output(t_, row_);
-    const auto order_at = [&](const json_value& line, std::string_view side) {
-      return unbuild.empty() ? order_of(field(line, side)) : unbuild;
-    };
     const production_output output{received(lot_of(field(row_, "lot_id"), row_)),
                                    order_at(row_, "move_id.production_id"), number,
                                    field(row_, "own").truth()};
@@ -320,6 +350,12 @@ class record_mapper : erp_mapper {
 };
 
 }  // namespace
+
+outside_route route_of(const json_value& line) {
+  const auto &from = field(line, "location_id"), &to = field(line, "location_dest_id");
+  return {counterpart_of(from.text("usage")), counterpart_of(to.text("usage")), site_of(from),
+          site_of(to)};
+}
 
 result<mapped_record> map_record(const endpoint_context& endpoint, std::string_view content) {
   return map_with<record_mapper>(endpoint, content);

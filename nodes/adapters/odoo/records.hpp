@@ -2,11 +2,15 @@
 #pragma once
 
 #include "nodes/adapters/connector.hpp"
+#include "nodes/adapters/kit/erp_movements.hpp"
 
 namespace millrace::connectors::erp::odoo {
 
 /// The id of a shipment that mirrors a move line is this prefix and the line's id.
 inline constexpr std::string_view mirrored_shipment = "odoo-";
+
+/// For a line that neither starts nor ends in the warehouse.
+[[nodiscard]] outside_route route_of(const json_value& line);
 
 /// Makes no request to Odoo. Errors are temporary.
 [[nodiscard]] result<mapped_record> map_record(const endpoint_context& endpoint,

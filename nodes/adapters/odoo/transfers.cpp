@@ -9,7 +9,7 @@ namespace millrace::connectors::erp::odoo {
 namespace {
 
 constexpr std::string_view transfer_model = "stock.picking";
-constexpr std::string_view quantity_label = ", quantity ";
+constexpr std::string_view quantity_label = ", quantity ", lot_label = ", lot id ";
 
 std::string transfer_name(const session& s, const std::string& reference) {
   return transfer_prefix(s) + documents::fingerprint(reference).substr(0, 16);
@@ -68,8 +68,9 @@ json_value transfer_values(session& s, const linked_lot& lot, const transfer_req
 json_value book(session& s, const std::string& reference, const linked_lot& lot,
                 const transfer_request& request) {
   if (!s.ok()) return {};
-  const auto origin =
-      s.note_prefix() + reference + std::string(quantity_label) + request.quantity.to_string();
+  const auto origin = s.note_prefix() + reference + std::string(lot_label) +
+                      std::to_string(lot.id) + std::string(quantity_label) +
+                      request.quantity.to_string();
   const auto id = s.create(transfer_model, transfer_values(s, lot, request)
                                                .set("name", transfer_name(s, reference))
                                                .set("origin", origin));
@@ -161,6 +162,14 @@ std::optional<decimal> quantity_asked_for(const json_value& transfer) {
   if (at == std::string::npos) return std::nullopt;
   const auto quantity = decimal::parse(origin.substr(at + quantity_label.size()));
   return quantity ? std::optional(*quantity) : std::nullopt;
+}
+
+std::int64_t lot_asked_for(const json_value& line) {
+  const auto origin = field(line, "picking_id.origin").text();
+  const auto at = origin.rfind(lot_label);
+  return at == std::string::npos
+             ? id_of(line, "lot_id.id")
+             : leading_number<std::int64_t>(origin.substr(at + lot_label.size()));
 }
 
 decimal in_product_unit(session& s, const json_value& product, const erp_posting& posting) {

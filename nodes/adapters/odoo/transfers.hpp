@@ -23,6 +23,9 @@ inline constexpr std::string_view own_line_fields =
 /// The quantity that the `origin` of one of this plant's transfers names. Its move cannot tell,
 /// because Odoo scales the demand of an order's done moves when it creates a backorder.
 [[nodiscard]] std::optional<decimal> quantity_asked_for(const json_value& transfer);
+/// The id of the lot that Millrace posted its line with, which a user may have replaced since.
+/// Needs "picking_id.origin" and "lot_id.id".
+[[nodiscard]] std::int64_t lot_asked_for(const json_value& line);
 
 /// The posting's quantity in the product's unit. Rejects what Odoo would round.
 [[nodiscard]] decimal in_product_unit(session& s, const json_value& product,

@@ -310,9 +310,34 @@ class sap_input final : public input {
     }
   }
 
+  /// Only if it moves a batch of this plant or is the output of its stock, and no plant mirrors it.
+  void add_item_elsewhere(const json_value& header, json_value item, input_page& page) {
+    if (is_own_document(header)) return;
+    if (is_one_of(item.text("GoodsMovementType"), {"101", "531"}))
+      item.set("other_side", other_side_of_order(json_value(item).set("Plant", plant_)));
+    const auto is_its_plant = [&](const std::string& entry) {
+      return entry.ends_with('=' + item.text("Plant"));
+    };
+    if (items_of(item, "other_side").empty() &&
+        (item.text("Batch").empty() ||
+         std::ranges::any_of(session_.endpoint().settings.list("other_plants"), is_its_plant) ||
+         session_
+             .need(match_plant_lot(*session_.endpoint().reader, item.text("Batch"),
+                                   unpadded(item.text("Material"))))
+             .material.empty()))
+      return;
+    const auto key = document_name(header) + '/' + unpadded(item.text("MaterialDocumentItem"));
+    const auto entered = documents::members_of(header, {"CreationDate", "CreationTime"}).dump();
+    item.set("PostingDate", header.text("PostingDate")).set("elsewhere", true);
+    page.records.push_back({key + entered, item.dump(), "Material document " + key, "movements"});
+  }
+
   void add_items(const json_value& header, input_page& page) {
     for (auto item : items_of(header, "to_MaterialDocumentItem")) {
-      if (item.text("Plant") != plant_) continue;
+      if (item.text("Plant") != plant_) {
+        add_item_elsewhere(header, item, page);
+        continue;
+      }
       item.set("PostingDate", header.text("PostingDate")).set("own", is_own_document(header));
       if (!item.text("ReversedMaterialDocument").empty())
         for (const auto& original : session_.find(

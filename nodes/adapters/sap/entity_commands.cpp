@@ -268,9 +268,14 @@ bool read_issue_of_shipment(translation& t, const json_value& item, const erp_mo
   const auto from_sap = [](const auto& one) {
     return one.text("report").starts_with(mirrored_issue);
   };
-  if (ours.text("life") == "shipped" &&
-      std::ranges::none_of(items_of(ours, "departures"), from_sap))
-    t.filter("Millrace shipped this delivery.");
+  const auto is_its_lot = [&](const json_value& one) { return one.text("batch") == m.lot.id; };
+  bool has_lot = std::ranges::any_of(items_of(ours, "departures"), [&](const json_value& one) {
+    return is_its_lot(one) && !from_sap(one);
+  });
+  for (const auto& one : items_of(ours, "items"))
+    has_lot |= std::ranges::none_of(items_of(ours, "departures"), from_sap) &&
+               std::ranges::any_of(items_of(one, "allocations"), is_its_lot);
+  if (ours.text("life") == "shipped" && has_lot) t.filter("Millrace shipped this delivery.");
   auto amount = measure(t, item, "QuantityInBaseUnit", "MaterialBaseUnit");
   if (m.lot.shares.contains({m.location, "unrestricted"})) amount.set("location", m.location);
   auto fact = report_departure(id, mirrored_issue + line, m.lot, json_value::make_object(), amount,
@@ -399,10 +404,46 @@ counterpart other_end_of(const std::string& code) {
   if (code == "601" || code.starts_with("65")) return counterpart::customer;
   if (is_one_of(code, {"351", "641"})) return counterpart::other_site;
   if (is_one_of(code, {"122", "161"})) return counterpart::supplier;
-  if (code == "261") return counterpart::production;
+  if (is_one_of(code, {"261", "521", "531"})) return counterpart::production;
   return is_one_of(code, {"201", "702", "704", "708", "711", "713", "715", "717"})
              ? counterpart::unknown
              : counterpart::explained;
+}
+
+/// An item of another plant, or of stock that is not in the plant's own storage locations.
+void read_item_elsewhere(translation& t, const json_value& item, const plant_lot& lot,
+                         const std::string& code) {
+  const auto order = unpadded(item.text("ManufacturingOrder"));
+  const auto special = item.text("InventorySpecialStockType");
+  const auto site =
+      item.text("Plant") + (special.empty() ? "" : " (special stock " + special + ')');
+  const auto has_lot = [](const json_value& issue) { return issue.has("lot"); };
+  if (is_one_of(code, {"101", "531"}) && std::ranges::any_of(items_of(item, "other_side"), has_lot))
+    return t.reject("Order " + order + " has used this plant's stock and made " +
+                    item.text("QuantityInBaseUnit") + " of " + unpadded(item.text("Material")) +
+                    ' ' + item.text("Batch") + ", which went to " + site +
+                    ". Holds and recalls of the inputs do not reach it. Trace it, then discard "
+                    "this record.");
+  if (lot.material.empty() || item.text("Batch").empty())
+    return t.filter("The plant does not have this lot.");
+  const auto type = movement_type_of(code);
+  if (flagged(item, "IsAutomaticallyCreated") || is_one_of(code, {"351", "352", "641", "642"}) ||
+      (type && !type->from.empty() && !type->to.empty() &&
+       is_one_of(item.text("IssgOrRcvgBatch"), {"", item.text("Batch")}) &&
+       is_one_of(item.text("IssgOrRcvgMaterial"), {"", item.text("Material")})))
+    return t.filter("The stock stays at sites that the plant does not mirror.");
+  auto m = movement_of(t, item, lot, code);
+  m.party = unpadded(item.text(item.text("Customer").empty() ? "Supplier" : "Customer"));
+  const auto other = order.empty() ? "movement type " + code : "order " + order;
+  outside_route route{counterpart::other_site,
+                      code == "601" ? counterpart::customer : counterpart::unknown, site, other};
+  // A receipt from neither a partner nor an order ends a transfer between plants.
+  if (type && type->from.empty())
+    route = {code == "101" && m.party.empty() && order.empty() ? counterpart::other_site
+                                                               : counterpart::unknown,
+             counterpart::other_site, other, site};
+  if (!special.empty()) route.from = counterpart::unknown;  // no departure has led there
+  note_movement_elsewhere(t, m, route);
 }
 
 /// A hold makes the record wait, and SAP may change the status again meanwhile. So the batch's
@@ -429,8 +470,9 @@ void read_movement(translation& t, const json_value& item, const plant_lot& lot,
     return t.reject(
         "A user cancelled Millrace's posting in SAP. Reverse it in Millrace too, then discard this "
         "record.");
-  if (!item.text("InventorySpecialStockType").empty() || item.text("StorageLocation").empty())
-    return t.filter("Not the plant's own warehouse stock.");
+  if (flagged(item, "elsewhere") || !item.text("InventorySpecialStockType").empty() ||
+      item.text("StorageLocation").empty())
+    return read_item_elsewhere(t, item, lot, code);
   if (code == "341" || code == "342")
     return read_status_movement(t, item, lot, code == "341", batch_version);
   const auto type = movement_type_of(code);
@@ -465,6 +507,8 @@ void read_movement(translation& t, const json_value& item, const plant_lot& lot,
   if (!m.inbound && m.other_end == counterpart::customer && code != "601")
     m.other_end = counterpart::explained;  // the reversal of a return
   if (is_one_of(code, {"101", "531"})) m.order = unpadded(item.text("ManufacturingOrder"));
+  if (is_one_of(code, {"261", "262"})) m.issued_to = unpadded(item.text("ManufacturingOrder"));
+  if (is_one_of(code, {"201", "202"})) m.issued_to = "cost-centre";
   apply_movement(t, m);
   link_order(t, item, m);
 }

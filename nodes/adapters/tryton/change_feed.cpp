@@ -9,15 +9,17 @@
 #include "nodes/adapters/tryton/holds.hpp"
 #include "nodes/adapters/tryton/moves.hpp"
 #include "nodes/adapters/tryton/production_links.hpp"
+#include "nodes/adapters/tryton/records.hpp"
 #include "nodes/adapters/tryton/restores.hpp"
+#include "schemas/time_zone.hpp"
 
 namespace millrace::connectors::erp::tryton {
 namespace {
 
 /// Rows that changed themselves or in one of `parts`. A new row has no write_date, and a row's
 /// write_date stays when a child is added.
-json_value changed(const sweep_window& window, std::initializer_list<std::string> parts = {""}) {
-  auto any = list("OR");
+json_value changed(const sweep_window& window, std::initializer_list<std::string> parts = {""},
+                   json_value any = list("OR")) {
   for (const auto& part : parts)
     for (const auto* stamp : {"create_date", "write_date"})
       any.push(list(part + stamp, ">=", to_datetime(window.since)));
@@ -72,52 +74,70 @@ void add_parties(session& s, rows& moves, const std::string& model, const std::s
       ids.push(referenced_id(move.text("shipment")));
   if (ids.items().empty()) return;
   for (const auto& shipment :
-       s.all(model, list(list("id", "in", ids)), "number " + party + ".code"))
+       s.all(model, list(list("id", "in", ids)), "number write_date " + party + ".code"))
     for (auto& move : moves) {
       if (move.text("shipment") != reference_to(model, id_of(shipment))) continue;
       move.set("party", field(shipment, party + ".code"));
       move.set("document", field(shipment, "number"));
+      if (model == "stock.shipment.internal") continue;
+      move.set("party_id", field(shipment, party + ".id"));
+      move.set("shipment_version", iso_of(field(shipment, "write_date")));
     }
 }
 
-/// Another warehouse's sales of lots, and what it gets from suppliers and productions.
+/// Moves of lots outside the warehouse, but for those between two storage locations.
 json_value moves_elsewhere(const session& s) {
-  const auto between = [&](const std::string& store, const std::string& other,
-                           const json_value& types) {
-    return list(is(store + ".type", "storage"),
-                list(store, "not child_of", list(s.site().warehouse), "parent"),
-                list(other + ".type", "in", types));
-  };
+  const auto warehouse = list(s.site().warehouse);
   return list(list("lot", "!=", nullptr),
-              list("OR", between("from_location", "to_location", list("customer")),
-                   between("to_location", "from_location", list("supplier", "production"))));
+              list("from_location", "not child_of", warehouse, "parent"),
+              list("to_location", "not child_of", warehouse, "parent"),
+              list("OR", list("from_location.type", "!=", "storage"),
+                   list("to_location.type", "!=", "storage")));
 }
 
-/// Moves into or out of the warehouse, those of users out of the hold location, and those of other
-/// warehouses. A cancelled move may have been done before.
+/// A cancelled move may have been done before.
+json_value booked_moves(session& s) {
+  auto domain = list(list("state", "in", list("done", "cancelled")),
+                     is("company", s.site().company), list("quantity", ">", 0));
+  if (const auto from = to_date(s.endpoint().settings.text("moves_from")); !from.is_null())
+    domain.push(list("effective_date", ">=", from));
+  return domain;
+}
+
+std::string move_fields() {
+  return "internal_quantity effective_date shipment product.code product.default_uom.symbol "
+         "lot.number lot.shelf_life_expiration_date lot.expiration_date to_location.type "
+         "to_location.name to_location.warehouse to_location.warehouse.code from_location.type "
+         "from_location.name from_location.warehouse from_location.warehouse.code lot.create_date "
+         "state write_uid production_output.number production_input.number "
+         "production_input.warehouse.code" +
+         with_stamps("");
+}
+
+rows with_parties(session& s, rows moves) {
+  add_parties(s, moves, "stock.shipment.in", "supplier");
+  add_parties(s, moves, "stock.shipment.out", "customer");
+  add_parties(s, moves, "stock.shipment.internal", "to_location.warehouse");
+  return moves;
+}
+
+/// Moves into or out of the warehouse, those of users out of the hold location, and those of lots
+/// elsewhere. A move stays as it is when its shipment gets another customer or supplier.
 rows changed_moves(session& s, const sweep_window& window) {
   const auto crossing = [&](std::string_view inside, std::string_view outside) {
     const auto warehouse = list(s.site().warehouse);
     return list(list(inside, "child_of", warehouse, "parent"),
                 list(outside, "not child_of", warehouse, "parent"));
   };
-  auto domain = list(
-      list("state", "in", list("done", "cancelled")), is("company", s.site().company),
-      list("quantity", ">", 0), changed(window),
-      list("OR", crossing("from_location", "to_location"), crossing("to_location", "from_location"),
-           list(is("from_location", s.site().hold), list("write_uid", "!=", s.site().user)),
-           moves_elsewhere(s)));
-  if (const auto from = to_date(s.endpoint().settings.text("moves_from")); !from.is_null())
-    domain.push(list("effective_date", ">=", from));
-  return s.page(
-      "stock.move", domain,
-      "internal_quantity effective_date shipment product.code product.default_uom.symbol "
-      "lot.number lot.shelf_life_expiration_date lot.expiration_date to_location.type "
-      "to_location.name to_location.warehouse to_location.warehouse.code from_location.type "
-      "from_location.name from_location.warehouse from_location.warehouse.code lot.create_date "
-      "state write_uid production_output.number production_input.warehouse.code" +
-          with_stamps(""),
-      window.limit);
+  auto shipments = list("OR");
+  for (const auto* model : {"stock.shipment.in", "stock.shipment.out"})
+    shipments.push(list("shipment.write_date", ">=", to_datetime(window.since), model));
+  auto domain = booked_moves(s).push(changed(window, {""}, shipments));
+  domain.push(list("OR", crossing("from_location", "to_location"),
+                   crossing("to_location", "from_location"),
+                   list(is("from_location", s.site().hold), list("write_uid", "!=", s.site().user)),
+                   moves_elsewhere(s)));
+  return with_parties(s, s.page("stock.move", domain, move_fields(), window.limit));
 }
 
 void describe_moves(session& s, rows& moves) {
@@ -135,9 +155,6 @@ void describe_moves(session& s, rows& moves) {
         user != 0 && user != s.site().warehouse)
       move.set("used_elsewhere", true);
   }
-  add_parties(s, moves, "stock.shipment.in", "supplier");
-  add_parties(s, moves, "stock.shipment.out", "customer");
-  add_parties(s, moves, "stock.shipment.internal", "to_location.warehouse");
 }
 
 /// Inputs are read until the first is posted. From then on they show what is left, not the plan.
@@ -241,36 +258,66 @@ bool concerns_plant(session& s, const json_value& move, const page_records& out)
   for (const auto& code : s.endpoint().settings.list("mirrored_warehouses"))
     for (const auto* side : {"from_location.warehouse.code", "to_location.warehouse.code"})
       if (field(move, side).text() == code) return false;
-  const auto key = lasting_key("stock.lot", field(move, "lot."));
-  return !s.need(value_of_key(s.endpoint(), key)).empty() ||
-         std::ranges::count(out, "key " + key, &input_record::key) > 0;
+  return !route_of(move).is_between_sites() &&
+         is_known_lot(s, lasting_key("stock.lot", field(move, "lot.")),
+                      field(move, "lot.number").text(), field(move, "product.code").text(), out);
+}
+
+/// Millrace books a done move at once, and Tryton on its date. That is in the company's time zone.
+void note_future_date(session& s, const json_value& move, page_records& out) {
+  constexpr std::int64_t utc_offset_ms_max = 14 * 3'600'000;
+  const auto date = iso_of(field(move, "effective_date"));
+  if (date <= local_date(s.server_time().plus_ms(utc_offset_ms_max), "UTC")) return;
+  add_notice("date of " + lasting_key("stock.move", move),
+             "Tryton's " + reference_to("stock.move", id_of(move)) + " of " +
+                 field(move, "product.code").text() + " is done, but dated " + date +
+                 ". Millrace has booked it, so Tryton's stock differs until that day. Check "
+                 "whether the goods have moved",
+             out);
+}
+
+/// True if the move is the first of its lot.
+bool add_move(session& s, json_value row, page_records& out) {
+  constexpr std::string_view model = "stock.move";
+  const auto key = reference_to(model, id_of(row)), version = latest_stamp(row);
+  // A record that was discarded would come back whenever its shipment is saved.
+  row.set("model", model).set("version", version).set("shipment_version", json_value());
+  if (row.text("state") == "cancelled") {
+    add_cancelled_move(s, key, row, out);
+    return false;
+  }
+  const bool elsewhere = field(row, "elsewhere").truth(), own = field(row, "own").truth();
+  if (elsewhere && !concerns_plant(s, row, out)) return false;
+  const auto lot = field(row, "lot.");
+  const auto lot_key = lot.is_null() ? "" : lasting_key("stock.lot", lot);
+  const bool is_first =
+      !lot.is_null() &&
+      add_key(s, lot_key,
+              dict({{"number", lot.text("number")}, {"product.", field(row, "product.")}}), out);
+  if (!elsewhere && !field(row, "inbound").truth() && !own)
+    row.set("from_block", to_float(held_part_of(s, row)));
+  if (!s.ok()) return false;
+  const auto state = dict({{"lot", lot_key}, {"party", id_of(row, "party_id")}});
+  // Millrace's own move changes nothing, so its id need not be checked for reuse.
+  if (auto record = s.need(fact_record(s.endpoint(), own ? lasting_key(model, row) : key, row,
+                                       essence_of(row), {state, version, true})))
+    out.push_back(*std::move(record));
+  if (!elsewhere && !own && !field(row, "internal").truth()) note_future_date(s, row, out);
+  return is_first;
 }
 
 void add_moves(session& s, std::string_view model, rows& found, page_records& out) {
   describe_moves(s, found);
-  for (auto& row : found) {
-    const auto key = reference_to(model, id_of(row)), version = latest_stamp(row);
-    row.set("model", model).set("version", version);
-    if (row.text("state") == "cancelled") {
-      add_cancelled_move(s, key, row, out);
-      continue;
-    }
-    const bool elsewhere = field(row, "elsewhere").truth();
-    if (elsewhere && !concerns_plant(s, row, out)) continue;
-    if (const auto& lot = field(row, "lot."); !lot.is_null())
-      add_key(s, lasting_key("stock.lot", lot),
-              dict({{"number", lot.text("number")}, {"product.", field(row, "product.")}}), out);
-    if (!elsewhere && !field(row, "inbound").truth() && !field(row, "own").truth())
-      row.set("from_block", to_float(held_part_of(s, row)));
-    if (!s.ok()) return;
-    const auto& moved = field(row, "lot.");
-    const auto state = dict({{"lot", moved.is_null() ? "" : lasting_key("stock.lot", moved)}});
-    // Millrace's own move changes nothing, so its id need not be checked for reuse.
-    const auto fact_key = field(row, "own").truth() ? lasting_key(model, row) : key;
-    if (auto record = s.need(
-            fact_record(s.endpoint(), fact_key, row, essence_of(row), {state, version, true})))
-      out.push_back(*std::move(record));
-  }
+  auto new_lots = list();
+  for (const auto& row : found)
+    if (add_move(s, row, out)) new_lots.push(id_of(row, "lot.id"));
+  if (new_lots.items().empty()) return;
+  // Earlier sweeps have skipped what was sold or used elsewhere before the plant had these lots.
+  auto domain = booked_moves(s).push(moves_elsewhere(s)).push(list("lot", "in", new_lots));
+  domain.push(list("to_location.type", "in", list("customer", "production")));
+  auto exits = with_parties(s, s.all(model, domain, move_fields()));
+  describe_moves(s, exits);
+  for (const auto& row : exits) add_move(s, row, out);
 }
 
 void add_links(session& s, std::string_view, rows& found, page_records& out) {
@@ -308,7 +355,8 @@ rows change_feed::read(std::size_t model, const sweep_window& window) {
 std::string change_feed::seen_key(std::size_t model, const json_value& row) const {
   const auto name = swept_models[model].name;
   return name == "stock.move"
-             ? essence_of(row) + row.text("state") + field(row, "lot.id").text() + latest_stamp(row)
+             ? essence_of(row) + row.text("state") + field(row, "lot.id").text() +
+                   latest_stamp(row) + row.text("party_id") + ' ' + row.text("shipment_version")
              : snapshot_key(name, row);
 }
 

@@ -34,6 +34,33 @@ std::string moved_lot_key(const json_value& move) {
   return field(move, "product.id").text() + ' ' + field(move, "lot.id").text();
 }
 
+/// A planner and the MES can each book the return of a component, and neither names the other's
+/// move. `done` still has Millrace's reversals.
+void note_double_returns(session& s, const rows& done, page_records& out) {
+  const auto is_return = [](const json_value& move) {
+    return id_of(move, "production_output") != 0 &&
+           id_of(move, "product.id") != id_of(move, "production_output.product");
+  };
+  for (const auto& ours : done) {
+    if (!field(ours, "own").truth() || !is_return(ours) || ours.text("origin").empty()) continue;
+    for (const auto& theirs : done) {
+      if (field(theirs, "own").truth() || moved_lot_key(theirs) != moved_lot_key(ours) ||
+          id_of(theirs, "production_output") != id_of(ours, "production_output"))
+        continue;
+      const auto lot = field(ours, "lot.number").text();
+      add_notice(
+          lasting_key("stock.move", theirs) + " and " + lasting_key("stock.move", ours),
+          "A Tryton user has returned " + s.quantity(theirs, "internal_quantity").to_string() +
+              " of " + (lot.empty() ? field(ours, "product.code").text() : "lot " + lot) +
+              " from production " + field(ours, "production_output.number").text() +
+              ", and the MES " + s.quantity(ours, "internal_quantity").to_string() +
+              ". Tryton and Millrace have both returns. If they are the same goods, book the "
+              "surplus as an input of that production in Tryton",
+          out);
+    }
+  }
+}
+
 /// A quantity in another unit than the product's own counts as not known.
 booked_production booked_production_of(session& s, const json_value& production,
                                        const production_moves& moves) {
@@ -78,10 +105,11 @@ void add_production_links(session& s, const rows& moves, page_records& out) {
                     "internal_quantity create_date write_date production_input production_output "
                     "production_output.number production_output.product product.code "
                     "product.default_uom.symbol lot.number "
-                    "lot.create_date");
+                    "lot.create_date origin");
   const auto own = own_moves(s, done);
   if (own.size() == done.size()) return;
   for (auto& move : done) move.set("own", own.contains(id_of(move)));
+  note_double_returns(s, done, out);
   subtract_reversals(s, done);
   std::map<std::int64_t, production_moves> by_production;
   for (const auto& move : done)

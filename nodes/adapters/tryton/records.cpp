@@ -57,6 +57,8 @@ class record_mapper : erp_mapper {
       map_unbooked_input(moved_lot(row_), iso_of(field(row_, "write_date")));
     else if (model == moved_location_model)
       keep_moved_location(t_, "Tryton", row_);
+    else if (model == notice_model)
+      t_.reject(row_.text("reason"));
     else if (model == key_model)
       bind_record_key(row_.text("number"), field(row_, "product.code").text());
     else if (model == restore_model)
@@ -161,9 +163,13 @@ class record_mapper : erp_mapper {
                               : available(admit_revision(t_, endpoint_, row_));
     const auto& suffix = revision.suffix;
     const bool is_edit = !revision.previous.is_null();
-    if (is_edit && revision.previous == field(row_, "fact.state")) return;
+    const auto has_changed = [&](std::string_view name) {
+      return revision.previous.has(name) &&
+             revision.previous.text(name) != field(row_, "fact.state").text(name);
+    };
+    if (is_edit && !has_changed("lot") && !has_changed("party")) return;
     if (field(row_, "own").truth()) {
-      if (is_edit) keep_edited_posting();
+      if (has_changed("lot")) keep_edited_posting();
       return;
     }
     erp_movement m{moved_lot(row_), field(row_, "inbound").truth()};
@@ -175,11 +181,7 @@ class record_mapper : erp_mapper {
     m.shipment = std::string(mirrored_shipment) + row_.text("id") + suffix;
     m.document = row_.text("document").empty() ? m.id : row_.text("document");
     m.party = row_.text("party");
-    if (field(row_, "elsewhere").truth()) {
-      m.inbound = m.other_end != counterpart::customer;
-      return note_movement_elsewhere(
-          t_, m, site_of(field(row_, m.inbound ? "to_location." : "from_location.")));
-    }
+    if (field(row_, "elsewhere").truth()) return note_movement_elsewhere(t_, m, route_of(row_));
     if (row_.has("used_elsewhere") && !m.inbound) {
       m.other_end = counterpart::other_site;
       m.party = field(row_, "production_input.warehouse.code").text();
@@ -193,8 +195,11 @@ class record_mapper : erp_mapper {
     m.occurred_at = row_.text("version");
     if (m.inbound) m.receipt = receipt_fields();
     m.order = field(row_, "production_output.number").text();
+    if (m.other_end == counterpart::production && !m.inbound)
+      m.issued_to = field(row_, "production_input.number").text();
     if (stopped()) return;
-    if (is_edit)
+    if (is_edit && !has_changed("lot") && m.inbound) return add_supplier(t_, m);
+    if (is_edit)  // a sale to another customer is taken back and repeated too
       return change_lot(
           m, lot_by_key(revision.previous.text("lot"), "", identifier(row_, "product.code")));
     if (row_.has("booked_earlier")) return map_earlier_move(m);
@@ -208,14 +213,25 @@ class record_mapper : erp_mapper {
     if (!m.inbound) take_back_movement(t_, earlier, "Tryton");
     apply_movement(t_, m);
     if (!m.inbound) return;
+    earlier.issued_to = relabelling;
     take_back_movement(t_, earlier, "Tryton");
     link_former_lot(t_, earlier.lot.id, m);
   }
 
-  /// Version 0.2 has booked this move, so only another lot is news.
+  /// Version 0.2 has booked this move, so only another lot or party is news.
   void map_earlier_move(erp_movement m) {
     const auto former = available(lot_booked_earlier(t_, endpoint_, row_, m));
-    if (former == m.lot.id) return;
+    if (former == m.lot.id && m.inbound) {
+      const auto receipt = receipt_in(t_, m.lot.id, m.id);
+      const auto first =
+          receipt.has("source") ? field(receipt, "source") : t_.state("batch", m.lot.id);
+      if (first.text("supplier") != m.receipt.text("supplier")) add_supplier(t_, m);
+      return;
+    }
+    if (const auto customer = t_.state("shipment", m.shipment).text("customer");
+        former == m.lot.id && (customer.empty() || m.party.empty() || customer == m.party ||
+                               m.other_end != counterpart::customer))
+      return;
     if (former.empty())
       return t_.reject("A Tryton user has changed " + m.id + ", which now has " +
                        m.quantity.to_string() + ' ' + m.unit + " of lot " + m.lot.id +
@@ -294,6 +310,11 @@ class record_mapper : erp_mapper {
 };
 
 }  // namespace
+
+outside_route route_of(const json_value& move) {
+  const auto &from = field(move, "from_location."), &to = field(move, "to_location.");
+  return {counterpart_of(from), counterpart_of(to), site_of(from), site_of(to)};
+}
 
 result<mapped_record> map_record(const endpoint_context& endpoint, std::string_view content) {
   return map_with<record_mapper>(endpoint, content);

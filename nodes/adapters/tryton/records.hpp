@@ -2,9 +2,13 @@
 #pragma once
 
 #include "nodes/adapters/connector.hpp"
+#include "nodes/adapters/kit/erp_movements.hpp"
 #include "nodes/adapters/tryton/released_names.hpp"
 
 namespace millrace::connectors::erp::tryton {
+
+/// For a move that neither starts nor ends in the warehouse.
+[[nodiscard]] outside_route route_of(const json_value& move);
 
 /// An error means that the plant could not be read.
 [[nodiscard]] result<mapped_record> map_record(const endpoint_context& endpoint,

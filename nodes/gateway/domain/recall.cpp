@@ -343,7 +343,8 @@ class recall : public std::enable_shared_from_this<recall> {
   void read_explanations(read_group& reads) {
     for (std::size_t n = 0; n < found_.traced.nodes.size(); ++n) {
       auto& account = found_.ledger.accounts[n];
-      if (!account.has_explanations || account.orders.empty()) continue;
+      if (!account.has_explanations || (account.orders.empty() && account.erp_issues.empty()))
+        continue;
       const auto& node = found_.traced.nodes[n];
       reads.rows({node.plant, "batch", node.batch}, "explanations", {},
                  [&account](const row_view& r) {
@@ -390,9 +391,9 @@ class recall : public std::enable_shared_from_this<recall> {
   }
 
   void search_missing_outputs() {
-    find_missing_outputs(new_reads(),
-                         {named_outputs_, orders_, tolerances_, found_.traced, *index_, found_.ledger},
-                         gaps_, [self = shared_from_this()] { self->search_next_plant(); });
+    find_missing_outputs(
+        new_reads(), {named_outputs_, orders_, tolerances_, found_.traced, *index_, found_.ledger},
+        gaps_, [self = shared_from_this()] { self->search_next_plant(); });
   }
 
   void search_next_plant() {
@@ -462,7 +463,7 @@ class recall : public std::enable_shared_from_this<recall> {
   std::map<std::string, std::map<std::string, std::string>> other_spellings_;  // by plant and lot
   std::string unknown_unit_;  // a gap, unless the recalled unit is found
   std::vector<actors::parked_flow> flows_;
-  std::vector<const actors::parked_flow*> named_outputs_;  // of `flows_`; see recall_additions
+  std::vector<const actors::parked_flow*> named_outputs_;     // of `flows_`; see recall_additions
   std::map<actors::lot_id, bool> inputs_known_;               // of those that are parked
   std::map<std::string, std::set<std::string>> quarantined_;  // gaps, by plant
   std::map<std::string, actors::recall_tolerances> tolerances_;

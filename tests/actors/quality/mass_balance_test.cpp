@@ -6,6 +6,7 @@
 #include <map>
 
 #include "actors/common/row_keys.hpp"
+#include "actors/common/written_off_inputs.hpp"
 #include "actors/quality/mass_balance.hpp"
 
 namespace {
@@ -51,6 +52,11 @@ struct balanced_lot {
     add(actors::key_of("post", code), row);
     account.issued += pieces(quantity);
     reduce(quantity);
+  }
+  void issue_in_erp(const std::string& id, std::int64_t quantity) {
+    add(actors::erp_issue_key(id), movement({}, quantity));
+    account.issued += pieces(quantity);
+    if (quantity != 0) reduce(quantity);
   }
   void consume(const std::string& id, std::int64_t quantity) {
     add(actors::key_of("consume", id, "R"), movement({}, quantity));
@@ -124,6 +130,42 @@ BOOST_FIXTURE_TEST_CASE(a_count_loss_is_a_gap_only_beyond_the_tolerance, balance
   expect("100 = 97 0 0 0 0 0 0 3", {{cause::count, pieces(3)}});
   lose(-8);
   expect("105 = 105 0 0 0 0 0 0 0");
+}
+
+BOOST_FIXTURE_TEST_CASE(an_issue_in_the_erp_has_no_tolerance_and_no_count_hides_it, balanced_lot) {
+  issue_in_erp("A", 1);
+  expect("100 = 99 0 1 0 0 0 0 0", {{cause::no_link, pieces(1), "A"}});
+  lose(-1);
+  account.written_off = {{"B", pieces(1)}};
+  account.made_into = account.made_into_by_erp = pieces(1);
+  expect("101 = 100 0 1 0 0 0 0 0", {{cause::no_link, pieces(1), "A"}});
+  account.made_into += pieces(1);  // a person's link
+  expect("101 = 100 0 1 0 0 0 0 0");
+  account.made_into = account.made_into_by_erp;
+  account.written_off = {{"A", pieces(1)}};
+  expect("101 = 100 0 1 0 0 0 0 0");
+}
+
+BOOST_FIXTURE_TEST_CASE(an_issue_without_an_order_needs_a_link_of_its_own, balanced_lot) {
+  issue_in_erp("A", 0);  // the MES has reported it since
+  issue_in_erp("none", 2);
+  consume("A", 5);
+  account.written_off = {{"A", pieces(5)}};
+  expect("100 = 93 0 7 0 0 0 0 0", {{cause::no_link, pieces(2), "none"}});
+  account.written_off.push_back({"B", pieces(2)});
+  expect("100 = 93 0 7 0 0 0 0 0");
+}
+
+BOOST_FIXTURE_TEST_CASE(a_signature_explains_no_later_issue_in_the_erp, balanced_lot) {
+  issue_in_erp("A", 1);
+  batch::ExplanationRowT signature;
+  signature.order = "A";
+  signature.at = moment(19);
+  account.add_explanation(signature);
+  expect("100 = 99 0 1 0 0 0 0 0", {{cause::no_link, pieces(1), "A"}});
+  signature.at = moment(21);
+  account.add_explanation(signature);
+  expect("100 = 99 0 1 0 0 0 0 0");
 }
 
 BOOST_FIXTURE_TEST_CASE(explanations_count_while_the_stock_is_missing, balanced_lot) {

@@ -50,10 +50,12 @@ class Books:
                    and not one.by_millrace)
 
     def missing(self, lot: str) -> int:
-        """The balance of the users' counts, and their inputs to orders that have neither an output nor a report of the MES."""
+        return -self.counted(lot)
+
+    def unlinked(self, lot: str) -> int:
+        """The users' inputs to orders that have neither an output nor a report of the MES."""
         explained = {order for order, _ in self.used_and_made()[1]} | {one.order for one in self.history.reports}
-        return -self.counted(lot) - sum(change_of(one) for one in self.of_productions(by_millrace=False)
-                                        if one.lot == lot and one.order not in explained)
+        return -sum(change_of(one) for one in self.of_productions(by_millrace=False) if one.lot == lot and one.order not in explained)
 
     def entered(self, lot: str) -> int:
         """An upper bound, with the reports that the ERP may not have yet."""
@@ -61,6 +63,7 @@ class Books:
         return booked + sum(max(0, one.change) for one in self.history.reports if one.lot == lot)
 
     def gaps(self, lots: set[str]) -> list[str]:
-        """Stock that went where the plant's records do not follow it. The default rules tolerate that 2 % of a lot is missing."""
+        """Stock that went where the plant's records do not follow it. The default rules tolerate that counts miss 2 % of a lot."""
         return ([f"{lot} is at another site" for lot in lots if self.stock[lot, Place.OTHER_SITE] > 0]
+                + [f"{self.unlinked(lot)} of {lot} are in no output" for lot in lots if self.unlinked(lot) > 0]
                 + [f"{self.missing(lot)} of {lot} are missing" for lot in lots if self.missing(lot) > 0.02 * self.entered(lot)])

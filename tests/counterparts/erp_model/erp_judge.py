@@ -109,7 +109,8 @@ def false_recall(h: History, lot: str, books: Books, must_be_complete: bool = Fa
     recall, lots = h.site.recall(lot), books.with_descendants(lot)
     tally["recalls"] += 1
     if not recall.get("complete"):
-        if must_be_complete and not any(books.missing(one) > 0 or books.departures(one, Place.OTHER_SITE) for one in lots):
+        if must_be_complete and not any(books.missing(one) > 0 or books.unlinked(one) > 0 or books.departures(one, Place.OTHER_SITE)
+                                        for one in lots):
             yield f"needless incomplete: the recall of {lot}: {recall.get('incomplete')}"
         return
     tally["complete recalls"] += 1
