@@ -2,6 +2,8 @@
 // within the HTTP time limit, and repeats a request whose outcome is unknown.
 #include "nodes/cli/ingest_command.hpp"
 
+#include <unistd.h>
+
 #include <cstdio>
 
 #include "nodes/adapters/documents/documents_connector.hpp"
@@ -64,6 +66,7 @@ class ingest_run {
   int run() {
     int exit_code = exit_fine;
     for (const auto& file : options_.files) {
+      ++file_number_;
       const auto sent = send_file(file);
       if (sent) continue;
       const auto& code = sent.error().code;
@@ -90,11 +93,21 @@ class ingest_run {
     return url;
   }
 
+  /// Stays on the terminal while a request is under way. It is short, because a line that wraps
+  /// could not be erased. `documents` is 0 if only the node can count them.
+  void show_progress(std::size_t done, std::size_t documents) const {
+    if (!shows_progress_) return;
+    std::fflush(stdout);
+    std::fprintf(stderr, "Sending file %zu of %zu", file_number_, options_.files.size());
+    if (documents > 1) std::fprintf(stderr, ": %zu of %zu documents done", done, documents);
+  }
+
   result<json_value::array> post(const std::string& file, std::string body) {
     api_call upload{
         "POST", url_for(file), std::move(body), {{"Content-Type", "application/octet-stream"}}};
     upload.attempt_ms = ingest_attempt_ms;
     const auto response = document_of(api_.exchange(upload));
+    if (shows_progress_) std::fputs("\r\033[K", stderr);
     if (!response) return response.error();
     if (!response->has("records"))
       return error{"client.connection", "The response has no records. Check --url."};
@@ -122,6 +135,7 @@ class ingest_run {
     if (fragments.size() > documents_per_request ||
         (fragments.size() > 1 && content->size() > ingest_request_bytes))
       return send_in_parts(file, fragments);
+    show_progress(0, fragments.size());
     auto records = post(file, std::move(*content));
     if (!records) return records.error();
     for (const auto& record : *records) report(record);
@@ -131,6 +145,7 @@ class ingest_run {
   result<void> send_in_parts(const std::string& file,
                              const std::vector<documents::xml_fragment>& fragments) {
     for (std::size_t next = 0; next < fragments.size();) {
+      show_progress(next, fragments.size());
       std::string body;
       const auto end = std::min(fragments.size(), next + documents_per_request);
       while (next < end && body.size() < ingest_request_bytes)
@@ -179,6 +194,8 @@ class ingest_run {
   api_session api_;
   std::map<std::string, std::size_t> counts_;
   std::size_t parked_ = 0;
+  std::size_t file_number_ = 0;
+  const bool shows_progress_ = ::isatty(STDERR_FILENO) != 0;
   std::string json_records_;
 };
 
