@@ -11,6 +11,7 @@ import contextlib
 import http.client
 import itertools
 import threading
+import time
 import urllib.parse
 
 from millrace_cluster import PATIENCE_S, Cluster, Stub, eventually, run
@@ -223,6 +224,19 @@ class InputContract(Contract):
         self.assert_stays_at(1)
         message = self.logged("outcome=committed")
         self.assertTrue(message["input"] and message["commands"] and message["links"], message)
+
+    def test_idle_input_writes_nothing(self):
+        self.send_and_wait(self.name, 1)
+
+        def head():
+            return self.cluster.get(f"/v1/events?plant={self.plant}&after=now")["next"]
+
+        def stays_quiet():
+            before = head()
+            time.sleep(1.2)  # an input reads its cursor twice a second
+            return head() == before
+
+        eventually("the journal stops growing", stays_quiet)
 
     def test_reordered_records(self):
         self.send_and_wait(self.name, 2)

@@ -1,8 +1,11 @@
 // The cursor is read from the ledger before each poll and moved by compare-and-set, so a deposed
-// leader cannot move it back. An idle input writes nothing.
+// leader cannot move it back. An idle input writes nothing, so that read is not linearizable: in a
+// cluster, each such read adds a journal entry.
 #include "nodes/services/endpoints/input_poller.hpp"
 
 #include <spdlog/spdlog.h>
+
+#include "nodes/adapters/transcript.hpp"
 
 namespace millrace::endpoints {
 namespace {
@@ -61,7 +64,7 @@ input_poller::input_poller(input_environment& shared, std::string plant,
 
 milliseconds input_poller::step() {
   if (!leading_()) return retry_pause_min;
-  const auto state = ledger_.state(consistency::linearizable);
+  const auto state = ledger_.state();
   if (!state || !is_current()) return retry_pause_min;
   if (state->waiting > 0 && steady::now() >= next_retry_) retry_waiting();
   if (steady::now() >= poll_due()) after_poll(poll(*state), state->failure);
@@ -132,6 +135,7 @@ result<bool> input_poller::poll(const endpoint_input::StateT& state) {
   if (const auto opened = reopen_if_needed(); !opened) return opened.error();
   const auto cursor = state.cursor_epoch == endpoint_.cursor_epoch ? state.cursor : std::string();
   const auto started = steady::now();
+  const connectors::transcript recording;  // gives the message log the page's envelopes
   const auto page = processor_->input().poll(cursor);
   if (!page) return page.error();
   // A source that is read with an overlap repeats its last page until something changes.
