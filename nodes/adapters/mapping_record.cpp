@@ -2,6 +2,7 @@
 #include "nodes/adapters/mapping_record.hpp"
 
 #include "nodes/adapters/kit/plant_lot.hpp"
+#include "nodes/adapters/known_actors.hpp"
 #include "nodes/tables/header.hpp"
 #include "schemas/text.hpp"
 
@@ -19,15 +20,13 @@ result<json_value> mapped_endpoint::state(std::string_view kind, const std::stri
 }
 
 result<bool> mapped_endpoint::exists(std::string_view kind, const std::string& id) const {
-  constexpr std::size_t remembered_max = 10'000;
+  auto* memory = dynamic_cast<connectors::remembering_reader*>(reader_.get());
   auto address = std::string(kind) + '/' + id;
-  if (const std::lock_guard lock(mutex_); existing_.contains(address)) return true;
+  if (memory != nullptr && memory->known().contains(address)) return true;
   const auto found = state(kind, id);
   if (!found) return found.error().code == "actor.quarantined" ? result<bool>(true) : found.error();
   if (found->is_null()) return false;
-  const std::lock_guard lock(mutex_);
-  if (existing_.size() == remembered_max) existing_.clear();
-  existing_.insert(std::move(address));
+  if (memory != nullptr) memory->known().add(std::move(address));
   return true;
 }
 

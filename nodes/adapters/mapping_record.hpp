@@ -3,7 +3,6 @@
 #pragma once
 
 #include <map>
-#include <mutex>
 #include <set>
 
 #include "nodes/adapters/mapping_inbound.hpp"
@@ -21,15 +20,13 @@ class mapped_endpoint {
   [[nodiscard]] const connectors::setting_values& settings() const { return settings_; }
   /// Null if the actor does not exist. Errors are temporary.
   [[nodiscard]] result<json_value> state(std::string_view kind, const std::string& id) const;
-  /// Remembers the actors that exist, because most records name the same few.
+  /// Asks the plant only once for an actor that exists, if the reader is a `remembering_reader`.
   [[nodiscard]] result<bool> exists(std::string_view kind, const std::string& id) const;
 
  private:
   std::string plant_;
   connectors::setting_values settings_;
   std::shared_ptr<connectors::plant_reader> reader_;
-  mutable std::mutex mutex_;
-  mutable std::set<std::string> existing_;
 };
 
 /// All arguments outlive it.

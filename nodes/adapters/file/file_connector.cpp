@@ -72,6 +72,8 @@ class file_input final : public documents::drop_folder_input {
         mapping_(std::move(rules)),
         layout_(documents::csv_layout(served.settings)) {}
 
+  [[nodiscard]] bool maps_without_state() const override { return true; }
+
   result<std::vector<input_record>> split(const pushed_message& message) override {
     const auto format = format_of(message.body);
     if (format == "csv")

@@ -19,7 +19,8 @@ using connectors::input_command;
 using endpoint_input::Status;
 
 constexpr std::uint32_t command_wait_ms = 5'000;
-constexpr std::uint32_t slow_command_wait_ms = 100;  // once one has timed out, and when probing
+/// For each record of a group, once a command has timed out, and when probing.
+constexpr std::uint32_t slow_command_wait_ms = 100;
 
 result<request> make_request(const command_origin& origin, const input_command& command) {
   const auto& model = schema_model::built_in();
@@ -72,14 +73,7 @@ reply local_refusal(const error& why) {
   return out;
 }
 
-}  // namespace
-
-std::string describe_error(const error& e) {
-  auto text = e.detail;
-  for (const auto& one : e.findings) text += " [" + one.pointer + ": " + one.detail + ']';
-  return text;
-}
-
+/// One entry of `record_report::commands`.
 json_value command_line(const input_command& c, std::string_view outcome, const reply& r,
                         bool with_body) {
   auto line = json_value::make_object(
@@ -88,6 +82,14 @@ json_value command_line(const input_command& c, std::string_view outcome, const 
   if (with_body) line.set("body", c.body);
   if (!with_body && !r.correlation.empty()) line.set("correlation", r.correlation);
   return line;
+}
+
+}  // namespace
+
+std::string describe_error(const error& e) {
+  auto text = e.detail;
+  for (const auto& one : e.findings) text += " [" + one.pointer + ": " + one.detail + ']';
+  return text;
 }
 
 result<void> submit_command(blocking_engine& target, const command_origin& origin,
@@ -101,26 +103,27 @@ result<void> submit_command(blocking_engine& target, const command_origin& origi
 }
 
 struct command_runner::record_run {
-  const std::string& record;
-  endpoint_input::RecordRowT& progress;
-  record_report& report;
+  /// The record's commands, or the fallback of one of them.
+  struct command_list {
+    std::span<const input_command> rest;
+    std::uint64_t replaced_step = 0;  // of the command that fell back
+    std::size_t applied_before = 0;
+  };
+
+  command_job& job;
   bool show_bodies;
+  std::size_t group_size;
+  std::vector<command_list> lists = {};    // innermost last; empty once the record has ended
+  const input_command* command = nullptr;  // the current one
+  std::uint64_t step = 0;                  // of `command`
   std::map<std::string, unsigned> occurrences = {};
 
   std::uint64_t step_of(const input_command& c) {
     const auto identity = c.kind + '\n' + c.id + '\n' + c.command + '\n' + c.key_suffix + '\n';
     const auto digest = sha256(identity + std::to_string(occurrences[identity]++));
-    std::uint64_t step = 0;
-    for (std::size_t i = 0; i < sizeof step; ++i) step = step << 8 | digest[i];
-    return step;
-  }
-
-  void identify(request& r, const command_origin& origin, std::uint64_t step) const {
-    const auto refusals = std::ranges::count(progress.refused, step);
-    const auto identity = origin.plant + '/' + origin.endpoint + '/' + record + '/' +
-                          std::to_string(step) + '/' + std::to_string(refusals);
-    r.key = r.correlation = "in-" + sha256_hex(identity).substr(0, 32);
-    r.causation = record;
+    std::uint64_t out = 0;
+    for (std::size_t i = 0; i < sizeof out; ++i) out = out << 8 | digest[i];
+    return out;
   }
 
   /// Keeps the numbering of later steps when a fallback is skipped.
@@ -131,131 +134,185 @@ struct command_runner::record_run {
     }
   }
 
-  void note(const input_command& c, std::string_view outcome, const reply& r = {}) {
-    report.commands.push(command_line(c, outcome, r, show_bodies));
+  void note(std::string_view outcome, const reply& r = {}) const {
+    job.report.commands.push(command_line(*command, outcome, r, show_bodies));
   }
 
-  bool stop(Status status, const input_command& c, const reply& why) {
-    report.status = status;
-    report.code = why.code;
-    report.reason = c.kind + ' ' + c.id + ", " + c.command + ": " + why.detail;
-    return false;
+  void stop(Status status, const reply& why) {
+    job.report.status = status;
+    job.report.code = why.code;
+    job.report.reason =
+        command->kind + ' ' + command->id + ", " + command->command + ": " + why.detail;
+    lists.clear();
+  }
+
+  /// A malformed command rejects the record before any of it takes effect.
+  void begin(const command_origin& origin) {
+    if (job.commands.size() > connectors::record_commands_max) {
+      job.report.status = Status::rejected;
+      job.report.code = "request.too_large";
+      job.report.reason = "The record makes more than 10,000 commands. Split it.";
+      return;
+    }
+    for (const auto& one : job.commands.size() > 1 ? job.commands : job.commands.first(0))
+      if (const auto r = make_request(origin, one); !r) {
+        command = &one;
+        note("refused", local_refusal(r.error()));
+        return stop(Status::rejected, local_refusal(r.error()));
+      }
+    lists.push_back({job.commands});
+  }
+
+  /// Moves on to the next command. False if there is none.
+  bool advance() {
+    auto& applied = job.progress.applied;
+    for (; !lists.empty() && lists.back().rest.empty(); lists.pop_back()) {
+      if (lists.size() == 1)
+        job.report.status = applied.empty() ? Status::duplicate : Status::committed;
+      else if (applied.size() > lists.back().applied_before)
+        applied.push_back(lists.back().replaced_step);
+    }
+    if (lists.empty()) return false;
+    auto& rest = lists.back().rest;
+    command = &rest.front();
+    rest = rest.subspan(1);
+    step = step_of(*command);
+    return true;
   }
 };
 
 result<void> command_runner::run(const std::string& record, std::span<const input_command> commands,
                                  endpoint_input::RecordRowT& progress, record_report& report) {
-  record_run current{record, progress, report, mode_ == run_mode::dry_run};
-  if (commands.size() > connectors::record_commands_max) {
-    report.status = Status::rejected;
-    report.code = "request.too_large";
-    report.reason = "The record makes more than 10,000 commands. Split it.";
-    return {};
-  }
-  // A malformed command rejects the record before any of it takes effect.
-  for (const auto& command : commands.size() > 1 ? commands : commands.first(0))
-    if (const auto r = make_request(origin_, command); !r) {
-      current.note(command, "refused", local_refusal(r.error()));
-      current.stop(Status::rejected, command, local_refusal(r.error()));
-      return {};
-    }
-  const auto finished = run_all(commands, current);
-  if (!finished) return finished.error();
-  if (*finished) report.status = progress.applied.empty() ? Status::duplicate : Status::committed;
+  command_job job{record, commands, progress, report};
+  run_together({&job, 1});
+  if (job.failure) return *job.failure;
   return {};
 }
 
-result<request> command_runner::first_request(const std::string& record,
-                                              const input_command& command) const {
-  auto r = make_request(origin_, command);
-  if (!r) return r;
-  endpoint_input::RecordRowT progress;
-  record_report report;
-  record_run fresh{record, progress, report, false};
-  fresh.identify(*r, origin_, fresh.step_of(command));
-  r->deadline_ms = command_wait_ms;
-  return r;
-}
-
-result<bool> command_runner::run_all(std::span<const input_command> commands, record_run& current) {
-  for (const auto& command : commands)
-    if (auto continues = run_one(command, current); !continues || !*continues) return continues;
-  return true;
-}
-
-result<bool> command_runner::run_one(const input_command& command, record_run& current) {
-  const auto step = current.step_of(command);
-  if (std::ranges::count(current.progress.applied, step) > 0) {
-    current.note(command, "applied_earlier");
-    current.skip(command.fallback);
-    return true;
+void command_runner::run_together(std::span<command_job> jobs) {
+  std::vector<record_run> runs;
+  runs.reserve(jobs.size());
+  for (auto& job : jobs) {
+    runs.push_back({job, mode_ == run_mode::dry_run, jobs.size()});
+    runs.back().begin(origin_);
   }
-  auto r = make_request(origin_, command);
-  if (!r) return on_refusal(command, step, local_refusal(r.error()), current);
-  const auto response = send(std::move(*r), step, current);
+  for (;;) {
+    std::vector<request> batch;
+    std::vector<record_run*> senders;
+    batch.reserve(runs.size());
+    for (auto& current : runs)
+      if (auto r = next_request(current)) {
+        batch.push_back(*std::move(r));
+        senders.push_back(&current);
+      }
+    if (batch.empty()) return;
+    auto replies = engine_.submit_all(std::move(batch));
+    for (std::size_t i = 0; i < senders.size(); ++i) {
+      auto& current = *senders[i];
+      const auto taken = replies ? on_reply(std::move((*replies)[i]), current) : replies.error();
+      if (taken) continue;
+      current.job.failure = taken.error();
+      current.lists.clear();
+    }
+  }
+}
+
+std::optional<request> command_runner::next_request(record_run& current) {
+  while (current.advance()) {
+    if (std::ranges::count(current.job.progress.applied, current.step) > 0) {
+      current.note("applied_earlier");
+      current.skip(current.command->fallback);
+    } else if (auto r = make_request(origin_, *current.command)) {
+      address_step(*r, current);
+      return *std::move(r);
+    } else {
+      on_refusal(local_refusal(r.error()), current);
+    }
+  }
+  return std::nullopt;
+}
+
+void command_runner::address_step(request& r, const record_run& current) const {
+  const auto refusals = std::ranges::count(current.job.progress.refused, current.step);
+  const auto identity = origin_.plant + '/' + origin_.endpoint + '/' + current.job.record + '/' +
+                        std::to_string(current.step) + '/' + std::to_string(refusals);
+  r.key = r.correlation = "in-" + sha256_hex(identity).substr(0, 32);
+  r.causation = current.job.record;
+  r.dry_run = mode_ != run_mode::normal;
+  r.deadline_ms = deadline_ms(saw_slow_command_ || mode_ == run_mode::probe, current);
+}
+
+std::uint32_t command_runner::deadline_ms(bool briefly, const record_run& current) const {
+  const auto brief = static_cast<std::uint32_t>(slow_command_wait_ms * current.group_size);
+  return briefly ? std::min(brief, command_wait_ms) : command_wait_ms;
+}
+
+result<void> command_runner::on_reply(reply first, record_run& current) {
+  const auto& command = *current.command;
+  const auto response = final_reply(std::move(first), current);
   if (!response) return response.error();
   if (plant_unavailable(*response)) return error{response->code, response->detail};
   if (still_undecided(*response)) {
     saw_slow_command_ = true;
-    current.note(command, "pending", *response);
-    return current.stop(Status::waiting, command, *response);
+    current.note("pending", *response);
+    current.stop(Status::waiting, *response);
+    return {};
   }
   if (depends_on_dry_run(command, *response)) {
-    current.note(command, "unchecked");
+    current.note("unchecked");
   } else if (response->outcome == engine::Outcome::refused) {
-    return on_refusal(command, step, *response, current);
+    on_refusal(*response, current);
+    return {};
   } else if (response->outcome == engine::Outcome::parked) {
-    current.note(command, "parked", *response);
-    current.report.code = response->code;
-    current.report.reason = "Parked as an exception: " + response->detail;
+    current.note("parked", *response);
+    current.job.report.code = response->code;
+    current.job.report.reason = "Parked as an exception: " + response->detail;
   } else {
-    current.note(command, "accepted", *response);
+    current.note("accepted", *response);
   }
   if (mode_ == run_mode::dry_run) changed_dry_.insert(command.kind + '/' + command.id);
-  current.progress.applied.push_back(step);
+  current.job.progress.applied.push_back(current.step);
   current.skip(command.fallback);
-  return true;
+  return {};
 }
 
-result<bool> command_runner::on_refusal(const input_command& command, std::uint64_t step,
-                                        const reply& refusal, record_run& current) {
+void command_runner::on_refusal(const reply& refusal, record_run& current) {
+  const auto& command = *current.command;
   if (std::ranges::count(command.duplicate_on, refusal.code) > 0) {
-    current.note(command, "duplicate", refusal);
-    current.skip(command.fallback);
-    return true;
+    current.note("duplicate", refusal);
+    return current.skip(command.fallback);
   }
-  auto& progress = current.progress;
-  if (refusal.index != 0 || refusal.replayed) progress.refused.push_back(step);
-  if (std::ranges::count(command.fall_back_on, refusal.code) > 0) {
-    const auto applied_before = progress.applied.size();
-    auto continues = run_all(command.fallback, current);
-    if (continues && *continues && progress.applied.size() > applied_before)
-      progress.applied.push_back(step);
-    return continues;
-  }
-  current.note(command, "refused", refusal);
+  auto& progress = current.job.progress;
+  if (refusal.index != 0 || refusal.replayed) progress.refused.push_back(current.step);
+  if (std::ranges::count(command.fall_back_on, refusal.code) > 0)
+    return current.lists.push_back({command.fallback, current.step, progress.applied.size()});
+  current.note("refused", refusal);
   const bool waits = may_succeed_later(command, refusal.code);
-  return current.stop(waits ? Status::waiting : Status::rejected, command, refusal);
+  current.stop(waits ? Status::waiting : Status::rejected, refusal);
 }
 
-result<reply> command_runner::send(request r, std::uint64_t step, record_run& current) {
-  current.identify(r, origin_, step);
-  const auto submit = [&](bool dry, bool briefly) {
-    r.dry_run = dry;
-    r.deadline_ms = briefly ? slow_command_wait_ms : command_wait_ms;
-    return engine_.submit(r);
-  };
-  auto response = submit(mode_ != run_mode::normal, saw_slow_command_ || mode_ == run_mode::probe);
-  if (mode_ == run_mode::probe && response && response->outcome != engine::Outcome::refused &&
-      !still_undecided(*response))
-    response = submit(false, saw_slow_command_);
-  if (!response || response->code != "request.key_reused") return response;
+result<reply> command_runner::final_reply(reply first, record_run& current) {
+  const bool passed_probe = mode_ == run_mode::probe && first.outcome != engine::Outcome::refused &&
+                            !still_undecided(first);
+  if (!passed_probe && first.code != "request.key_reused") return first;
+  auto r = make_request(origin_, *current.command);
+  if (!r) return r.error();
+  address_step(*r, current);
+  if (passed_probe) {
+    r->dry_run = false;
+    r->deadline_ms = deadline_ms(saw_slow_command_, current);
+    auto response = engine_.submit(*r);
+    if (!response || response->code != "request.key_reused") return response;
+  }
   // An interrupted run sent this step with another body. The journal says what became of it.
-  const auto applied = took_effect(r.correlation);
+  const auto applied = took_effect(r->correlation);
   if (!applied) return applied.error();
   if (*applied) return reply();
-  current.progress.refused.push_back(step);
-  return send(std::move(r), step, current);
+  current.job.progress.refused.push_back(current.step);
+  address_step(*r, current);
+  auto response = engine_.submit(*std::move(r));
+  if (!response) return response;
+  return final_reply(*std::move(response), current);
 }
 
 result<bool> command_runner::took_effect(const std::string& correlation) {

@@ -39,15 +39,19 @@ enum class run_mode : std::uint8_t {
 /// An error with its findings, as one line.
 [[nodiscard]] std::string describe_error(const error& e);
 
-/// One entry of `record_report::commands`.
-[[nodiscard]] json_value command_line(const connectors::input_command& command,
-                                      std::string_view outcome, const reply& response,
-                                      bool with_body);
-
 /// Implements `endpoint_context::submit`.
 [[nodiscard]] result<void> submit_command(blocking_engine& target, const command_origin& origin,
                                           const connectors::input_command& command,
                                           std::string_view key);
+
+/// The arguments and the outcome of `command_runner::run`, for one record of a group.
+struct command_job {
+  const std::string& record;
+  std::span<const connectors::input_command> commands;
+  endpoint_input::RecordRowT& progress;
+  record_report& report;
+  std::optional<error> failure = {};
+};
 
 /// One thread at a time.
 class command_runner {
@@ -61,18 +65,20 @@ class command_runner {
                                  std::span<const connectors::input_command> commands,
                                  endpoint_input::RecordRowT& progress, record_report& report);
 
-  /// The request that `run` would send for a new record with this one command.
-  [[nodiscard]] result<request> first_request(const std::string& record,
-                                              const connectors::input_command& command) const;
+  /// As `run` for each job. The jobs' first commands share a commit, then their second ones, and
+  /// so on.
+  void run_together(std::span<command_job> jobs);
 
  private:
   struct record_run;
-  /// These return false if the record cannot continue.
-  result<bool> run_all(std::span<const connectors::input_command> commands, record_run& current);
-  result<bool> run_one(const connectors::input_command& command, record_run& current);
-  result<bool> on_refusal(const connectors::input_command& command, std::uint64_t step,
-                          const reply& refusal, record_run& current);
-  result<reply> send(request r, std::uint64_t step, record_run& current);
+  /// Skips the steps that need no request. Nothing if the record has ended.
+  std::optional<request> next_request(record_run& current);
+  void address_step(request& r, const record_run& current) const;
+  result<void> on_reply(reply first, record_run& current);
+  void on_refusal(const reply& refusal, record_run& current);
+  /// The reply that counts, which can take further requests.
+  result<reply> final_reply(reply first, record_run& current);
+  [[nodiscard]] std::uint32_t deadline_ms(bool briefly, const record_run& current) const;
   result<bool> took_effect(const std::string& correlation);
   [[nodiscard]] bool depends_on_dry_run(const connectors::input_command& command,
                                         const reply& response) const;

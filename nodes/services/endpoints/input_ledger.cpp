@@ -16,6 +16,7 @@ namespace {
 constexpr std::size_t content_part_bytes = 96 * 1024;
 constexpr std::size_t display_bytes_max = 4'000;
 constexpr std::size_t cursor_bytes_max = 64 * 1024;
+constexpr std::size_t settlement_bytes_max = 128 * 1024;  // they have to fit into one journal entry
 
 }  // namespace
 
@@ -38,12 +39,28 @@ input_ledger::input_ledger(blocking_engine& target, const std::string& plant,
     : engine_(target), where_{plant, bindings::input_kind, endpoint}, person_(std::move(person)) {}
 
 template <class Command>
-result<void> input_ledger::write(const Command& command) {
+request input_ledger::request_for(const Command& command) const {
   auto r = service_request<endpoint_input::schema>(where_, command);
   r.from.on_behalf_of = person_;
-  const auto response = engine_.execute(std::move(r));
+  return r;
+}
+
+template <class Command>
+result<void> input_ledger::write(const Command& command) {
+  const auto response = engine_.execute(request_for(command));
   if (!response) return response.error();
   return {};
+}
+
+result<std::vector<reply>> input_ledger::execute_all(std::vector<request> batch) {
+  auto replies = engine_.submit_all(std::move(batch));
+  if (!replies) return replies;
+  for (const auto& one : *replies) {
+    if (one.outcome == engine::Outcome::pending)
+      return error{"outcome.unknown", "The command was not committed in time. Send it again."};
+    if (one.outcome != engine::Outcome::accepted) return error{one.code, one.detail};
+  }
+  return replies;
 }
 
 result<endpoint_input::FoundT> input_ledger::look_up(const endpoint_input::LookUpT& query) {
@@ -92,11 +109,30 @@ result<std::vector<rejected_record>> input_ledger::list(std::uint32_t after, std
 }
 
 result<std::string> input_ledger::last_version(const std::string& subject) {
+  if (auto known = prefetched_versions_.extract(subject)) return std::move(known.mapped());
   endpoint_input::LookUpT query;
   query.subject = subject;
   const auto found = look_up(query);
   if (!found) return found.error();
   return found->version;
+}
+
+result<void> input_ledger::prefetch_versions(const std::vector<std::string>& subjects) {
+  prefetched_versions_.clear();
+  std::vector<request> batch;
+  batch.reserve(subjects.size());
+  for (const auto& subject : subjects) {
+    endpoint_input::LookUpT query;
+    query.subject = subject;
+    batch.emplace_back(request_for(query)).dry_run = true;
+  }
+  const auto replies = execute_all(std::move(batch));
+  if (!replies) return replies.error();
+  for (std::size_t i = 0; i < subjects.size(); ++i)
+    if (const auto& events = (*replies)[i].events; !events.empty())
+      prefetched_versions_[subjects[i]] =
+          unpack_table<endpoint_input::FoundT>(events.front().body).version;
+  return {};
 }
 
 result<endpoint_input::ContentT> input_ledger::store(const std::string& id, std::string_view data) {
@@ -128,10 +164,28 @@ result<std::string> input_ledger::load(const std::string& id,
   return data;
 }
 
-result<void> input_ledger::settle(const endpoint_input::SettleT& outcome) { return write(outcome); }
-
-result<void> input_ledger::settle(const endpoint_input::SettleAllT& commits) {
-  return write(commits);
+result<void> input_ledger::settle(std::vector<endpoint_input::SettleT> outcomes) {
+  for (auto next = outcomes.begin(); next != outcomes.end();) {
+    std::vector<request> batch;
+    endpoint_input::SettleAllT plain;  // one command for all of these is much cheaper
+    for (std::size_t size = 0; next != outcomes.end() && size < settlement_bytes_max; ++next) {
+      if (outcomes.size() == 1 || !next->received || !next->subject.empty() ||
+          next->outcome->status != endpoint_input::Status::committed) {
+        size += batch.emplace_back(request_for(*next)).body.size();
+        continue;
+      }
+      size += next->note.size();
+      for (const auto& name : next->unread) size += name.size();
+      auto& commit = plain.records.emplace_back();
+      commit.record = std::move(next->record);
+      commit.digest = std::move(next->outcome->digest);
+      commit.note = std::move(next->note);
+      commit.unread = std::move(next->unread);
+    }
+    if (!plain.records.empty()) batch.push_back(request_for(plain));
+    if (const auto replies = execute_all(std::move(batch)); !replies) return replies.error();
+  }
+  return {};
 }
 
 result<void> input_ledger::discard(const rejected_record& kept, const std::string& reason) {

@@ -34,14 +34,16 @@ class input_ledger {
   /// Open rejected records after a number, oldest first.
   [[nodiscard]] result<std::vector<rejected_record>> list(std::uint32_t after, std::uint32_t limit);
   [[nodiscard]] result<std::string> last_version(const std::string& subject);
+  /// Reads these subjects at the same time, each for one later call of `last_version`.
+  [[nodiscard]] result<void> prefetch_versions(const std::vector<std::string>& subjects);
 
   [[nodiscard]] result<endpoint_input::ContentT> store(const std::string& id,
                                                        std::string_view data);
   [[nodiscard]] result<std::string> load(const std::string& id,
                                          const endpoint_input::ContentT& content);
 
-  [[nodiscard]] result<void> settle(const endpoint_input::SettleT& outcome);
-  [[nodiscard]] result<void> settle(const endpoint_input::SettleAllT& commits);
+  /// The outcomes of different records, in few commits. After an error, some may be settled.
+  [[nodiscard]] result<void> settle(std::vector<endpoint_input::SettleT> outcomes);
   [[nodiscard]] result<void> discard(const rejected_record& kept, const std::string& reason);
   [[nodiscard]] result<void> move_cursor(const std::string& cursor, std::uint32_t epoch,
                                          std::uint64_t replaces);
@@ -49,12 +51,17 @@ class input_ledger {
 
  private:
   template <class Command>
+  [[nodiscard]] request request_for(const Command& command) const;
+  template <class Command>
   result<void> write(const Command& command);
+  /// Anything but an accepted command is an error.
+  result<std::vector<reply>> execute_all(std::vector<request> batch);
   result<endpoint_input::FoundT> look_up(const endpoint_input::LookUpT& query);
 
   blocking_engine& engine_;
   address where_;
   std::string person_;
+  std::map<std::string, std::string> prefetched_versions_;  // by subject
 };
 
 }  // namespace millrace::endpoints

@@ -1,9 +1,10 @@
-// A record, or a group of similar records, is settled before the next is mapped. A crash repeats at
-// most that group, and its commands replay under their idempotency keys.
+// A group of independent records is settled before any record that depends on them runs. A crash
+// repeats at most that group, and its commands replay under their idempotency keys.
 #include "nodes/services/endpoints/record_processor.hpp"
 
 #include "nodes/adapters/kit/stops.hpp"
 #include "nodes/adapters/kit/unread_parts.hpp"
+#include "nodes/services/endpoints/record_schedule.hpp"
 #include "nodes/services/endpoints/recurring_holds.hpp"
 #include "nodes/services/endpoints/repeat_check.hpp"
 #include "nodes/services/messages/message_sources.hpp"
@@ -16,7 +17,8 @@ using connectors::mapped_record;
 using endpoint_input::Status;
 using record_reports = std::vector<record_report>;
 
-constexpr std::size_t group_records_max = 250, group_note_bytes_max = 128 << 10;
+constexpr std::size_t group_records_max =
+    250;  // a hold waits for the inputs that actors already have
 constexpr std::size_t unread_parts_max = 200, unread_name_bytes_max = 200;
 constexpr std::size_t named_stops_max = 10;
 constexpr std::string_view repeat_warning = "This may repeat or correct an earlier record.";
@@ -46,21 +48,6 @@ result<mapped_record> map_or_reject(connectors::input& source, const input_recor
                          {},
                          std::string("The connector failed on this record: ") + failure.what()};
   }
-}
-
-/// Commands such as merge or allocate may depend on the completion of the one before.
-bool may_overlap(std::string_view command) {
-  constexpr std::array<std::string_view, 6> verbs{"confirm", "create", "define",
-                                                  "receive", "record", "report"};
-  return std::ranges::count(verbs, command.substr(0, command.find('-'))) > 0;
-}
-
-/// The outcome of such a record does not depend on the ledger or on a further command.
-bool is_single_command(const mapped_record& mapped) {
-  return mapped.what == mapped_record::action::submit && mapped.commands.size() == 1 &&
-         mapped.subject.empty() && mapped.likeness.effect.empty() &&
-         (mapped.reason.empty() || !mapped.unread.empty()) &&
-         mapped.commands.front().fallback.empty() && may_overlap(mapped.commands.front().command);
 }
 
 /// Bounded, because they are journaled with every record. The reason says how many there are.
@@ -108,9 +95,15 @@ result<record_reports> as_list(result<record_report> report) {
 
 }  // namespace
 
-std::mutex& input_environment::record_mutex(const std::string& plant, const std::string& endpoint) {
+fair_mutex& input_environment::record_mutex(const std::string& plant, const std::string& endpoint) {
   const std::lock_guard lock(mutex_);
-  return record_mutexes_[plant + '/' + endpoint];
+  return endpoints_[plant + '/' + endpoint].records;
+}
+
+connectors::known_actors& input_environment::known_to(const std::string& plant,
+                                                      const std::string& endpoint) {
+  const std::lock_guard lock(mutex_);
+  return endpoints_[plant + '/' + endpoint].known;
 }
 
 input_options options_of(const rejected_record& kept, run_mode mode) {
@@ -122,11 +115,16 @@ struct record_processor::work {
   std::string id;
   arrival how;
   std::optional<mapped_record> unsplit = {};  // the verdict on a whole message, instead of `map`
+  std::size_t position = 0;                   // in its page or message
+  std::optional<mapped_record> early = {};    // from `map_early`
   endpoint_input::FoundT before = {};
+  std::optional<mapped_record> mapped = {};  // none if the ledger decides the outcome
+  std::string digest = {};                   // `committed_digest`, if it is mapped
   endpoint_input::SettleT settlement = {};
   record_report report = {};
   bool has_reused_key = false;  // `id` is then derived from the key and the content
   bool needs_person = false;    // a retry would apply it, so it must not be automatic
+  bool is_settled = false;
 };
 
 result<std::unique_ptr<record_processor>> record_processor::open(input_environment& shared,
@@ -141,16 +139,21 @@ result<std::unique_ptr<record_processor>> record_processor::open(input_environme
   set_values(endpoint, given);
   auto ready = shared.factory.resolve(plant, endpoint);
   if (!ready) return ready.error();
+  auto reader = std::make_shared<tracking_reader>(std::move(ready->context.reader),
+                                                  shared.known_to(plant, endpoint.name));
+  ready->context.reader = reader;
   auto opened = ready->open_input();
   if (!opened) return opened.error();
-  return std::make_unique<record_processor>(shared, std::move(*ready), std::move(*opened),
-                                            std::move(options));
+  return std::make_unique<record_processor>(shared, std::move(*ready), std::move(reader),
+                                            std::move(*opened), std::move(options));
 }
 
 record_processor::record_processor(input_environment& shared, resolved_endpoint endpoint,
+                                   std::shared_ptr<tracking_reader> reader,
                                    std::unique_ptr<connectors::input> opened, input_options options)
     : shared_(shared),
       resolved_(std::move(endpoint)),
+      reader_(std::move(reader)),
       input_(std::move(opened)),
       options_(std::move(options)),
       secrets_(std::make_shared<const std::vector<std::string>>(resolved_.secrets)),
@@ -283,22 +286,31 @@ result<record_reports> record_processor::retry(const rejected_record& kept,
 result<record_reports> record_processor::take_all(std::span<const input_record> records,
                                                   arrival how) {
   auto runner = make_runner();
-  record_reports reports;
+  record_reports reports(records.size());
+  // A dry run changes nothing, so only the order of its records tells what would exist by then.
+  record_schedule schedule(records, options_.mode == run_mode::normal ? group_records_max : 1);
   std::size_t last_committed = 0;
-  for (std::size_t i = 0; i < records.size(); ++i) {
-    if (i == reports.size()) {
-      auto group = take_group(records.subspan(i), runner);
-      if (!group) return group;
-      if (group->empty()) group->emplace_back();
-      std::ranges::move(*group, std::back_inserter(reports));
+  early_mappings early;
+  while (!schedule.is_finished()) {
+    const auto positions = schedule.due();
+    std::vector<work> due;
+    due.reserve(positions.size());
+    for (const auto at : positions)
+      due.push_back({records[at], record_id(records[at]), how, {}, at});
+    if (input_->maps_without_state()) map_early(due, early);
+    std::unique_lock lock(shared_.record_mutex(resolved_.context.plant, resolved_.context.name));
+    auto group = next_group(schedule, std::move(due), early);
+    if (!group) return group.error();
+    const auto committed = commit(*group, runner);
+    lock.unlock();
+    for (auto& item : *group) {
+      if (!item.is_settled) continue;
+      log(item.record, item.report);
+      if (item.report.status == Status::committed)
+        last_committed = std::max(last_committed, item.position);
+      reports[item.position] = std::move(item.report);
     }
-    if (reports[i].status == Status::none) {
-      auto report = take({records[i], record_id(records[i]), how}, runner);
-      if (!report) return report.error();
-      reports[i] = std::move(*report);
-    }
-    log(records[i], reports[i]);
-    if (reports[i].status == Status::committed) last_committed = i;
+    if (!committed) return committed.error();
   }
   // Master data may follow its order in the same message.
   for (std::size_t i = 0; i < last_committed; ++i) {
@@ -310,72 +322,44 @@ result<record_reports> record_processor::take_all(std::span<const input_record> 
   return reports;
 }
 
-result<record_reports> record_processor::take_group(std::span<const input_record> records,
-                                                    const command_runner& runner) {
-  record_reports reports;
-  if (options_.mode != run_mode::normal || !input_->maps_without_state()) return reports;
-  std::vector<std::string> ids, digests;
-  std::vector<connectors::input_command> commands;
-  std::vector<request> batch;
-  std::size_t note_bytes = 0;
-  for (const auto& record : records.first(std::min(records.size(), group_records_max))) {
-    auto id = record_id(record);
-    auto mapped = map_or_reject(*input_, record, resolved_.context.settings);
-    if (!mapped || !is_single_command(*mapped) || std::ranges::count(ids, id) > 0) break;
-    auto r = runner.first_request(id, mapped->commands.front());
-    // The engine keeps the order per actor only, and different commands may depend on each other.
-    if (!r ||
-        (!batch.empty() && (r->to.kind != batch[0].to.kind || r->command != batch[0].command)))
-      break;
-    auto& report = reports.emplace_back();
-    report.key = display_text(record.key);
-    report.source = display_text(record.source);
-    report.summary = display_text(mapped->summary);
-    report.reason = display_text(resolved_.redact(mapped->reason));
-    report.unread = unread_names(*mapped, resolved_);
-    for (const auto& name : report.unread) note_bytes += name.size();
-    ids.push_back(std::move(id));
-    digests.push_back(committed_digest(record, *mapped));
-    commands.push_back(std::move(mapped->commands.front()));
-    batch.push_back(*std::move(r));
-    note_bytes +=
-        report.key.size() + report.source.size() + report.summary.size() + report.reason.size();
-    if (note_bytes > group_note_bytes_max) break;
+void record_processor::map_early(std::span<const work> due, early_mappings& known) {
+  tracking_reader::session tracking(*reader_);
+  for (const auto& item : due) {
+    const auto [entry, is_new] = known.try_emplace(item.position);
+    if (!is_new) continue;
+    auto mapped = map_or_reject(*input_, item.record, resolved_.context.settings);
+    if (!mapped) return;  // `prepare` reports the failure
+    if (tracking.take_reads().empty()) entry->second = *std::move(mapped);
   }
-  if (batch.size() < 2) return reports;
+}
 
-  const std::lock_guard lock(shared_.record_mutex(resolved_.context.plant, resolved_.context.name));
-  const auto known = ledger_.known(ids);
-  if (!known) return known.error();
-  std::vector<request> fresh;
-  for (std::size_t i = 0; i < ids.size(); ++i) {
-    const auto earlier = std::ranges::find(*known, ids[i], &endpoint_input::CommitT::record);
-    if (earlier == known->end())
-      fresh.push_back(std::move(batch[i]));
-    else if (earlier->digest.starts_with(short_digest(records[i].content)))
-      reports[i].status = Status::duplicate;
-    else
-      return record_reports(ids.size());
+result<std::vector<record_processor::work>> record_processor::next_group(record_schedule& schedule,
+                                                                         std::vector<work> due,
+                                                                         early_mappings& early) {
+  if (const auto found = look_up(due); !found) return found.error();
+  tracking_reader::session tracking(*reader_);
+  for (auto& item : due) {
+    if (auto known = early.extract(item.position)) item.early = std::move(known.mapped());
+    std::vector ids{item.id};
+    const auto prepared = prepare(item);
+    if (!prepared && &item == &due.front()) return prepared.error();
+    if (item.id != ids.front()) ids.push_back(item.id);
+    // A later record that fails waits until it is the first, so that it holds up no earlier one.
+    auto footprint = prepared
+                         ? footprint_of(item.mapped ? &*item.mapped : nullptr,
+                                        tracking.take_reads(), ids, input_->maps_without_state())
+                         : record_footprint{.is_fence = true};
+    if (!schedule.plan(item.position, std::move(footprint))) break;
   }
-  const auto replies = shared_.engine.submit_all(std::move(fresh));
-  if (!replies) return replies.error();
-  endpoint_input::SettleAllT commits;
-  for (std::size_t i = 0, sent = 0; i < ids.size(); ++i) {
-    if (reports[i].status != Status::duplicate) {
-      const auto& response = (*replies)[sent++];
-      if (response.outcome != engine::Outcome::accepted || !response.code.empty()) continue;
-      reports[i].status = Status::committed;
-      reports[i].commands.push(command_line(commands[i], "accepted", response, false));
-    }
-    auto& commit = commits.records.emplace_back();
-    commit.record = ids[i];
-    commit.digest = digests[i];
-    commit.note = note_of(reports[i]);
-    commit.unread = reports[i].unread;
-  }
-  if (!commits.records.empty())
-    if (const auto settled = ledger_.settle(commits); !settled) return settled.error();
-  return reports;
+  link_reader links(shared_.engine, resolved_.context.plant);
+  add_links(schedule.new_footprints(), links);
+  const auto chosen = schedule.take_group();
+  if (chosen.size() == due.size()) return due;
+  std::vector<work> group;
+  group.reserve(chosen.size());
+  for (auto& item : due)
+    if (std::ranges::binary_search(chosen, item.position)) group.push_back(std::move(item));
+  return group;
 }
 
 void record_processor::log(const input_record& record, const record_report& report) const {
@@ -394,17 +378,53 @@ result<record_report> record_processor::take_and_log(work item, command_runner& 
 
 result<record_report> record_processor::take(work item, command_runner& runner) {
   const std::lock_guard lock(shared_.record_mutex(resolved_.context.plant, resolved_.context.name));
-  auto found = ledger_.record(item.id);
-  if (!found) return found.error();
-  if (const auto* earlier = found->record.get();
+  if (const auto found = look_up({&item, 1}); !found) return found.error();
+  if (const auto prepared = prepare(item); !prepared) return prepared.error();
+  if (item.is_settled) return std::move(item.report);
+  if (const auto committed = commit({&item, 1}, runner); !committed) return committed.error();
+  return std::move(item.report);
+}
+
+result<void> record_processor::look_up(std::span<work> items) {
+  std::map<std::string, std::string> digests;  // empty unless the record is committed
+  if (items.size() == 1) {
+    digests.try_emplace(items.front().id);
+  } else {
+    std::vector<std::string> ids;
+    ids.reserve(items.size());
+    for (const auto& item : items) ids.push_back(item.id);
+    const auto known = ledger_.known(std::move(ids));
+    if (!known) return known.error();
+    for (const auto& one : *known) digests[one.record] = one.digest;
+  }
+  for (auto& item : items) {
+    const auto known = digests.find(item.id);
+    if (known == digests.end()) continue;
+    if (known->second.empty()) {
+      auto found = ledger_.record(item.id);
+      if (!found) return found.error();
+      item.before = std::move(*found);
+    } else {
+      item.before.record = std::make_unique<endpoint_input::RecordRowT>();
+      item.before.record->status = Status::committed;
+      item.before.record->digest = known->second;
+    }
+  }
+  return {};
+}
+
+result<void> record_processor::prepare(work& item) {
+  if (const auto* earlier = item.before.record.get();
       earlier != nullptr && earlier->status == Status::committed && item.how != arrival::retried) {
     const auto first_id = item.id;
     if (const auto compared = compare_with_earlier(item, earlier->digest); !compared)
       return compared.error();
-    if (item.id != first_id) found = ledger_.record(item.id);
-    if (!found) return found.error();
+    if (item.id != first_id) {
+      auto found = ledger_.record(item.id);
+      if (!found) return found.error();
+      item.before = std::move(*found);
+    }
   }
-  item.before = std::move(*found);
   const auto known = item.before.record ? *item.before.record : endpoint_input::RecordRowT();
   const bool dry = options_.mode == run_mode::dry_run;
   auto& report = item.report;
@@ -412,7 +432,8 @@ result<record_report> record_processor::take(work item, command_runner& runner) 
   report.source = display_text(item.record.source);
   if (item.how == arrival::retried && !dry && !is_kept(known.status)) {
     report.status = known.status;  // another retry came first
-    return std::move(report);
+    item.is_settled = true;
+    return {};
   }
   item.settlement.outcome = std::make_unique<endpoint_input::RecordRowT>(known);
   item.settlement.outcome->digest = short_digest(item.record.content);
@@ -425,42 +446,89 @@ result<record_report> record_processor::take(work item, command_runner& runner) 
   } else if (known.status == Status::discarded && same_content && item.how == arrival::polled) {
     report.status = Status::filtered;
     report.reason = "An operator discarded this record.";
-  } else if (const auto applied = apply(item, runner); !applied) {
-    return applied.error();
+  } else {
+    return map(item);
   }
-  report.reason = display_text(resolved_.redact(std::move(report.reason)));
-  if (!dry)
-    if (const auto settled = settle(item); !settled) return settled.error();
-  return std::move(report);
+  return {};
 }
 
-result<void> record_processor::apply(work& item, command_runner& runner) {
-  auto& report = item.report;
+result<void> record_processor::map(work& item) {
   auto mapped = item.unsplit ? result<mapped_record>(*item.unsplit)
+                : item.early ? result<mapped_record>(*std::move(item.early))
                              : map_or_reject(*input_, item.record, resolved_.context.settings);
   if (!mapped && mapped.error().code == "actor.quarantined")  // concerns this record only
     mapped = mapped_record{mapped_record::action::wait, {}, mapped.error().detail};
   if (!mapped) return mapped.error();
   if (auto decided = apply_known_key(item, *mapped); !decided) return decided;
   // The digest has the mapping's own hold ids, so that it does not depend on the lots.
-  auto digest = committed_digest(item.record, *mapped);
+  item.digest = committed_digest(item.record, *mapped);
   if (has_mapped_holds_)
     if (auto numbered = number_holds(*resolved_.context.reader, mapped->commands); !numbered)
       return numbered;
-  if (auto checked = keep_if_repeated(item, *mapped); !checked) return checked;
-  report.summary = display_text(mapped->summary);
-  report.reason = mapped->reason;
-  if (!mapped->subject.empty() && !mapped->version.empty()) {
-    item.settlement.subject = short_digest(mapped->subject);
-    item.settlement.version = display_text(mapped->version);
-    const auto last = ledger_.last_version(item.settlement.subject);
-    if (!last) return last.error();
-    if (item.settlement.version < *last) {
-      mapped->what = mapped_record::action::filter;
-      report.reason = "Outdated: a later version of " + mapped->subject + " has been applied.";
-    }
+  item.mapped = *std::move(mapped);
+  return {};
+}
+
+result<void> record_processor::commit(std::span<work> group, command_runner& runner) {
+  std::vector<std::string> subjects;
+  for (const auto& item : group) {
+    if (!item.mapped) continue;
+    if (!item.mapped->subject.empty() && !item.mapped->version.empty())
+      subjects.push_back(short_digest(item.mapped->subject));
+    else if (!item.mapped->likeness.effect.empty())
+      subjects.push_back(subject_of_effect(item.mapped->likeness.effect));
   }
-  switch (mapped->what) {
+  if (auto read = ledger_.prefetch_versions(subjects); !read) return read;
+  std::vector<command_job> jobs;
+  for (auto& item : group) {
+    if (!item.mapped) continue;
+    if (auto checked = check_subject(item); !checked) return checked;
+    if (item.mapped->what == mapped_record::action::submit)
+      jobs.push_back({item.id, item.mapped->commands, *item.settlement.outcome, item.report});
+  }
+  runner.run_together(jobs);
+
+  result<void> outcome;
+  std::vector<work*> ended;
+  auto job = jobs.begin();
+  for (auto& item : group) {
+    const bool has_run = job != jobs.end() && &job->report == &item.report;
+    const auto failure = has_run ? (job++)->failure : std::nullopt;
+    const auto concluded = failure ? result<void>(*failure) : conclude(item, runner);
+    item.report.reason = display_text(resolved_.redact(std::move(item.report.reason)));
+    if (concluded)
+      ended.push_back(&item);
+    else if (outcome)
+      outcome = concluded;
+  }
+  if (options_.mode != run_mode::dry_run)
+    if (auto settled = settle(ended); !settled) return settled;
+  for (auto* item : ended) item->is_settled = true;
+  return outcome;
+}
+
+result<void> record_processor::check_subject(work& item) {
+  auto& mapped = *item.mapped;
+  if (auto checked = keep_if_repeated(item, mapped); !checked) return checked;
+  item.report.summary = display_text(mapped.summary);
+  item.report.reason = mapped.reason;
+  if (mapped.subject.empty() || mapped.version.empty()) return {};
+  item.settlement.subject = short_digest(mapped.subject);
+  item.settlement.version = display_text(mapped.version);
+  const auto last = ledger_.last_version(item.settlement.subject);
+  if (!last) return last.error();
+  if (item.settlement.version < *last) {
+    mapped.what = mapped_record::action::filter;
+    item.report.reason = "Outdated: a later version of " + mapped.subject + " has been applied.";
+  }
+  return {};
+}
+
+result<void> record_processor::conclude(work& item, command_runner& runner) {
+  if (!item.mapped) return {};
+  const auto& mapped = *item.mapped;
+  auto& report = item.report;
+  switch (mapped.what) {
     case mapped_record::action::filter:
       report.status = Status::filtered;
       return {};
@@ -471,23 +539,21 @@ result<void> record_processor::apply(work& item, command_runner& runner) {
       report.status = Status::waiting;
       break;
     case mapped_record::action::submit:
-      if (auto ran = runner.run(item.id, mapped->commands, *item.settlement.outcome, report); !ran)
-        return ran;
       // A parked fact replaces the reason, which must still name what was left out.
-      if (!is_kept(report.status) && !mapped->reason.empty() && report.reason != mapped->reason)
-        report.reason += ' ' + mapped->reason;
+      if (!is_kept(report.status) && !mapped.reason.empty() && report.reason != mapped.reason)
+        report.reason += ' ' + mapped.reason;
       break;
   }
-  report.unread = item.settlement.unread = unread_names(*mapped, resolved_);
+  report.unread = item.settlement.unread = unread_names(mapped, resolved_);
   // The record's own pending command has completed, so nothing was left to do.
   if (report.status == Status::duplicate && item.before.rejection &&
       item.before.rejection->code == "command.deadline")
     report.status = Status::committed;
-  if (is_kept(report.status)) return send_stops(item, mapped->commands, runner);
+  if (is_kept(report.status)) return send_stops(item, mapped.commands, runner);
   // The sender may repeat the original of a corrected record, which is no reuse of its key.
   if (const auto* corrected = item.before.rejection.get(); corrected != nullptr && has_mapped_keys_)
-    digest.replace(0, corrected->original->digest.size(), corrected->original->digest);
-  item.settlement.outcome->digest = std::move(digest);
+    item.digest.replace(0, corrected->original->digest.size(), corrected->original->digest);
+  item.settlement.outcome->digest = std::move(item.digest);
   return {};
 }
 
@@ -578,14 +644,14 @@ result<rejected_record> record_processor::rejection_for(const work& item) {
   return row;
 }
 
-result<void> record_processor::settle(work& item) {
+result<bool> record_processor::describe_outcome(work& item) {
   auto& command = item.settlement;
   auto& report = item.report;
   command.record = item.id;
   command.received = item.how != arrival::retried;
   command.outcome->status = report.status;
   command.note = note_of(report);
-  if (!is_kept(report.status)) return ledger_.settle(command);
+  if (!is_kept(report.status)) return true;
 
   auto row = rejection_for(item);
   if (!row) return row.error();
@@ -594,11 +660,24 @@ result<void> record_processor::settle(work& item) {
   if (!command.received && item.before.rejection &&
       pack_table(*row) == pack_table(*item.before.rejection) &&
       pack_table(*command.outcome) == pack_table(*item.before.record))
-    return {};
+    return false;
   command.rejection = std::make_unique<rejected_record>(std::move(*row));
-  if (auto settled = ledger_.settle(command); !settled || report.number != 0) return settled;
-  if (const auto after = ledger_.record(item.id); after && after->record)
-    report.number = after->record->number;
+  return true;
+}
+
+result<void> record_processor::settle(std::span<work* const> items) {
+  std::vector<endpoint_input::SettleT> outcomes;
+  outcomes.reserve(items.size());
+  for (auto* item : items) {
+    const auto is_new = describe_outcome(*item);
+    if (!is_new) return is_new.error();
+    if (*is_new) outcomes.push_back(std::move(item->settlement));
+  }
+  if (auto settled = ledger_.settle(std::move(outcomes)); !settled) return settled;
+  for (auto* item : items)
+    if (is_kept(item->report.status) && item->report.number == 0)
+      if (const auto after = ledger_.record(item->id); after && after->record)
+        item->report.number = after->record->number;
   return {};
 }
 

@@ -26,6 +26,10 @@ std::string next_count(std::string_view version) {
 
 }  // namespace
 
+std::string subject_of_effect(const std::string& effect) {
+  return short_digest("postings\n" + effect);
+}
+
 result<repeat_finding> check_repeat(input_ledger& ledger, const std::string& record,
                                     const connectors::posting_likeness& likeness) {
   const auto own = brief_hash(record);
@@ -33,7 +37,7 @@ result<repeat_finding> check_repeat(input_ledger& ledger, const std::string& rec
   std::map<std::string, std::string> marks;
   for (const auto& [name, value] : likeness.marks) marks[brief_hash(name)] = brief_hash(value);
 
-  repeat_finding out{false, short_digest("postings\n" + likeness.effect)};
+  repeat_finding out{false, subject_of_effect(likeness.effect)};
   auto earlier = ledger.last_version(out.subject);
   if (!earlier) return earlier.error();
   std::string differences;

@@ -13,6 +13,9 @@ struct repeat_finding {
   std::string version = {};
 };
 
+/// The subject that `check_repeat` looks up first.
+[[nodiscard]] std::string subject_of_effect(const std::string& effect);
+
 /// `record` is the record's id in the ledger. Errors are temporary.
 [[nodiscard]] result<repeat_finding> check_repeat(input_ledger& ledger, const std::string& record,
                                                   const connectors::posting_likeness& likeness);

@@ -1,0 +1,79 @@
+// States are read in place, because an order's state is large and few of its fields are needed.
+#include "nodes/services/endpoints/actor_links.hpp"
+
+#include "schemas/inventory/batch_generated.h"
+#include "schemas/masterdata/material_generated.h"
+#include "schemas/production/order_generated.h"
+#include "schemas/text.hpp"
+
+namespace millrace::endpoints {
+namespace {
+
+template <class Lines>
+void add_component_lines(const Lines* lines, actor_links& out) {
+  if (lines == nullptr) return;
+  for (const auto* line : *lines) {
+    out.components.push_back(flatbuffers::GetString(line->material()));
+    out.backflushes |= line->issue() == millrace::material::Issue::backflush_platform;
+    if (line->alternatives() != nullptr)
+      for (const auto* other : *line->alternatives()) out.components.push_back(other->str());
+  }
+}
+
+actor_links links_in_state(std::string_view kind, const bytes& table) {
+  actor_links out;
+  if (kind == "batch") {
+    const auto* lot = flatbuffers::GetRoot<millrace::batch::State>(table.data());
+    out.material = flatbuffers::GetString(lot->material());
+  } else if (kind == "order") {
+    const auto* plan = flatbuffers::GetRoot<millrace::order::State>(table.data());
+    out.material = flatbuffers::GetString(plan->material());
+    out.planned_lot = flatbuffers::GetString(plan->batch());
+    add_component_lines(plan->components(), out);
+    if (plan->outputs() != nullptr)
+      for (const auto* lot : *plan->outputs())
+        out.output_lots.push_back(flatbuffers::GetString(lot->batch()));
+  } else if (const auto* revisions =
+                 flatbuffers::GetRoot<millrace::material::State>(table.data())->revisions()) {
+    for (const auto* revision : *revisions) {
+      add_component_lines(revision->components(), out);
+      out.is_complete &= !revision->archived();
+    }
+  }
+  return out;
+}
+
+}  // namespace
+
+void link_reader::prefetch(std::span<const actor_name> actors) {
+  std::vector<address> wanted;
+  for (const auto& actor : actors)
+    if (known_.try_emplace(actor).second && is_actor_id(actor.second))
+      wanted.push_back({plant_, actor.first, actor.second});
+  if (wanted.empty()) return;
+  using views = std::vector<std::optional<result<actor_view>>>;
+  const auto found = engine_.call<views>([&](engine_api& api, auto cb) {
+    const auto all = std::make_shared<views>(wanted.size());
+    const auto missing = std::make_shared<std::atomic<std::size_t>>(wanted.size());
+    for (std::size_t i = 0; i < wanted.size(); ++i)
+      api.read(wanted[i], consistency::leader, [all, missing, cb, i](result<actor_view> view) {
+        (*all)[i] = std::move(view);
+        if (--*missing == 0) cb(std::move(*all));
+      });
+  });
+  for (std::size_t i = 0; i < wanted.size(); ++i) {
+    auto& links = known_[{wanted[i].kind, wanted[i].id}];
+    const auto* view = found ? &*(*found)[i] : nullptr;
+    if (view != nullptr && *view && !(*view)->state.empty())
+      links = links_in_state(wanted[i].kind, (*view)->state);
+    else
+      links.is_complete = view != nullptr && !*view && view->error().code == "actor.unknown";
+  }
+}
+
+const actor_links& link_reader::of(const actor_name& actor) {
+  prefetch({&actor, 1});
+  return known_.at(actor);
+}
+
+}  // namespace millrace::endpoints

@@ -1,0 +1,230 @@
+// Lots of one material are independent of each other. An order that reserves or backflushes picks
+// among all of them, so it claims the material's stock alone, while a command to a lot shares it.
+#include "nodes/services/endpoints/record_footprint.hpp"
+
+#include <algorithm>
+
+#include "nodes/adapters/kit/translation.hpp"
+#include "nodes/services/endpoints/input_ledger.hpp"
+
+namespace millrace::endpoints {
+namespace {
+
+using connectors::input_command;
+using documents::is_one_of;
+
+/// Leading zeros do not count, because a number finds its order or material with or without them.
+std::uint64_t object_hash(std::string_view type, std::string_view id) {
+  id.remove_prefix(std::min(id.find_first_not_of('0'), id.size()));
+  const std::hash<std::string_view> hash;
+  return hash(type) * 0x9e3779b97f4a7c15 + hash(id);
+}
+
+/// Indexed fields that only a command's field of the same name sets.
+bool is_searchable(std::string_view field) {
+  return is_one_of(field, {"erp_id", "mes_id", "qms_id", "supplier_lot"});
+}
+
+bool is_order_report(const input_command& c) {
+  return c.kind == "order" &&
+         is_one_of(c.command, {"confirm-operation", "report-consumption", "report-production"});
+}
+
+bool changes_order_plan(const input_command& c) {
+  return c.kind == "order" && is_one_of(c.command, {"release", "change", "cancel", "close",
+                                                    "complete-technically", "reopen", "revoke"});
+}
+
+bool moves_lot_stock(const input_command& c) {
+  return c.kind == "batch" &&
+         is_one_of(c.command, {"adjust-stock", "transfer-stock", "post-movement"});
+}
+
+/// True if the command reaches only what it names and what `actor_links` lists.
+bool has_known_reach(const input_command& c) {
+  if (c.is_stop) return false;
+  if (c.kind == "material" || c.kind == "work_center") return c.command == "define";
+  if (c.kind == "order")
+    return c.command == "create" || is_order_report(c) || changes_order_plan(c);
+  // A return is linked to the lots that its goods came from.
+  return c.kind == "batch" && c.body.text("stock") != "returns" &&
+         (moves_lot_stock(c) || is_one_of(c.command, {"receive", "made-from", "set-reference"}));
+}
+
+/// Commands such as merge or allocate may depend on the completion of the one before.
+bool may_overlap(const input_command& c) {
+  const auto verb = std::string_view(c.command).substr(0, c.command.find('-'));
+  return c.fallback.empty() &&
+         is_one_of(verb, {"confirm", "create", "define", "receive", "record", "report"});
+}
+
+class footprint_builder {
+ public:
+  explicit footprint_builder(record_footprint& out) : out_(out) {}
+
+  void claim(std::string_view type, std::string_view id, std::uint64_t mode) {
+    if (!id.empty()) out_.claims.push_back({object_hash(type, id), mode});
+  }
+
+  void add_commands(std::span<const input_command> commands) {
+    for (const auto& c : commands) {
+      add_command(c);
+      add_commands(c.fallback);
+    }
+  }
+
+  void add_reads(const observed_reads& reads) {
+    out_.is_fence |= reads.is_unbounded;
+    for (const auto& [kind, id] : reads.actors) {
+      const bool is_master_data = is_one_of(kind, {"material", "work_center"});
+      out_.is_fence |= !is_master_data && !is_one_of(kind, {"order", "batch"});
+      read(kind, id, is_master_data ? object_claim::uses : out_.own_mode);
+      if (kind == "batch") out_.linked.push_back({{kind, id}});
+    }
+    for (const auto& [field, value] : reads.values) {
+      out_.is_fence |= !is_searchable(field);
+      read(field, value, object_claim::uses);
+    }
+    for (const auto& subject : reads.subjects) read("subject", subject, object_claim::uses);
+    for (const auto& key : reads.record_keys)
+      read("record", id_of_record_key(key), object_claim::uses);
+  }
+
+  void add_linked(const record_footprint::linked_actor& one, link_reader& plant) {
+    const auto& links = plant.of(one.actor);
+    out_.is_fence |= !links.is_complete;
+    read(one.actor.first, one.actor.second, out_.own_mode);
+    use_material(links.material);
+    if (one.actor.first != "order") return;
+    claim("batch", links.planned_lot, out_.own_mode);
+    if (one.produces_unnamed) claim("stock", links.material, out_.own_mode);
+    if (one.finishes)
+      for (const auto& lot : links.output_lots) claim("batch", lot, out_.own_mode);
+    if (one.plans || links.backflushes)
+      for (const auto& component : links.components) take_stock(component);
+    // An order without components gets those of its product.
+    const auto& product = links.material.empty() ? one.product : links.material;
+    if (product.empty() || !links.components.empty() || (!one.plans && one.product.empty())) return;
+    const auto& bill = plant.of({"material", product});
+    out_.is_fence |= !bill.is_complete;
+    read("material", product, object_claim::uses);
+    for (const auto& component : bill.components)
+      out_.components.push_back(object_hash("stock", component));
+  }
+
+ private:
+  void read(std::string_view type, std::string_view id, std::uint64_t mode) {
+    claim(type, id, mode);
+    out_.reads.push_back(object_hash(type, id));
+  }
+
+  void use_material(std::string_view id) {
+    claim("material", id, object_claim::uses);
+    claim("stock", id, object_claim::uses);
+  }
+
+  void take_stock(std::string_view id) {
+    claim("material", id, object_claim::uses);
+    claim("stock", id, out_.own_mode);
+  }
+
+  void add_command(const input_command& c) {
+    out_.is_fence |= !has_known_reach(c);
+    claim(c.kind, c.id, out_.own_mode);
+    const bool links_lots = is_order_report(c) || c.command == "made-from";
+    if (links_lots || moves_lot_stock(c))
+      claim("plant", "holds", links_lots ? object_claim::links : object_claim::moves);
+    const bool takes_lots = is_one_of(c.command, {"report-consumption", "made-from"});
+    add_fields(c.body, {}, {takes_lots, false});
+    if (c.kind == "batch" && !c.body.has("material")) out_.linked.push_back({{c.kind, c.id}});
+    if (c.kind != "order") return;
+    // Without a lot, a report uses the material's anonymous one.
+    const bool is_unnamed = c.command.starts_with("report-") && c.body.text("batch").empty();
+    if (is_unnamed) take_stock(c.body.text("material"));
+    const bool plans = changes_order_plan(c);
+    out_.takes_components |= c.command != "create";
+    out_.linked.push_back({{c.kind, c.id},
+                           c.command == "create" ? c.body.text("material") : std::string(),
+                           plans,
+                           plans || c.body.text("final") == "true",
+                           is_unnamed && c.command == "report-production"});
+  }
+
+  struct field_place {
+    bool takes_lots;
+    bool is_component;
+  };
+
+  void add_fields(const json_value& value, std::string_view name, field_place place) {
+    place.is_component |= name == "components";
+    for (const auto& member : value.members()) add_fields(member.value, member.key, place);
+    for (const auto& item : value.items()) add_fields(item, name, place);
+    if (!value.is_string() && !value.is_number()) return;
+    if (name == "material" || name == "alternatives") {
+      use_material(value.text());
+      if (place.is_component) out_.components.push_back(object_hash("stock", value.text()));
+    } else if (name == "batch" || name == "output_batch") {
+      claim("batch", value.text(), out_.own_mode);
+      if (place.takes_lots) out_.linked.push_back({{"batch", value.text()}});
+    } else if (name == "serials" || name == "output_serials") {
+      claim("serial", value.text(), out_.own_mode);
+    } else if (is_one_of(name, {"order", "shipment", "batch_run"})) {
+      claim(name, value.text(), out_.own_mode);
+    } else if (name == "work_center") {
+      claim(name, value.text(), object_claim::uses);
+    } else if (is_searchable(name)) {
+      claim(name, value.text(), object_claim::indexes);
+    }
+  }
+
+  record_footprint& out_;
+};
+
+}  // namespace
+
+record_footprint footprint_of(const connectors::mapped_record* mapped, const observed_reads& reads,
+                              std::span<const std::string> ledger_ids, bool is_stateless) {
+  using action = connectors::mapped_record::action;
+  record_footprint out;
+  footprint_builder builder(out);
+  for (const auto& id : ledger_ids) builder.claim("record", id, object_claim::sole);
+  if (mapped != nullptr) {
+    const auto& commands = mapped->commands;
+    out.has_commands = mapped->what == action::submit && !commands.empty();
+    out.is_kept = mapped->what == action::reject || mapped->what == action::wait;
+    // After a crash the record is mapped again, and must not see what later ones did to its actor.
+    if (out.has_commands && commands.size() == 1 && may_overlap(commands.front()) &&
+        (is_stateless || reads.empty())) {
+      const auto& only = commands.front();
+      const auto family = object_hash(only.kind, only.command) | 1;
+      out.own_mode = (family + std::hash<std::string>()(only.id)) | object_claim::queued_min;
+      if (!has_known_reach(only) && reads.empty()) out.family = family;
+    }
+    builder.claim("subject", mapped->subject, object_claim::sole);
+    builder.claim("effect", mapped->likeness.effect, object_claim::sole);
+    builder.add_commands(commands);
+    const auto defines = [](const input_command& c) {
+      return c.kind == "material" && c.command == "define" && c.fallback.empty();
+    };
+    if (std::ranges::all_of(commands, defines))
+      for (const auto& c : commands) out.defined_materials.push_back(c.id);
+  }
+  builder.add_reads(reads);
+  return out;
+}
+
+void add_links(std::span<record_footprint* const> footprints, link_reader& plant) {
+  std::vector<actor_name> actors;
+  for (const auto* footprint : footprints)
+    for (const auto& one : footprint->linked) actors.push_back(one.actor);
+  plant.prefetch(actors);
+  for (auto* footprint : footprints) {
+    footprint_builder builder(*footprint);
+    for (const auto& one : footprint->linked) builder.add_linked(one, plant);
+    if (footprint->takes_components)
+      for (const auto stock : footprint->components)
+        footprint->claims.push_back({stock, footprint->own_mode});
+  }
+}
+
+}  // namespace millrace::endpoints

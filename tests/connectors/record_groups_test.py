@@ -1,0 +1,250 @@
+"""Records that are committed in groups end as they would one at a time, also across a change of leader."""
+
+import concurrent.futures
+import contextlib
+import itertools
+import os
+import pty
+import random
+import subprocess
+import unittest
+
+from document_builders import response, tag
+from document_fixture import DocumentCase, document
+from millrace_cluster import PROGRAM, Cluster, Stub, eventually
+
+MATERIAL = ("<MATMAS05><IDOC><EDI_DC40><MESTYP>MATMAS</MESTYP></EDI_DC40>"
+            "<E1MARAM><MATNR>{}</MATNR><MEINS>{}</MEINS><XCHPF>X</XCHPF></E1MARAM></IDOC></MATMAS05>\n")
+COMPARED = ("material", "stock", "consumed", "life", "quantity", "yield", "scrap", "delivered", "confirmations")
+
+
+def command(kind, name, fields, **fixed):
+    return {"kind": kind, "id": "{/to}", "command": name, "body": {field: {"$from": f"/{field}"} for field in fields.split()} | fixed}
+
+
+COMMANDS = {
+    "define": [command("material", "define", "", revision="A", base_unit="EA")],
+    "receive": [command("batch", "receive", "material quantity", unit="EA", location="A")],
+    "move": [command("batch", "transfer-stock", "quantity", unit="EA", from_location="A", to_location="B")],
+    "hold": [command("batch", "place-hold", "hold", type="quality", reason="test")],
+    "order": [command("order", "create", "quantity", material="P", unit="EA")
+              | {"fall_back_on": ["order.exists"], "fallback": [command("order", "change", "quantity")]}, command("order", "release", "")],
+    "confirm": [command("order", "confirm-operation", "confirmation yield", operation="0010")],
+    "consume": [command("order", "report-consumption", "report material batch quantity", unit="EA")],
+}
+RULES = [{"when": {"/type": name}, "commands": commands} | ({"subject": "{/to}", "version": "{/version}"} if name == "order" else {})
+         for name, commands in COMMANDS.items()] + [{"when": {"/type": "note"}, "ignore": "Notes are not needed."}]
+MAPPING = {"mapping": "test", "version": 1, "inbound": {"key": "{/id}", "rules": RULES}}
+
+
+def interleaved(chains, dice):
+    """A random order that keeps the order within each chain."""
+    turns = [number for number, chain in enumerate(chains) for _ in chain]
+    dice.shuffle(turns)
+    rest = [iter(chain) for chain in chains]
+    return [next(rest[number]) for number in turns]
+
+
+def mapped_records(dice, count):
+    """Those of an ERP, then those of an MES. A move or a consumption succeeds only if the ones before it have left enough."""
+    ids = (f"R{n}" for n in itertools.count())
+
+    def record(kind, to, **fields):
+        return {"id": next(ids), "type": kind, "to": to} | fields
+
+    def step(n):
+        lot, order, quantity = f"L{n}", f"O{n}{dice.choice('ab')}", str(dice.randint(1, 9))
+        return dice.choice([
+            record("receive", lot, material=f"M{n}", quantity=dice.choice([quantity, quantity, "many"])),
+            record("receive", f"X{n}", material="never defined", quantity=quantity),
+            record("move", lot, quantity=quantity),
+            record("move", lot, quantity=quantity),
+            record("order", order, quantity=quantity + "0", version=dice.randint(1, 9)),
+            record(dice.choice(["note", "unknown"]), lot)])
+
+    def report(n):
+        order = f"O{n}{dice.choice('ab')}"
+        consume = record("consume", order, report=next(ids), material=f"M{n}", batch=f"K{n}", quantity=str(dice.randint(1, 6)))
+        return dice.choice([consume, consume, record("confirm", order, confirmation=next(ids), **{"yield": dice.choice("12x")})])
+
+    chains = []
+    for n in range(count):
+        chain = [record("define", f"M{n}"), *(record("receive", f"{lot}{n}", material=f"M{n}", quantity="10") for lot in "LK"),
+                 *(record("order", f"O{n}{half}", quantity="50", version=3) for half in "ab")]
+        chain += [step(n) for _ in range(6)] + [chain[1]]
+        if n % 4 == 0:
+            chain[9:9] = [record("hold", f"L{n}", hold=f"H{n}"), record("move", f"L{n}", quantity="1")]
+        chains.append(chain)
+    return interleaved(chains, dice), interleaved([[report(n) for _ in range(6)] for n in range(count)], dice)
+
+
+def documents(dice, count):
+    """Each document of a chain needs the one before it. Some chains have a blocked lot, a bad document or a repeat."""
+    chains = []
+    for n in range(count):
+        steel, order = ("STEEL", f"STEEL{n}"), ("4711", f"{5000 + n}")
+        lot = document("lot-v0600.xml", steel, *[("Released", "Blocked")] * (n % 10 == 9))
+        chain = [MATERIAL.format(f"STEEL{n}", "KGM"), lot, document("order.idoc.xml", steel, order),
+                 document("performance-v0701.xml", steel, order, ("PUMP-1", f"PUMP-{n}"))]
+        if n % 4 == 1:
+            chain.insert(2, document("lot-v0600.xml", steel, ("100.5", "much")))
+        chains.append(chain + [lot] * (n % 4 == 2))
+    return [MATERIAL.format("PUMP", "PCE")] + interleaved(chains, dice)
+
+
+def document_actors(count):
+    return [actor for n in range(count) for actor in (f"batches/STEEL{n}-1", f"batches/PUMP-{n}", f"orders/{5000 + n}")]
+
+
+class GroupCase(DocumentCase):
+    def push(self, plant, path, body):
+        got = self.cluster.request("POST", f"/v1/plants/{plant}/{path}", body)
+        self.assertEqual(got.status, 200, got.body)
+        return [(one["status"], one["code"], one["summary"], [(c["id"], c["command"], c["outcome"]) for c in one["commands"]])
+                for one in got.json["records"]]
+
+    def states(self, plant, actors):
+        def essence(state):
+            return {name: state.get(name) for name in COMPARED} | {"holds": len(state.get("holds", []))}
+
+        return {actor: essence(self.cluster.state(plant, actor)) for actor in actors}
+
+    def assert_same_states(self, reference, actors):
+        with contextlib.suppress(AssertionError):  # the comparison below shows the difference
+            eventually("the states agree", lambda: self.states(self.plant, actors) == self.states(reference, actors))
+        self.assertEqual(self.states(self.plant, actors), self.states(reference, actors))
+
+    def ledger(self, plant, endpoint):
+        state = self.cluster.state(plant, f"endpoint-inputs/{endpoint}")
+        return {name: state.get(name, 0) for name in ("received", "committed", "duplicate", "filtered", "rejected", "waiting")}
+
+    def add_mapped_endpoints(self, plant):
+        self.cluster.must("erp", plant, "materials/P/define", {"revision": "A", "base_unit": "EA", "routing": [{"operation": "0010"}]})
+        for system in ("erp", "mes"):
+            endpoint = {"name": system, "system": system, "connector": "rest", "settings": {"mapping": MAPPING}}
+            self.cluster.must("ops", plant, "endpoints", endpoint)
+
+
+class OneNode(GroupCase):
+    def compare(self, path, records, join, actors):
+        """Returns the outcomes, which are the same in a plant that gets one record a request."""
+        single = [outcome for one in records for outcome in self.push(self.reference, path, join([one]))]
+        self.assertEqual(self.push(self.plant, path, join(records)), single)
+        self.assert_same_states(self.reference, actors)
+        endpoint = path.removeprefix("endpoints/").removesuffix("/records")
+        self.assertEqual(self.ledger(self.plant, endpoint), self.ledger(self.reference, endpoint))
+        events = self.cluster.get(f"/v1/events?plant={self.plant}&actor=endpoint_input/{endpoint}&limit=1000")["items"]
+        entries = {event["id"].rpartition(".")[0] for event in events if event["type"] == "platform.input.record_settled.v1"}
+        self.assertIn(len(entries), range(1, len(records) // 2), "the records share commits")
+        return single
+
+    def setUp(self):
+        super().setUp()
+        self.reference = f"{self.plant}-single"
+        self.cluster.commission(self.reference)
+
+    def test_mapped_records_end_as_one_at_a_time(self):
+        for plant in (self.plant, self.reference):
+            self.add_mapped_endpoints(plant)
+        actors = [actor for n in range(20) for actor in (f"batches/L{n}", f"batches/K{n}", f"orders/O{n}a", f"orders/O{n}b")]
+        from_erp, from_mes = mapped_records(random.Random(1), 20)
+        outcomes = self.compare("endpoints/erp/records", from_erp, list, actors)
+        self.assertEqual({one[0] for one in outcomes}, {"committed", "duplicate", "filtered", "rejected", "waiting"})
+        outcomes += self.compare("endpoints/mes/records", from_mes, list, actors)
+        for name in ("transfer-stock", "report-consumption"):  # otherwise their order would not matter
+            self.assertGreater(len({line[2] for one in outcomes for line in one[3] if line[1] == name}), 1, name)
+
+    def test_documents_end_as_one_at_a_time(self):
+        outcomes = self.compare("documents", documents(random.Random(2), 20), "".join, document_actors(20))
+        self.assertEqual({one[0] for one in outcomes}, {"committed", "duplicate", "rejected"})
+        self.expect("batches/STEEL0-1", consumed="12.5")
+
+    def test_a_backflush_does_not_pass_the_receipt_of_a_lot_that_it_does_not_name(self):
+        self.send(MATERIAL.format("PUMP", "PCE") + MATERIAL.format("STEEL", "KGM"), "committed", "committed")
+        self.must("erp", "orders/O/create", {"material": "PUMP", "quantity": "5", "unit": "EA", "operations": [{"operation": "0010"}], "components": [
+            {"material": "STEEL", "quantity": "5", "unit": "KGM", "operation": "0010", "issue": "backflush_platform"}]})
+        self.must("erp", "orders/O/release")
+        confirmation = response(tag("SegmentResponse", tag("SegmentData", tag("Value", ValueString=1), ID="Yield"), ID="0010"), order="O")
+        self.send(document("lot-v0600.xml") + confirmation, "committed", "committed")
+        types = [event["type"] for event in self.cluster.get(f"/v1/events?plant={self.plant}&limit=1000")["items"]]
+        between = types[types.index("inventory.batch.received.v1"):types.index("production.operation.confirmed.v1")]
+        self.assertIn("platform.input.record_settled.v1", between)
+        self.wait_for("batches/STEEL-1", consumed="5")
+
+    def test_no_record_passes_a_hold(self):
+        self.add_mapped_endpoints(self.plant)
+        records = [{"id": 1, "type": "define", "to": "M"}, {"id": 2, "type": "receive", "to": "L", "material": "M", "quantity": "3"},
+                   {"id": 3, "type": "hold", "to": "L", "hold": "H"}, {"id": 4, "type": "define", "to": "UNRELATED"}]
+        self.push(self.plant, "endpoints/erp/records", records)
+        events = self.cluster.get(f"/v1/events?plant={self.plant}&type=platform.input.record_settled")["items"]
+        self.assertEqual([event["data"]["note"].split("; ")[1] for event in events], ["1", "2", "3", "4"])
+
+    def test_ingest_shows_progress_only_on_a_terminal(self):
+        file = self.folder("in") / "materials.xml"
+        file.write_text("".join(MATERIAL.format(f"M{n}", "KGM") for n in range(201)))
+        arguments = [PROGRAM, "ingest", file, "--plant", self.plant, "--url", self.cluster.url]
+        screen, terminal = pty.openpty()
+        self.addCleanup(os.close, screen)
+        done = subprocess.run(arguments, stdout=subprocess.PIPE, stderr=terminal, text=True)
+        os.close(terminal)
+        shown = b""
+        with contextlib.suppress(OSError):  # the end of a terminal's output
+            while part := os.read(screen, 4096):
+                shown += part
+        self.assertTrue(shown.endswith(b"file 1 of 1: 200 of 201 documents done\r\033[K"), shown)
+        self.assertIn("\n201 committed", done.stdout)
+        self.assertEqual(subprocess.run(arguments, capture_output=True, text=True).stderr, "")
+
+
+class ThreeNodes(GroupCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = cls.enterClassContext(Cluster(nodes=3))
+
+    def test_a_leader_that_is_killed_in_a_group_loses_and_doubles_nothing(self):
+        reference, sent = f"{self.plant}-undisturbed", "".join(documents(random.Random(3), 40))
+        self.cluster.commission(reference)
+        expected = self.push(reference, "documents", sent)
+        leader = self.cluster.leader(self.plant)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            pool.submit(leader.request, "POST", f"/v1/plants/{self.plant}/documents", sent)
+            eventually("reports are being posted", lambda: self.cluster.get(
+                f"/v1/events?plant={self.plant}&type=production.consumption.reported")["items"])
+            leader.kill()
+        self.addCleanup(leader.wait_ready)
+        self.addCleanup(leader.start)
+        again = self.push(self.plant, "documents", sent)
+        self.assertEqual([one[0] == "rejected" for one in again], [one[0] == "rejected" for one in expected])
+        self.assert_same_states(reference, document_actors(40))
+        eventually("nothing waits", lambda: not self.ledger(self.plant, "documents")["waiting"])
+        self.assertEqual(self.ledger(self.plant, "documents")["rejected"], self.ledger(reference, "documents")["rejected"])
+
+    def test_an_idle_input_writes_nothing_although_its_source_changes_the_delta_token(self):
+        tokens, records = itertools.count(1), []
+        poll = {"path": "/changes?token={/cursor}", "response_cursor": "/token", "start": "0"}
+
+        def respond(_):
+            return 200, {"token": f"T{next(tokens)}", "items": [records.pop()] if records else []}
+
+        def head():
+            return self.cluster.get(f"/v1/events?plant={self.plant}&after=now")["next"]
+
+        def stays_quiet():
+            before, polls = head(), len(source.requests)
+            eventually("the source is polled ten times", lambda: len(source.requests) >= polls + 10)
+            return head() == before
+
+        with Stub(respond) as source:
+            mapping = MAPPING | {"inbound": MAPPING["inbound"] | {"records": "/items", "poll": poll}}
+            self.must("ops", "endpoints", {"name": "erp", "system": "erp", "connector": "rest", "direction": "in",
+                                           "settings": {"url": source.url, "mapping": mapping, "poll_interval_ms": 100}})
+            eventually("the journal stops growing", stays_quiet)
+            self.assertGreater(len({request.path for request in source.requests}), 5, "each poll uses the newest token")
+            idle_cursor = self.state("endpoint-inputs/erp")["cursor"]
+            records.append({"id": 1, "type": "define", "to": "M"})
+            self.wait_for("materials/M", base_unit="EA")
+            eventually("the token is saved", lambda: self.state("endpoint-inputs/erp")["cursor"] != idle_cursor)
+
+
+if __name__ == "__main__":
+    unittest.main()
