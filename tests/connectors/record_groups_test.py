@@ -161,8 +161,9 @@ class OneNode(GroupCase):
 
     def test_a_backflush_does_not_pass_the_receipt_of_a_lot_that_it_does_not_name(self):
         self.send(MATERIAL.format("PUMP", "PCE") + MATERIAL.format("STEEL", "KGM"), "committed", "committed")
-        self.must("erp", "orders/O/create", {"material": "PUMP", "quantity": "5", "unit": "EA", "operations": [{"operation": "0010"}], "components": [
-            {"material": "STEEL", "quantity": "5", "unit": "KGM", "operation": "0010", "issue": "backflush_platform"}]})
+        steel = {"material": "STEEL", "quantity": "5", "unit": "KGM", "operation": "0010", "issue": "backflush_platform"}
+        self.must("erp", "orders/O/create",
+                  {"material": "PUMP", "quantity": "5", "unit": "EA", "operations": [{"operation": "0010"}], "components": [steel]})
         self.must("erp", "orders/O/release")
         confirmation = response(tag("SegmentResponse", tag("SegmentData", tag("Value", ValueString=1), ID="Yield"), ID="0010"), order="O")
         self.send(document("lot-v0600.xml") + confirmation, "committed", "committed")

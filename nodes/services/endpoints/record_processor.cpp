@@ -329,7 +329,9 @@ void record_processor::map_early(std::span<const work> due, early_mappings& know
     if (!is_new) continue;
     auto mapped = map_or_reject(*input_, item.record, resolved_.context.settings);
     if (!mapped) return;  // `prepare` reports the failure
+    const bool stops = std::ranges::any_of(mapped->commands, &connectors::input_command::is_stop);
     if (tracking.take_reads().empty()) entry->second = *std::move(mapped);
+    if (stops) return;  // a hold does not wait for the mapping of later records
   }
 }
 
