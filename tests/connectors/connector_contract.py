@@ -225,19 +225,6 @@ class InputContract(Contract):
         message = self.logged("outcome=committed")
         self.assertTrue(message["input"] and message["commands"] and message["links"], message)
 
-    def test_idle_input_writes_nothing(self):
-        self.send_and_wait(self.name, 1)
-
-        def head():
-            return self.cluster.get(f"/v1/events?plant={self.plant}&after=now")["next"]
-
-        def stays_quiet():
-            before = head()
-            time.sleep(1.2)  # an input reads its cursor twice a second
-            return head() == before
-
-        eventually("the journal stops growing", stays_quiet)
-
     def test_reordered_records(self):
         self.send_and_wait(self.name, 2)
         self.send(self.name, 1)
@@ -250,3 +237,20 @@ class InputContract(Contract):
         eventually("the change arrives", lambda: self.version(self.name) == 2)
         self.send(self.name, 1)
         self.assert_stays_at(2)
+
+
+class QuietInputContract(InputContract):
+    """For an input whose cursor moves only with its source's data."""
+
+    def test_idle_input_writes_nothing(self):
+        self.send_and_wait(self.name, 1)
+
+        def head():
+            return self.cluster.get(f"/v1/events?plant={self.plant}&after=now")["next"]
+
+        def stays_quiet():
+            before = head()
+            time.sleep(1.2)  # an input reads its cursor twice a second
+            return head() == before
+
+        eventually("the journal stops growing", stays_quiet)

@@ -5,7 +5,7 @@ import json
 import re
 import unittest
 
-from connector_contract import FaultProxy, InputContract, OutputContract
+from connector_contract import FaultProxy, OutputContract, QuietInputContract
 from millrace_cluster import ROOT, Stub
 
 CONFIRMATION = (ROOT / "tests/connectors/files/confirm-v0701.xml").read_text()
@@ -16,7 +16,7 @@ def confirm(message):
     return CONFIRMATION.replace("ORIGINAL", re.findall("<BODID>(.*?)<", message)[0])
 
 
-class FolderInput(InputContract):
+class FolderInput(QuietInputContract):
     """The object is a material, and its description is the version."""
 
     numbers = itertools.count()

@@ -13,7 +13,7 @@ import threading
 import unittest
 
 from plant_steps import PlantSteps, with_versions
-from connector_contract import InputContract, OutputContract
+from connector_contract import OutputContract, QuietInputContract
 from millrace_cluster import eventually, free_port
 from mqtt_plant import MAPPING, Broker, MqttMes
 
@@ -38,7 +38,7 @@ class FaultyMes(MqttMes):
     unauthorized = property(fset=lock_out)
 
 
-class Topics(PlantSteps, OutputContract, InputContract, unittest.TestCase):
+class Topics(PlantSteps, OutputContract, QuietInputContract, unittest.TestCase):
     system, env = "mes", {"MILLRACE_SECRET_BROKER": "s3cret-word"}
 
     @classmethod

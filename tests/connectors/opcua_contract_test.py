@@ -4,7 +4,7 @@ import json
 import unittest
 
 from plant_steps import PlantSteps
-from connector_contract import FaultProxy, InputContract, OutputContract
+from connector_contract import FaultProxy, OutputContract, QuietInputContract
 from millrace_cluster import Stub, eventually
 from opcua_line import MAPPING, NAMESPACE, SECRETS, Line, items
 
@@ -13,7 +13,7 @@ VERSIONS = {"when": {"/metric": "Text"}, "subject": ORDER, "version": VERSION, "
     {"kind": "order", "id": ORDER, "command": "confirm-operation", "body": {"confirmation": VERSION, "operation": "0010", "yield": "1"}}]}
 
 
-class Opcua(PlantSteps, OutputContract, InputContract, unittest.TestCase):
+class Opcua(PlantSteps, OutputContract, QuietInputContract, unittest.TestCase):
     system, env, sent_at = "mes", SECRETS, {}
 
     @classmethod

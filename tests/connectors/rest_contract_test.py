@@ -2,12 +2,12 @@
 
 import unittest
 
-from connector_contract import FaultProxy, InputContract, OutputContract
+from connector_contract import FaultProxy, OutputContract, QuietInputContract
 from millrace_cluster import eventually
 from rest_erp import EXAMPLE, MATERIAL, Erp, order
 
 
-class Rest(OutputContract, InputContract, unittest.TestCase):
+class Rest(OutputContract, QuietInputContract, unittest.TestCase):
     @classmethod
     def connect(cls):
         cls.erp = cls.enterClassContext(Erp())

@@ -10,7 +10,7 @@ import threading
 import unittest
 
 from plant_steps import PlantSteps, with_versions
-from connector_contract import InputContract, OutputContract
+from connector_contract import OutputContract, QuietInputContract
 from millrace_cluster import eventually, free_port
 from sql_plant import MAPPING, Postgres, SqlMes
 
@@ -90,7 +90,7 @@ class Staging(PlantSteps):
         self.expect_yield("600.5")
 
 
-class WithStatus(Staging, OutputContract, InputContract):
+class WithStatus(Staging, OutputContract, QuietInputContract):
     def bookings(self, name):
         return self.mes.received("quality.hold.place.v1", "batch").count(name)
 

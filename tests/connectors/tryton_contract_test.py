@@ -5,7 +5,7 @@ import re
 import sys
 import unittest
 
-from connector_contract import FaultProxy, InputContract, OutputContract
+from connector_contract import FaultProxy, OutputContract, QuietInputContract
 from millrace_cluster import ROOT, eventually
 
 sys.path.insert(0, str(ROOT / "tests/counterparts/tryton"))
@@ -33,7 +33,7 @@ class ReplayingProxy(FaultProxy):
 
 
 @unittest.skipUnless(installed(), "Tryton is not installed (./mill setup test)")
-class Tryton(OutputContract, InputContract, unittest.TestCase):
+class Tryton(OutputContract, QuietInputContract, unittest.TestCase):
     env = {"MILLRACE_SECRET_TRYTON": PASSWORD}
 
     @classmethod
