@@ -257,8 +257,9 @@ class input {
   [[nodiscard]] virtual result<std::vector<input_record>> split(const pushed_message& message) {
     return std::vector<input_record>{{{}, message.body, message.source}};
   }
-  /// Has no side effects: it also serves retries and dry runs. It sees the effects of all earlier
-  /// records. Return an error only for a temporary failure, such as one of `plant_reader`.
+  /// Has no side effects: it may run more than once for a record, and serves dry runs. It sees the
+  /// effects of earlier records on the actors that it reads. Return an error only for a temporary
+  /// failure, such as one of `plant_reader`.
   [[nodiscard]] virtual result<mapped_record> map(const input_record& record) = 0;
   /// True if `map` reads no actor that records change. Similar records are then committed together.
   [[nodiscard]] virtual bool maps_without_state() const { return false; }
