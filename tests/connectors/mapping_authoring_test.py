@@ -155,7 +155,7 @@ class OnANode(WithFiles):
                 ("<html><body>Please log on</body></html>", html, None, "retry"), ("Please log on", html, {}, "retry"),
                 ("\n<!DOCTYPE HTML><title>Log on</title>", {}, {}, "retry"),
                 ("<p>Saved</p><a>Log in</a>", html, {"on_html": "booked"}, "acknowledged"),
-                ("<html><p>Saved</p></html>", html, None, "acknowledged"),
+                ("<html><p>Saved</p></html>", html, None, "acknowledged"), ('[{"login": "x"}]', html, None, "acknowledged"),
                 ('{"n": 1}', html, {}, "acknowledged"), ("OK", html, {}, "acknowledged"), ("", html, None, "acknowledged"))):
             with self.subTest(body):
                 self.start(f"page-{n}")

@@ -15,7 +15,7 @@ namespace millrace {
 [[nodiscard]] inline bool is_logon_page(const mapping& map, std::string_view content_type,
                                         std::string_view body) {
   body = trim_blanks(body);
-  if (body.empty() || body.starts_with('{')) return false;
+  if (body.empty() || body.starts_with('{') || body.starts_with('[')) return false;
   if (const auto* rule = map.file().at("/defaults/on_html");
       rule != nullptr && rule->text() == "booked")
     return false;
