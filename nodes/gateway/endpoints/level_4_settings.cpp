@@ -12,10 +12,9 @@ namespace {
 constexpr std::array level_4_connectors{"epcis", "kafka", "odoo", "opcua", "sql_feed"};
 
 /// Connectors, and their settings. Each name has a blank on both sides.
-constexpr std::array<std::pair<std::string_view, std::string_view>, 13> level_4_settings{{
+constexpr std::array<std::pair<std::string_view, std::string_view>, 12> level_4_settings{{
     {" tryton sap_s4 ", " concurrency verify_interval_s "},
     {" tryton ", " mirrored_warehouses "},
-    {" sap_s4 ", " other_plants "},
     {" idoc b2mml documents file rest mqtt sql ", " date_order ignore_unread round_numbers "},
     {" idoc ", " segment_definitions speaks_for "},
     {" b2mml documents ", " lot_properties sublots "},
