@@ -17,7 +17,6 @@ namespace millrace::connectors {
 namespace {
 
 constexpr std::size_t remembered_records_max = 100'000;
-constexpr std::chrono::hours unsaved_token_age_max{1};  // a source lets old tokens expire
 
 std::string_view pushed_header(const pushed_message& message, std::string_view name) {
   const auto found = message.headers.find(name);
@@ -42,13 +41,7 @@ class rest_input final : public input {
       return error{"client.rate_limited",
                    "The system asked to wait until " + not_before_.to_string() + '.'};
     if (sweep_.url.empty() || cursor != cursor_) {
-      if (cursor != cursor_) {
-        unsaved_token_.clear();
-        saved_at_ = std::chrono::steady_clock::now();
-      }
-      // After a failure the stored token is tried, which is also what a new leader would use.
-      auto first =
-          paging_->begin(unsaved_token_.empty() ? cursor : std::exchange(unsaved_token_, {}));
+      auto first = paging_->begin(cursor);
       if (!first) return std::move(first).error();
       sweep_ = *std::move(first);
       cursor_ = cursor;
@@ -156,11 +149,6 @@ class rest_input final : public input {
     if (!next) return std::move(next).error();
     const bool more = !next->url.empty();
     input_page page{{}, more ? cursor_ : next->highest, more};
-    // Some sources return a new delta token each time, and saving it would keep an idle plant
-    // writing.
-    if (!more && next->records == 0 && !cursor_.empty() &&
-        std::chrono::steady_clock::now() < saved_at_ + unsaved_token_age_max)
-      unsaved_token_ = std::exchange(page.cursor, cursor_);
     this_page_.clear();
     for (const auto& record : *records) {
       auto content = record.dump();
@@ -187,8 +175,6 @@ class rest_input final : public input {
   const std::shared_ptr<guarded_client> client_;
   std::optional<rest_paging> paging_;
   std::string cursor_;
-  std::string unsaved_token_;  // continues where `cursor_` does
-  std::chrono::steady_clock::time_point saved_at_;
   poll_sweep sweep_, following_;       // `following_` applies once the page is committed
   std::string last_page_, this_page_;  // fingerprints of their records
   timestamp not_before_;
