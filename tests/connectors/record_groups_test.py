@@ -25,11 +25,17 @@ def command(kind, name, fields, **fixed):
 COMMANDS = {
     "define": [command("material", "define", "", revision="A", base_unit="EA")],
     "receive": [command("batch", "receive", "material quantity", unit="EA", location="A")],
+    "block": [command("batch", "receive", "material quantity unit", location="A", stock="blocked")],
+    "zone": [command("plant", "describe", "time_zone")],
+    "pause": [command("plant", "pause", "until", reason="test")],
+    "center": [command("work_center", "define", "name")],
+    "release": [command("order", "release", "")],
     "move": [command("batch", "transfer-stock", "quantity", unit="EA", from_location="A", to_location="B")],
     "hold": [command("batch", "place-hold", "hold", type="quality", reason="test")],
     "order": [command("order", "create", "quantity", material="P", unit="EA")
               | {"fall_back_on": ["order.exists"], "fallback": [command("order", "change", "quantity")]}, command("order", "release", "")],
     "confirm": [command("order", "confirm-operation", "confirmation yield", operation="0010")],
+    "take": [command("order", "report-consumption", "report material quantity", unit="EA")],
     "consume": [command("order", "report-consumption", "report material batch quantity", unit="EA")],
 }
 RULES = [{"when": {"/type": name}, "commands": commands} | ({"subject": "{/to}", "version": "{/version}"} if name == "order" else {})
@@ -180,6 +186,89 @@ class OneNode(GroupCase):
         events = self.cluster.get(f"/v1/events?plant={self.plant}&type=platform.input.record_settled")["items"]
         self.assertEqual([event["data"]["note"].split("; ")[1] for event in events], ["1", "2", "3", "4"])
 
+    def send_mapped(self, system, *records):
+        return self.push(self.plant, f"endpoints/{system}/records", [{"id": f"R{n}"} | one for n, one in enumerate(records)])
+
+    def commits(self):
+        """The keys of the settled records, by journal entry."""
+        events = self.cluster.get(f"/v1/events?plant={self.plant}&type=platform.input.record_settled&limit=1000")["items"]
+        return [[event["data"]["note"].split("; ")[1] for event in entry]
+                for _, entry in itertools.groupby(events, lambda event: event["id"].rpartition(".")[0])]
+
+    def test_a_refused_blocked_receipt_holds_the_lot_that_the_record_before_it_received(self):
+        self.add_mapped_endpoints(self.plant)
+        receipt = {"to": "L", "material": "P", "quantity": "3"}
+        outcomes = self.send_mapped("erp", receipt | {"type": "receive"}, receipt | {"type": "block", "unit": "KGM"})
+        self.assertEqual([one[0] for one in outcomes], ["committed", "rejected"])
+        self.assertEqual(len(self.state("batches/L").get("holds", [])), 1)
+
+    def make_products(self):
+        """O1 has made X, which is not its planned lot. O2 has made Y from X, and O3 has made nothing."""
+        self.add_mapped_endpoints(self.plant)
+        for lot in "HK":
+            self.must("erp", f"batches/{lot}/receive", {"material": "P", "quantity": "9", "unit": "EA"})
+        for order in ("O1", "O2", "O3"):
+            self.must("erp", f"orders/{order}/create", {"material": "P", "quantity": "9", "unit": "EA"})
+            self.must("erp", f"orders/{order}/release")
+        for order, report, lot in (("O1", "production", "X"), ("O2", "consumption", "X"), ("O2", "production", "Y")):
+            quantity = "9" if report == "production" else "1"
+            self.must("mes", f"orders/{order}/report-{report}",
+                      {"report": report, "material": "P", "batch": lot, "quantity": quantity, "unit": "EA"})
+
+    def consume(self, *pairs):
+        return self.send_mapped("mes", *({"type": "consume", "to": order, "report": f"C{n}", "material": "P", "batch": lot, "quantity": "1"}
+                                         for n, (order, lot) in enumerate(pairs)))
+
+    def test_the_use_of_an_output_waits_for_an_earlier_input_of_its_order(self):
+        self.make_products()
+        self.consume(("O1", "K"), ("O3", "X"))
+        self.assertEqual(self.commits(), [["R0"], ["R1"]])
+
+    def test_no_record_passes_the_use_of_a_held_lot(self):
+        self.make_products()
+        self.must("qms", "batches/H/place-hold", {"hold": "H", "type": "quality", "reason": "test"})
+        self.consume(("O1", "H"), ("O3", "Y"), ("O2", "X"))
+        self.assertEqual(self.commits()[0], ["R0"])
+        self.expect("batches/X", consumed="1")
+
+    def test_no_record_passes_the_use_of_a_held_anonymous_lot(self):
+        self.make_products()
+        self.must("erp", "materials/OIL/define", {"revision": "A", "base_unit": "EA", "batch_managed": False})
+        self.must("erp", "batches/OIL/receive", {"material": "OIL", "quantity": "9", "unit": "EA"})
+        self.must("qms", "batches/OIL/place-hold", {"hold": "H", "type": "quality", "reason": "test"})
+        self.send_mapped("mes", {"type": "take", "to": "O1", "report": "C0", "material": "OIL", "quantity": "1"},
+                         {"type": "consume", "to": "O3", "report": "C1", "material": "P", "batch": "Y", "quantity": "1"})
+        self.assertEqual(self.commits(), [["R0"], ["R1"]])
+
+    def test_no_record_passes_the_use_of_a_lot_that_an_earlier_record_may_change(self):
+        self.make_products()
+        self.must("erp", "orders/O4/create", {"material": "P", "quantity": "9", "unit": "EA"})
+        self.must("erp", "orders/O4/release")
+        self.consume(("O4", "K"), ("O1", "K"), ("O3", "Y"))
+        self.assertEqual(self.commits()[0], ["R0"])
+
+    def test_repeated_reports_of_one_order_share_a_commit(self):
+        self.make_products()
+        self.consume(*[("O1", "K")] * 4)
+        confirmations = [{"id": f"C{n}", "type": "confirm", "to": "O1", "confirmation": f"C{n}", "yield": "1"} for n in range(4)]
+        self.send_mapped("mes", *confirmations)
+        self.assertEqual([len(keys) for keys in self.commits()], [4, 4])
+
+    def test_a_release_waits_for_the_definition_of_its_work_center(self):
+        self.add_mapped_endpoints(self.plant)
+        operations = [{"operation": "0010", "work_center": "W"}]
+        self.must("erp", "orders/O/create", {"material": "P", "quantity": "9", "unit": "EA", "operations": operations})
+        outcomes = self.send_mapped("erp", {"type": "center", "to": "W", "name": "Press"}, {"type": "release", "to": "O"})
+        self.assertEqual([one[0] for one in outcomes], ["committed"] * 2)
+        self.assertEqual(self.commits(), [["R0"], ["R1"]])
+
+    def test_a_record_is_mapped_in_the_time_zone_that_the_record_before_it_set(self):
+        self.add_mapped_endpoints(self.plant)
+        self.must("ops", "endpoints", {"name": "ops", "system": "ops", "connector": "rest", "settings": {"mapping": MAPPING}})
+        self.send_mapped("ops", {"type": "zone", "to": self.plant, "time_zone": "Asia/Tokyo"},
+                         {"type": "pause", "to": self.plant, "until": "2099-01-01T12:00:00"})
+        self.assertIn("2099-01-01T03:00:00", str(self.cluster.get(f"/v1/events?plant={self.plant}&actor=plant/{self.plant}")["items"]))
+
     def test_ingest_shows_progress_only_on_a_terminal(self):
         file = self.folder("in") / "materials.xml"
         file.write_text("".join(MATERIAL.format(f"M{n}", "KGM") for n in range(201)))
@@ -220,12 +309,21 @@ class ThreeNodes(GroupCase):
         eventually("nothing waits", lambda: not self.ledger(self.plant, "documents")["waiting"])
         self.assertEqual(self.ledger(self.plant, "documents")["rejected"], self.ledger(reference, "documents")["rejected"])
 
-    def test_an_idle_input_writes_nothing_although_its_source_changes_the_delta_token(self):
-        tokens, records = itertools.count(1), []
+    def test_a_single_use_delta_token_survives_a_failed_poll_and_an_idle_input_is_quiet(self):
         poll = {"path": "/changes?token={/cursor}", "response_cursor": "/token", "start": "0"}
+        token, expired, records = 0, [], []
+        script = iter([200, 200, 200, 503, 500, 200, 200])  # afterwards, an empty page keeps its token
 
-        def respond(_):
-            return 200, {"token": f"T{next(tokens)}", "items": [records.pop()] if records else []}
+        def respond(request):
+            nonlocal token
+            if request.path != f"/changes?token={token}":
+                expired.append(request.path)
+                return 410, {}
+            status = next(script, None)
+            if status in (500, 503):
+                return status, {}
+            token += status == 200
+            return 200, {"token": str(token), "items": [records.pop()] if records else []}
 
         def head():
             return self.cluster.get(f"/v1/events?plant={self.plant}&after=now")["next"]
@@ -239,12 +337,12 @@ class ThreeNodes(GroupCase):
             mapping = MAPPING | {"inbound": MAPPING["inbound"] | {"records": "/items", "poll": poll}}
             self.must("ops", "endpoints", {"name": "erp", "system": "erp", "connector": "rest", "direction": "in",
                                            "settings": {"url": source.url, "mapping": mapping, "poll_interval_ms": 100}})
+            eventually("the script ends", lambda: expired or token == 5)
+            self.assertEqual(expired, [])
+            self.wait_for("endpoint-inputs/erp", cursor="5")
             eventually("the journal stops growing", stays_quiet)
-            self.assertGreater(len({request.path for request in source.requests}), 5, "each poll uses the newest token")
-            idle_cursor = self.state("endpoint-inputs/erp")["cursor"]
             records.append({"id": 1, "type": "define", "to": "M"})
             self.wait_for("materials/M", base_unit="EA")
-            eventually("the token is saved", lambda: self.state("endpoint-inputs/erp")["cursor"] != idle_cursor)
 
 
 if __name__ == "__main__":

@@ -20,16 +20,37 @@ void add_component_lines(const Lines* lines, actor_links& out) {
   }
 }
 
+template <class Operations>
+void add_work_centers(const Operations* operations, actor_links& out) {
+  if (operations == nullptr) return;
+  for (const auto* operation : *operations)
+    out.work_centers.push_back(flatbuffers::GetString(operation->work_center()));
+}
+
+/// The use of stock that quality has not released also places a hold on the product.
+bool may_spread_hold(const millrace::batch::State& lot) {
+  if (flatbuffers::VectorLength(lot.holds()) > 0 || lot.more_holds() != nullptr ||
+      lot.quality() != millrace::batch::Quality::released)
+    return true;
+  if (lot.stock() != nullptr)
+    for (const auto* line : *lot.stock())
+      if (line->type() != millrace::batch::StockType::unrestricted) return true;
+  return false;
+}
+
 actor_links links_in_state(std::string_view kind, const bytes& table) {
   actor_links out;
   if (kind == "batch") {
     const auto* lot = flatbuffers::GetRoot<millrace::batch::State>(table.data());
     out.material = flatbuffers::GetString(lot->material());
+    out.spreads_hold = may_spread_hold(*lot);
   } else if (kind == "order") {
     const auto* plan = flatbuffers::GetRoot<millrace::order::State>(table.data());
     out.material = flatbuffers::GetString(plan->material());
     out.planned_lot = flatbuffers::GetString(plan->batch());
     add_component_lines(plan->components(), out);
+    add_work_centers(plan->operations(), out);
+    out.has_more_outputs = plan->more_outputs() > 0;
     if (plan->outputs() != nullptr)
       for (const auto* lot : *plan->outputs())
         out.output_lots.push_back(flatbuffers::GetString(lot->batch()));
@@ -37,9 +58,13 @@ actor_links links_in_state(std::string_view kind, const bytes& table) {
                  flatbuffers::GetRoot<millrace::material::State>(table.data())->revisions()) {
     for (const auto* revision : *revisions) {
       add_component_lines(revision->components(), out);
+      add_work_centers(revision->routing(), out);
       out.is_complete &= !revision->archived();
     }
   }
+  if (kind == "material")
+    out.location = flatbuffers::GetString(
+        flatbuffers::GetRoot<millrace::material::State>(table.data())->location());
   return out;
 }
 

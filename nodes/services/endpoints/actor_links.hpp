@@ -1,5 +1,5 @@
-// What a command can reach without naming it: an order's components and outputs, a lot's material,
-// and a material's bill of materials.
+// What a command can reach without naming it: an order's components, work centers and outputs, a
+// lot's material, and a material's bill of materials and routing.
 #pragma once
 
 #include <map>
@@ -9,12 +9,16 @@
 namespace millrace::endpoints {
 
 struct actor_links {
-  std::string material = {};                 // of an order or a lot
-  std::string planned_lot = {};              // of an order's output
-  std::vector<std::string> components = {};  // materials, with their alternatives
+  std::string material = {};                   // of an order or a lot
+  std::string planned_lot = {};                // of an order's output
+  std::string location = {};                   // a material's default
+  std::vector<std::string> components = {};    // materials, with their alternatives
+  std::vector<std::string> work_centers = {};  // one for each operation, which may be empty
   std::vector<std::string> output_lots = {};
-  bool backflushes = false;  // the order's reports take stock of its components
-  bool is_complete = true;   // false if the actor, or a part of it, could not be read
+  bool has_more_outputs = false;  // than `output_lots` lists
+  bool spreads_hold = false;      // what is made from this lot may be held
+  bool backflushes = false;       // the order's reports take stock of its components
+  bool is_complete = true;        // false if the actor, or a part of it, could not be read
 };
 
 using actor_name = std::pair<std::string, std::string>;  // kind and id

@@ -78,7 +78,8 @@ class footprint_builder {
     for (const auto& [kind, id] : reads.actors) {
       const bool is_master_data = is_one_of(kind, {"material", "work_center"});
       out_.is_fence |= !is_master_data && !is_one_of(kind, {"order", "batch"});
-      read(kind, id, is_master_data ? object_claim::uses : out_.own_mode);
+      // A mailbox orders commands but not mappings, so a read never shares a queue.
+      read(kind, id, is_master_data ? object_claim::uses : object_claim::sole);
       if (kind == "batch") out_.linked.push_back({{kind, id}});
     }
     for (const auto& [field, value] : reads.values) {
@@ -95,21 +96,44 @@ class footprint_builder {
     out_.is_fence |= !links.is_complete;
     read(one.actor.first, one.actor.second, out_.own_mode);
     use_material(links.material);
+    // A hold spreads to descendants that no footprint lists.
+    out_.is_fence |= one.is_input && links.spreads_hold;
     if (one.actor.first != "order") return;
     claim("batch", links.planned_lot, out_.own_mode);
     if (one.produces_unnamed) claim("stock", links.material, out_.own_mode);
-    if (one.finishes)
+    if (one.finishes || one.consumes || links.backflushes) {
       for (const auto& lot : links.output_lots) claim("batch", lot, out_.own_mode);
+      out_.has_products |= !links.output_lots.empty();
+      has_unlisted_outputs_ |= links.has_more_outputs;
+    }
+    if (one.plans) use_work_centers(links);
     if (one.plans || links.backflushes)
       for (const auto& component : links.components) take_stock(component);
-    // An order without components gets those of its product.
+    // An order without components or operations gets those of its product.
     const auto& product = links.material.empty() ? one.product : links.material;
-    if (product.empty() || !links.components.empty() || (!one.plans && one.product.empty())) return;
+    const bool has_own_plan = !links.components.empty() && !links.work_centers.empty();
+    if (product.empty() || has_own_plan || (!one.plans && one.product.empty())) return;
     const auto& bill = plant.of({"material", product});
     out_.is_fence |= !bill.is_complete;
     read("material", product, object_claim::uses);
-    for (const auto& component : bill.components)
-      out_.components.push_back(object_hash("stock", component));
+    if (links.work_centers.empty()) use_work_centers(bill);
+    if (links.components.empty())
+      for (const auto& component : bill.components)
+        out_.components.push_back(object_hash("stock", component));
+  }
+
+  /// The id of the anonymous lot is that of `choose_lot` in order_movements.cpp.
+  void add_unnamed_input(const std::string& id, const std::string& given, link_reader& plant) {
+    const auto& location = given.empty() ? plant.of({"material", id}).location : given;
+    const auto& lot = plant.of({"batch", location.empty() ? id : id + '~' + location});
+    out_.is_fence |= lot.spreads_hold || !lot.is_complete;
+  }
+
+  /// Call it last. Repetitions of one command to the order still run together.
+  void fence_unlisted_outputs() {
+    if (!has_unlisted_outputs_ || out_.is_fence) return;
+    out_.is_fence = true;
+    out_.family = out_.own_mode;
   }
 
  private:
@@ -121,6 +145,10 @@ class footprint_builder {
   void use_material(std::string_view id) {
     claim("material", id, object_claim::uses);
     claim("stock", id, object_claim::uses);
+  }
+
+  void use_work_centers(const actor_links& links) {
+    for (const auto& id : links.work_centers) claim("work_center", id, object_claim::uses);
   }
 
   void take_stock(std::string_view id) {
@@ -136,18 +164,22 @@ class footprint_builder {
       claim("plant", "holds", links_lots ? object_claim::links : object_claim::moves);
     const bool takes_lots = is_one_of(c.command, {"report-consumption", "made-from"});
     add_fields(c.body, {}, {takes_lots, false});
+    out_.has_products |= c.command == "made-from";
     if (c.kind == "batch" && !c.body.has("material")) out_.linked.push_back({{c.kind, c.id}});
     if (c.kind != "order") return;
     // Without a lot, a report uses the material's anonymous one.
     const bool is_unnamed = c.command.starts_with("report-") && c.body.text("batch").empty();
     if (is_unnamed) take_stock(c.body.text("material"));
+    if (is_unnamed && takes_lots)
+      out_.unnamed_inputs.emplace_back(c.body.text("material"), c.body.text("location"));
     const bool plans = changes_order_plan(c);
     out_.takes_components |= c.command != "create";
     out_.linked.push_back({{c.kind, c.id},
                            c.command == "create" ? c.body.text("material") : std::string(),
                            plans,
                            plans || c.body.text("final") == "true",
-                           is_unnamed && c.command == "report-production"});
+                           is_unnamed && c.command == "report-production",
+                           takes_lots});
   }
 
   struct field_place {
@@ -165,7 +197,9 @@ class footprint_builder {
       if (place.is_component) out_.components.push_back(object_hash("stock", value.text()));
     } else if (name == "batch" || name == "output_batch") {
       claim("batch", value.text(), out_.own_mode);
-      if (place.takes_lots) out_.linked.push_back({{"batch", value.text()}});
+      if (!place.takes_lots) return;
+      out_.linked.push_back({.actor = {"batch", value.text()}, .is_input = true});
+      out_.input_lots.push_back(object_hash("batch", value.text()));
     } else if (name == "serials" || name == "output_serials") {
       claim("serial", value.text(), out_.own_mode);
     } else if (is_one_of(name, {"order", "shipment", "batch_run"})) {
@@ -178,6 +212,7 @@ class footprint_builder {
   }
 
   record_footprint& out_;
+  bool has_unlisted_outputs_ = false;
 };
 
 }  // namespace
@@ -221,6 +256,9 @@ void add_links(std::span<record_footprint* const> footprints, link_reader& plant
   for (auto* footprint : footprints) {
     footprint_builder builder(*footprint);
     for (const auto& one : footprint->linked) builder.add_linked(one, plant);
+    for (const auto& [id, location] : footprint->unnamed_inputs)
+      builder.add_unnamed_input(id, location, plant);
+    builder.fence_unlisted_outputs();
     if (footprint->takes_components)
       for (const auto stock : footprint->components)
         footprint->claims.push_back({stock, footprint->own_mode});

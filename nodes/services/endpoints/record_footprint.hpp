@@ -31,6 +31,8 @@ struct record_footprint {
     bool plans = false;        // it can reserve components or give them back
     bool finishes = false;     // it can change the order's output lots
     bool produces_unnamed = false;
+    bool consumes = false;  // the order gets an input
+    bool is_input = false;  // the lot becomes an input
   };
 
   std::vector<object_claim> claims = {};
@@ -38,6 +40,9 @@ struct record_footprint {
   std::vector<std::uint64_t> reads = {};
   /// The stock of the components that the record gives to an order or a material.
   std::vector<std::uint64_t> components = {};
+  std::vector<std::uint64_t> input_lots = {};
+  /// The material and location of each consumption that names no lot.
+  std::vector<std::pair<std::string, std::string>> unnamed_inputs = {};
   std::vector<linked_actor> linked = {};
   std::vector<std::string> defined_materials = {};  // empty if the record does anything else
   std::uint64_t own_mode = object_claim::sole;
@@ -45,6 +50,7 @@ struct record_footprint {
   std::uint64_t family = 0;
   bool is_fence = false;
   bool takes_components = false;  // it may take stock of an order's components
+  bool has_products = false;      // lots exist to which a hold on `input_lots` would spread
   bool has_commands = false;
   bool is_kept = false;  // rejected or waiting; kept records are retried in the order of arrival
 };

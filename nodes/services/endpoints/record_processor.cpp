@@ -81,6 +81,13 @@ std::vector<connectors::input_command> unsent_stops(
   return stops;
 }
 
+/// Such a command can change the time zone, on which every mapping depends.
+bool changes_plant(std::span<const connectors::input_command> commands) {
+  return std::ranges::any_of(commands, [](const connectors::input_command& one) {
+    return one.kind == "plant" || changes_plant(one.fallback);
+  });
+}
+
 std::string note_of(const record_report& report) {
   std::string note;
   for (const auto& part : {report.source, report.key, report.summary, report.reason})
@@ -304,6 +311,7 @@ result<record_reports> record_processor::take_all(std::span<const input_record> 
     const auto committed = commit(*group, runner);
     lock.unlock();
     for (auto& item : *group) {
+      if (item.mapped && changes_plant(item.mapped->commands)) early.clear();
       if (!item.is_settled) continue;
       log(item.record, item.report);
       if (item.report.status == Status::committed)

@@ -73,6 +73,8 @@ class record_schedule::claim_table {
       // A search can find the actors of any number of earlier records.
       own.is_fence |= found->second.is_indexed || later.depth > estimate_depth_max;
       if (is_queued) continue;  // the claims of the first in that queue cover it
+      // The earlier record may leave this input held or unreleased.
+      own.is_fence |= own.has_products && std::ranges::count(own.input_lots, object) > 0;
       add_distinct(own.components, writer.footprint->components);
       if (own.takes_components)
         for (const auto stock : own.components) own.claims.push_back({stock, object_claim::sole});
