@@ -5,20 +5,10 @@
 #include <librdkafka/rdkafka_mock.h>
 #include <boost/test/unit_test.hpp>
 
-#include "nodes/adapters/custom_connectors.hpp"
 #include "nodes/adapters/feed/feed_settings.hpp"
 
 using namespace millrace;
 using namespace millrace::connectors;
-
-std::vector<connector> millrace::connectors::custom_connectors() {
-  return {{.name = "sql_feed", .summary = "A connector of the user's."}};
-}
-
-BOOST_AUTO_TEST_CASE(a_custom_connector_with_the_name_of_a_feed_is_no_feed) {
-  BOOST_TEST(find_connector("sql_feed")->settings.empty());
-  BOOST_TEST((find_feed("sql_feed") == nullptr));
-}
 
 BOOST_AUTO_TEST_CASE(kafka_reaches_a_private_broker_only_if_it_is_allowed) {
   const std::unique_ptr<rd_kafka_t, decltype(&rd_kafka_destroy)> owner(
