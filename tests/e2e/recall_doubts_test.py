@@ -132,6 +132,9 @@ class Spellings(Recalls):
         self.shop.receive("PADDED", 5, supplier_lot="0000000556")
         self.gaps(self.OTHER.format("PADDED", "0000000556"), query="supplier_lot=556")
         self.gaps(query="supplier_lot=5560")
+        for lot, number, wanted in ("INNER", "S-017/2", "S-17/2"), ("LATER", "T-5/2", "T-5/002"), ("ODD", "Ab12cD", "ab12cd"):
+            self.shop.receive(lot, 5, supplier_lot=number)
+            self.gaps(self.OTHER.format(lot, number), query="supplier_lot=" + wanted)
 
 
 class LateUses(Recalls):

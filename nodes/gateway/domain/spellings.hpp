@@ -8,7 +8,7 @@
 
 namespace millrace::gateway {
 
-/// Equal for numbers that differ only in letter case or leading zeros.
+/// Equal for numbers that differ only in letter case, or in zeros before a group of digits.
 [[nodiscard]] std::string spelling_key(std::string_view number);
 
 /// The usual spellings of `number`, for an index that matches exactly. Includes `number`.
