@@ -354,9 +354,11 @@ void hand_on(step& s, const sr::ReportStockT& c) {
 
 made report_stock(step& s, const sr::ReportStockT& c) {
   if (!s.ctx.from().speaks_for(c.system))
-    return made::refuse_with(
-        "command.not_owner",
-        std::string("The stock of the ") + EnumNameSystem(c.system) + " is reported by itself.");
+    return made::refuse_with("command.not_owner", c.system == System::none
+                                                      ? "Name the reporting system in `system`."
+                                                      : std::string("The stock of the ") +
+                                                            EnumNameSystem(c.system) +
+                                                            " is reported by itself.");
   if (s.next.status != sr::Status::collecting || c.run != s.next.run)
     return made::refuse(sr::Refusal::run_unknown,
                         "Run " + std::to_string(c.run) + " is not under way.");

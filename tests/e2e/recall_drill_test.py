@@ -164,9 +164,10 @@ class RecallDrill(unittest.TestCase):
         self.assertEqual(self.findings_for(at(X=30)), ["The ERP of lyon has 0 EA of lot B as unrestricted stock, and Millrace has 10."])
         self.assertEqual(self.findings_for(at(X=30, Y=10)), [])
 
-    def test_an_old_snapshot_is_no_answer(self):
-        [finding] = self.findings_for({"as_of": "2020-01-01T00:00:00Z"})
-        self.assertIn("did not report its stock of M: its report has the stock as of 2020-01-01", finding)
+    def test_stock_of_another_time_is_no_answer(self):
+        for day in "2020-01-01", "2099-01-01":
+            [finding] = self.findings_for({"as_of": day + "T00:00:00Z"})
+            self.assertIn("did not report its stock of M: its report has the stock as of " + day, finding)
 
     def test_stock_under_another_number_of_the_lot_differs(self):
         self.cluster.must("erp", "lyon", "batches/B/set-reference", {"erp_id": "0000004712"})

@@ -18,7 +18,8 @@ constexpr std::int64_t report_age_ms_max = 15LL * 60 * 1000;
 std::string why_unanswered(const millrace::stock_reconciliation::SourceT& source) {
   if (source.status != millrace::stock_reconciliation::SourceStatus::reported || source.truncated)
     return source.reason.empty() ? "no complete report in time" : source.reason;
-  if (source.as_of.given() && source.as_of.plus_ms(report_age_ms_max) < source.asked_at)
+  if (source.as_of.given() && (source.as_of.plus_ms(report_age_ms_max) < source.asked_at ||
+                               source.as_of.plus_ms(-report_age_ms_max) > source.asked_at))
     return "its report has the stock as of " + source.as_of.to_string();
   return {};
 }
