@@ -146,14 +146,16 @@ class RecallDrill(unittest.TestCase):
         def pallets(*quantities):
             return {"lines": [{"batch": "B", **each(one)} for one in quantities]}
         self.assertEqual(self.findings_for(pallets(25, 15)), [])
-        self.assertEqual(self.findings_for(pallets(40, 40)), ["The ERP of lyon has 80 EA of lot B as unrestricted stock, and Millrace has 40."])
+        self.assertEqual(self.findings_for(pallets(40, 40)),
+                         ["The ERP of lyon has 80 EA of lot B as unrestricted stock, and Millrace has 40."])
         [finding] = self.findings_for(pallets(40) | {"last": False}, pallets(40) | {"part": 2})
         self.assertIn("part 2 repeats a line of lot B", finding)
         self.assertEqual(self.cluster.state("lyon", "stock-reconciliations/drill-M")["status"], "incomplete")
 
     def test_an_unknown_number_may_recur_in_a_later_part(self):
         unknown = {"batch": "0001", **each(3)}
-        self.assertEqual(self.findings_for({"lines": [{"batch": "B", **each(40)}, unknown], "last": False}, {"lines": [unknown], "part": 2}), [])
+        first = {"lines": [{"batch": "B", **each(40)}, unknown], "last": False}
+        self.assertEqual(self.findings_for(first, {"lines": [unknown], "part": 2}), [])
 
     def test_a_place_that_the_system_omits_differs(self):
         def at(**places):

@@ -44,7 +44,8 @@ departed_lines stock_that_left(const lot::StateT& state, const std::string& loca
 bool takes_held_stock(step& s, const departed_lines& taken) {
   const auto& state = s.next;
   const auto unheld = unheld_stock_of(state);
-  const auto used = unheld.unplaced.is_positive() ? unposted_use(s) + quantity_in(unmade_stock(s)) : decimal();
+  const auto used =
+      unheld.unplaced.is_positive() ? unposted_use(s) + quantity_in(unmade_stock(s)) : decimal();
   decimal unrestricted;
   for (const auto& line : taken) {
     if (line.quantity > quantity_at(unheld.lines, line.location, line.type)) return true;

@@ -32,8 +32,7 @@ bool exceeds_shipments(step& s, decimal quantity) {
   const auto receipts = s.ctx.rows<lot::MovementRowT>("movements", "receipt\x1f", {}, rows_max);
   decimal returned;
   for (const auto& [key, row] : receipts)
-    if (!row.reversed && !row.lines.empty() &&
-        row.lines.front().type == lot::StockType::returns)
+    if (!row.reversed && !row.lines.empty() && row.lines.front().type == lot::StockType::returns)
       returned += row.quantity;
   return receipts.size() == rows_max ||
          s.next.shipped < quantity + std::max(returned, stock_of(s.next, lot::StockType::returns));

@@ -16,9 +16,8 @@ using receipt_visitor = std::function<void(const std::string& lot, const std::st
 /// A lot may be visited more than once. `enough` can end the search early.
 void find_receipts(read_group& reads, const receipt_query& wanted, const receipt_visitor& visit,
                    const std::function<bool()>& enough = {});
-/// The same for a recall, which also has to know the lots that received the number in capitals or
-/// in small letters, or from the supplier in another letter case. It adds a reason for each of those
-/// to `doubts`, by lot. A signed explanation at the lot says that it is another lot.
+/// As `find_receipts`. Lots with another spelling of the supplier lot or the supplier get a reason
+/// in `doubts`, unless a signed explanation at the lot says that it is another lot.
 void find_recalled_receipts(read_group& reads, const receipt_query& wanted,
                             const receipt_visitor& visit,
                             std::map<std::string, std::string>& doubts);
