@@ -67,9 +67,19 @@ decimal issued_in_erp(const lot_account& account) {
   return sum;
 }
 
-/// What users have issued to an ERP's orders, and no link leads to an output of. If the MES has
-/// also consumed the lot for that order, the order itself links it or is a gap.
-std::vector<stock_gap> unlinked_erp_issues(const lot_account& account) {
+/// Whether the MES has consumed the lot for that order too, and so links it to the outputs that
+/// the order has or can still get. A signature for that consumption says that it does not.
+bool is_linked_by_order(const lot_account& account, const std::string& order_id,
+                        const outcome_lookup& outcome_of) {
+  const auto use = std::ranges::find(account.orders, order_id, &order_use::order);
+  if (use == account.orders.end() || !use->quantity.is_positive() || use->explained) return false;
+  const auto outcome = outcome_of(order_id);
+  return outcome.has_output || !outcome.finished;
+}
+
+/// What users have issued to an ERP's orders, and no link leads to an output of.
+std::vector<stock_gap> unlinked_erp_issues(const lot_account& account,
+                                           const outcome_lookup& outcome_of) {
   if (account.erp_issues.empty()) return {};
   std::map<std::string, decimal> linked, reported;
   for (const auto& link : account.written_off) linked[link.order] += link.quantity;
@@ -77,7 +87,8 @@ std::vector<stock_gap> unlinked_erp_issues(const lot_account& account) {
   std::vector<stock_gap> out;
   for (const auto& issue : account.erp_issues) {
     const auto rest = issue.quantity - draw(linked[issue.order], issue.quantity);
-    if (!issue.explained && !reported[issue.order].is_positive())
+    linked.erase(issue.order);  // a return leaves its links as they are, so a rest proves nothing
+    if (!issue.explained && !is_linked_by_order(account, issue.order, outcome_of))
       out.push_back({stock_gap::cause::no_link, rest, issue.order});
   }
   // A user can add an issue to an order afterwards. The MES's report of an issue replaces it, but
@@ -246,7 +257,7 @@ balance_judgement judge_lot(const lot_account& account, const outcome_lookup& ou
   }
   known_destinations destinations(account, consumed_without_output);
   for (auto& gap : out.gaps) gap.quantity -= destinations.cover(gap.quantity);
-  for (auto gap : unlinked_erp_issues(account)) {
+  for (auto gap : unlinked_erp_issues(account, outcome_of)) {
     gap.quantity -= destinations.cover(gap.quantity, account.made_into_by_erp);
     out.gaps.push_back(std::move(gap));
   }

@@ -670,6 +670,8 @@ class Routes(Steps, unittest.TestCase):
         self.complete_recall("ROUTE-2")
         self.erp.move("PUMP", lot, 1000, "WH2", "STO")
         self.discard("WH2 has sold 3 EA of lot ROUTE")  # before the plant had the lot
+        self.assertFalse(self.recall("ROUTE")["complete"])
+        self.discard("Other sites still have 7 of lot ROUTE,")
         for source, target, reason in (("CUS", "WH2", "WH2 has received 7"), ("WH2", "PROD", "WH2 has issued 7 EA of lot ROUTE to Prod")):
             self.erp.move("PUMP", lot, 7, source, target)
             self.assertFalse(self.recall("ROUTE")["complete"])

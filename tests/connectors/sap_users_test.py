@@ -205,6 +205,16 @@ class Users(Connected, unittest.TestCase):
         self.sap.clerk("531", "2020", "PUMP", f"B{self.name}", 1, ManufacturingOrder=self.name)
         self.expect_kept(f"B{self.name}, which went to 2020")
 
+    def test_only_its_own_return_closes_the_gap_of_an_issue_without_an_order(self):
+        self.receive()
+        issue = self.clerk("261", 4)
+        self.clerk("262", 4, ManufacturingOrder=self.name)
+        self.assertIn(f"issued 4 EA of lot hamburg/{self.name} to production without an order", str(self.recall()["incomplete"]))
+        self.sap.cancel_document({name: issue[name] for name in ("MaterialDocumentYear", "MaterialDocument")}, "CLERK")
+        got = self.recall()
+        balance = got["batches"][0]["balance"]
+        self.assertEqual((got["incomplete"], balance["entered"], balance["consumed"]), ([], "14", "0"))
+
     def test_issue_that_is_returned_or_cancelled_after_the_receipt_is_a_gap(self):
         self.receive()
         self.sap.product(f"C{self.name}", "1010")

@@ -486,8 +486,33 @@ class Routes(Steps, unittest.TestCase):
         self.stocked("BEFORE-2")
         self.complete_recall("BEFORE-2")
         self.erp.move("PUMP", lot, 6, "WH3-STO", "STO")
+        record, = self.kept("WH3 has sold 4")
+        content = self.cluster.get(f"/v1/plants/{PLANT}/endpoints/erp/rejected/{record['id']}")["content"]
+        self.assertEqual(json.loads(content)["model"], "stock.move elsewhere")  # 0.2 would book a "stock.move" in this plant
         self.discard("WH3 has sold 4 EA of lot BEFORE")
         self.complete_recall("BEFORE")
+
+    def test_stock_that_stays_elsewhere_when_the_plant_gets_the_lot_is_kept(self):
+        self.erp.add_warehouse("WH4")
+        lot = self.new_lot("REST")
+        self.erp.move("PUMP", lot, 10, "SUP", "WH4-STO")
+        self.stocked("REST-2")
+        self.complete_recall("REST-2")
+        self.erp.move("PUMP", lot, 6, "WH4-STO", "STO")
+        self.plant.wait_for("batches/REST", arrived="6")
+        self.assertFalse(self.recall("REST")["complete"])
+        self.discard("Other sites still have 4 of lot REST,")
+        self.complete_recall("REST")
+
+    def test_issue_that_was_added_to_its_production_later_is_taken_back(self):
+        housings, _, production, order = self.production("LATE", 10, stock=1000)
+        other = self.stocked("LATE-2", 1000, "HOUSING")
+        self.erp.move("HOUSING", housings, 4, "STO", "PROD")
+        self.assertIn("without an order", str(self.recall("LATE")["incomplete"]))
+        move = self.clerk.call("stock.move.search", [["lot", "=", housings], ["state", "=", "done"], ["quantity", "=", 4]])
+        self.clerk.call("stock.move.write", move, {"production_input": production, "lot": other})
+        self.assertIn(f"issued 4 EA of lot hamburg/LATE-2 to order {order}", str(self.recall("LATE-2")["incomplete"]))
+        self.assertEqual((self.recall("LATE")["incomplete"], self.stock("LATE")), ([], 1000))
 
     def test_when_a_done_shipment_gets_another_party_both_are_recalled(self):
         lot, sale = self.sold, self.sale

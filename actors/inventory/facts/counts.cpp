@@ -75,12 +75,16 @@ struct adjusted_part {
   std::string document;
 };
 
-/// An ERP's order can return only what it has taken, or what was issued before a user added it to
-/// the order. The rest is found stock.
+/// An ERP's order can return only what it has taken. The rest is found stock.
+/// A connector that takes back one issue cannot tell whether it was booked before a user added it
+/// to the order. Its document therefore names both sums: "erp-order/" order " erp-order/none".
 std::vector<adjusted_part> parts_of_gain(step& s, const lot::AdjustStockT& c,
                                          lot::StockLineT gain) {
-  const auto named = erp_order_in(c.document);
+  auto named = erp_order_in(c.document);
   if (named.empty() || !in_force(s.ctx, feature::mass_balance)) return {{gain, c.document}};
+  const auto second_sum = ' ' + erp_issue_document(no_erp_order);
+  const bool names_both = named.ends_with(second_sum);
+  if (names_both) named.remove_suffix(second_sum.size());
   std::vector<adjusted_part> out;
   for (const auto order : {named, no_erp_order}) {
     if (const auto issue = s.ctx.row<lot::MovementRowT>("movements", erp_issue_key(order))) {
@@ -89,7 +93,7 @@ std::vector<adjusted_part> parts_of_gain(step& s, const lot::AdjustStockT& c,
       gain.quantity -= back.quantity;
       if (back.quantity.is_positive()) out.push_back({back, erp_issue_document(order)});
     }
-    if (order == no_erp_order) break;
+    if (!names_both || order == no_erp_order) break;
   }
   if (gain.quantity.is_positive()) out.push_back({gain, "order " + std::string(named)});
   return out;

@@ -174,7 +174,8 @@ void apply_departure(translation& t, const erp_movement& m) {
 }
 
 void apply_loss(translation& t, erp_movement m) {
-  const bool has_no_order = m.other_end == counterpart::production && m.issued_to.empty();
+  const bool has_no_order = m.other_end == counterpart::production &&
+                            (m.issued_to.empty() || m.issued_to == actors::no_erp_order);
   if (has_no_order) m.issued_to = actors::no_erp_order;
   const bool reached_somebody =
       has_no_order || m.other_end == counterpart::supplier || m.other_end == counterpart::unknown;
@@ -245,7 +246,13 @@ void take_back_movement(translation& t, erp_movement earlier, const std::string&
   earlier.receipt = {};
   earlier.order = {};
   earlier.reason = "A user has edited this move in " + erp_name;
-  apply_movement(t, earlier);
+  if (!earlier.inbound || earlier.issued_to.empty() || earlier.lot.material.empty())
+    return apply_movement(t, earlier);
+  // The issue may have been booked before a user added it to the order.
+  auto gain = adjustment_of(earlier, earlier.quantity);
+  gain.body.set("document", gain.body.text("document") + ' ' +
+                                actors::erp_issue_document(actors::no_erp_order));
+  send_as_is(t, gain);
 }
 
 void link_former_lot(translation& t, const std::string& former, const erp_movement& arrival) {

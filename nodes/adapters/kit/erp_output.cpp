@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "actors/common/written_off_inputs.hpp"
 #include "nodes/adapters/kit/erp_commands.hpp"
 #include "nodes/adapters/kit/erp_keys.hpp"
 #include "schemas/json.hpp"
@@ -304,10 +305,13 @@ bool adopt_movement(erp_session& s, const order_posting& posting, const std::str
       s.fail(fault::not_yet, "Waiting until Millrace has read the user's " + key + '.');
     return false;
   }
+  // The issue may have been booked before a user added it to the order.
+  const auto sums =
+      issue_document(posting.order) + ' ' + actors::erp_issue_document(actors::no_erp_order);
   const auto body = dict({{"quantity", posting.quantity.to_string()},
                           {"unit", posting.unit},
                           {"location", location},
-                          {"document", issue_document(posting.order)},
+                          {"document", sums},
                           {"reason", "The MES has reported " + key + " as " + posting.reference}});
   if (const auto sent = s.endpoint().submit({"batch", posting.batch, "adjust-stock", body},
                                             documents::fingerprint(body.dump()));

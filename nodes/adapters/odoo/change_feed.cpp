@@ -228,6 +228,45 @@ bool is_gap_elsewhere(session& s, const json_value& line, const page_records& ou
                       field(line, "product_id.default_code").text(), out);
 }
 
+/// Earlier sweeps have skipped what other sites received before the plant had these lots. What is
+/// still there needs a record. The plant's own departures are gaps already.
+void add_stock_elsewhere(session& s, const json_value& new_lots, page_records& out) {
+  auto domain = done_lines(s).push(list("lot_id", "in", new_lots)).push("|");
+  std::string fields = "quantity_product_uom lot_id.name lot_id.create_date ";
+  for (const std::string side : {"location_id.", "location_dest_id."}) {
+    domain.push("|").push(is(side + "usage", "transit"));
+    domain.push("&").push(is(side + "usage", "internal"));
+    domain.push("!").push(is(side + "warehouse_id", s.site().warehouse));
+    fields += prefixed(side, "usage name warehouse_id.code");
+  }
+  const auto mirrored = s.endpoint().settings.list("mirrored_warehouses");
+  const auto is_unread = [&](const json_value& location, counterpart end) {
+    return end == counterpart::other_site && !is_inside(s, location) &&
+           std::ranges::count(mirrored, field(location, "warehouse_id.code").text()) == 0;
+  };
+  struct remainder {
+    std::string number;
+    decimal quantity;
+  };
+  std::map<std::string, remainder> by_lot;
+  for (const auto& line : s.all(line_model, domain, fields)) {
+    const auto &from = field(line, "location_id"), &to = field(line, "location_dest_id");
+    const auto route = route_of(line);
+    auto& left = by_lot[lasting_key(lot_model, field(line, "lot_id"))];
+    left.number = field(line, "lot_id.name").text();
+    if (is_unread(to, route.to) && !is_inside(s, from))
+      left.quantity += s.quantity(line, "quantity_product_uom");
+    if (is_unread(from, route.from)) left.quantity -= s.quantity(line, "quantity_product_uom");
+  }
+  for (const auto& [key, left] : by_lot)
+    if (left.quantity.is_positive())
+      add_notice("stock elsewhere of " + key,
+                 "Other sites still have " + left.quantity.to_string() + " of lot " + left.number +
+                     ", which is new to this plant. This plant's holds and recalls do not cover "
+                     "that stock. Trace it there",
+                 out);
+}
+
 json_value state_of_line(session& s, const json_value& line) {
   const auto &from = field(line, "location_id"), &to = field(line, "location_dest_id");
   const auto& lot = field(line, "lot_id");
@@ -558,6 +597,7 @@ void change_feed::add_earlier_exits(const json_value& new_lots, const rows& know
       .push(list("location_dest_id.usage", "in", list("customer", "production")));
   domain.push("!").push(is("location_id.warehouse_id", s.site().warehouse));
   if (const auto exits = s.all(line_model, domain, "id"); !exits.empty()) add_lines(exits, out);
+  add_stock_elsewhere(s, new_lots, out);
 }
 
 void change_feed::add_lines(const rows& found, page_records& out) {

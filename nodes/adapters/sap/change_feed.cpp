@@ -310,6 +310,16 @@ class sap_input final : public input {
     }
   }
 
+  /// A leader of version 0.2 retries waiting records too. As "movements", it would book another
+  /// plant's item here and drop one of special stock. It rejects an unknown format, which keeps
+  /// them.
+  static std::string format_of(const json_value& item) {
+    return flagged(item, "elsewhere") || !item.text("InventorySpecialStockType").empty() ||
+                   item.text("StorageLocation").empty()
+               ? "movements_elsewhere"
+               : "movements";
+  }
+
   /// Only if it moves a batch of this plant or is the output of its stock, and no plant mirrors it.
   void add_item_elsewhere(const json_value& header, json_value item, input_page& page) {
     if (is_own_document(header)) return;
@@ -329,7 +339,8 @@ class sap_input final : public input {
     const auto key = document_name(header) + '/' + unpadded(item.text("MaterialDocumentItem"));
     const auto entered = documents::members_of(header, {"CreationDate", "CreationTime"}).dump();
     item.set("PostingDate", header.text("PostingDate")).set("elsewhere", true);
-    page.records.push_back({key + entered, item.dump(), "Material document " + key, "movements"});
+    page.records.push_back(
+        {key + entered, item.dump(), "Material document " + key, format_of(item)});
   }
 
   void add_items(const json_value& header, input_page& page) {
@@ -366,7 +377,7 @@ class sap_input final : public input {
       auto record = session_.need(fact_record(session_.endpoint(), key, item, essence));
       if (record)
         page.records.push_back(
-            {record->key, record->content, "Material document " + key, "movements"});
+            {record->key, record->content, "Material document " + key, format_of(item)});
       else if (!flagged(item, "own"))  // the previous leader may not have renewed its block
         touched_.emplace(unpadded(item.text("Material")), item.text("Batch"));
       add_unbooked_inputs(item, key, page);

@@ -1,4 +1,5 @@
 // Translates SAP's entities into commands. docs/connectors/sap-s4.md has the table.
+#include "actors/common/written_off_inputs.hpp"
 #include "nodes/adapters/kit/erp_keys.hpp"
 #include "nodes/adapters/kit/erp_movements.hpp"
 #include "nodes/adapters/kit/erp_unbooked_inputs.hpp"
@@ -507,7 +508,10 @@ void read_movement(translation& t, const json_value& item, const plant_lot& lot,
   if (!m.inbound && m.other_end == counterpart::customer && code != "601")
     m.other_end = counterpart::explained;  // the reversal of a return
   if (is_one_of(code, {"101", "531"})) m.order = unpadded(item.text("ManufacturingOrder"));
-  if (is_one_of(code, {"261", "262"})) m.issued_to = unpadded(item.text("ManufacturingOrder"));
+  if (is_one_of(code, {"261", "262"})) {
+    m.issued_to = unpadded(item.text("ManufacturingOrder"));
+    if (m.issued_to.empty()) m.issued_to = actors::no_erp_order;
+  }
   if (is_one_of(code, {"201", "202"})) m.issued_to = "cost-centre";
   apply_movement(t, m);
   link_order(t, item, m);
@@ -557,7 +561,7 @@ result<mapped_record> map_entity(const endpoint_context& endpoint, const input_r
     read_batch(t, *entity, *lot, *last_version);
   else if (record.format == "inspections")
     read_inspection(t, *entity, *lot);
-  else if (record.format == "movements")
+  else if (is_one_of(record.format, {"movements", "movements_elsewhere"}))
     read_movement(t, *entity, *lot, *last_version);
   else if (record.format == erp::unbooked_model)
     listed = erp::list_unbooked_input(t, endpoint, *entity, lot->id, entity->text("created_at"));

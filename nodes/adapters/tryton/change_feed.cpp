@@ -2,6 +2,7 @@
 #include "nodes/adapters/tryton/change_feed.hpp"
 
 #include <algorithm>
+#include <map>
 
 #include "nodes/adapters/kit/erp_keys.hpp"
 #include "nodes/adapters/kit/erp_locations.hpp"
@@ -282,11 +283,13 @@ bool add_move(session& s, json_value row, page_records& out) {
   const auto key = reference_to(model, id_of(row)), version = latest_stamp(row);
   // A record that was discarded would come back whenever its shipment is saved.
   row.set("model", model).set("version", version).set("shipment_version", json_value());
+  const bool elsewhere = field(row, "elsewhere").truth(), own = field(row, "own").truth();
+  // A leader of version 0.2 would book the waiting record here. It rejects an unknown model.
+  if (elsewhere) row.set("model", "stock.move elsewhere");
   if (row.text("state") == "cancelled") {
     add_cancelled_move(s, key, row, out);
     return false;
   }
-  const bool elsewhere = field(row, "elsewhere").truth(), own = field(row, "own").truth();
   if (elsewhere && !concerns_plant(s, row, out)) return false;
   const auto lot = field(row, "lot.");
   const auto lot_key = lot.is_null() ? "" : lasting_key("stock.lot", lot);
@@ -306,6 +309,47 @@ bool add_move(session& s, json_value row, page_records& out) {
   return is_first;
 }
 
+/// Earlier sweeps have skipped what other sites received before the plant had these lots. What is
+/// still there needs a record. The plant's own departures are gaps already.
+void add_stock_elsewhere(session& s, const json_value& new_lots, page_records& out) {
+  auto at_site = list("OR");
+  for (const std::string side : {"from_location", "to_location"})
+    at_site.push(list(
+        list(side, "not child_of", list(s.site().warehouse), "parent"),
+        list(side + ".type", "not in", list("supplier", "customer", "production", "lost_found"))));
+  const auto mirrored = s.endpoint().settings.list("mirrored_warehouses");
+  const auto is_here = [&](const json_value& move, const std::string& side) {
+    return id_of(move, side + ".warehouse") == s.site().warehouse;
+  };
+  const auto is_unread = [&](const json_value& move, const std::string& side, counterpart end) {
+    return end == counterpart::other_site && !is_here(move, side) &&
+           std::ranges::count(mirrored, field(move, side + ".warehouse.code").text()) == 0;
+  };
+  struct remainder {
+    std::string number;
+    decimal quantity;
+  };
+  std::map<std::string, remainder> by_lot;
+  const auto domain =
+      booked_moves(s).push(is("state", "done")).push(list("lot", "in", new_lots)).push(at_site);
+  for (const auto& move : s.all("stock.move", domain, move_fields())) {
+    const auto route = route_of(move);
+    auto& left = by_lot[lasting_key("stock.lot", field(move, "lot."))];
+    left.number = field(move, "lot.number").text();
+    if (is_unread(move, "to_location", route.to) && !is_here(move, "from_location"))
+      left.quantity += s.quantity(move, "internal_quantity");
+    if (is_unread(move, "from_location", route.from))
+      left.quantity -= s.quantity(move, "internal_quantity");
+  }
+  for (const auto& [key, left] : by_lot)
+    if (left.quantity.is_positive())
+      add_notice("stock elsewhere of " + key,
+                 "Other sites still have " + left.quantity.to_string() + " of lot " + left.number +
+                     ", which is new to this plant. This plant's holds and recalls do not cover "
+                     "that stock. Trace it there",
+                 out);
+}
+
 void add_moves(session& s, std::string_view model, rows& found, page_records& out) {
   describe_moves(s, found);
   auto new_lots = list();
@@ -318,6 +362,7 @@ void add_moves(session& s, std::string_view model, rows& found, page_records& ou
   auto exits = with_parties(s, s.all(model, domain, move_fields()));
   describe_moves(s, exits);
   for (const auto& row : exits) add_move(s, row, out);
+  add_stock_elsewhere(s, new_lots, out);
 }
 
 void add_links(session& s, std::string_view, rows& found, page_records& out) {

@@ -47,7 +47,7 @@ class record_mapper : erp_mapper {
       map_product();
     else if (model == "stock.lot")
       map_lot();
-    else if (model == "stock.move")
+    else if (model == "stock.move" || model == "stock.move elsewhere")
       map_move();
     else if (model == "production")
       map_production();

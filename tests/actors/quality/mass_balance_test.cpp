@@ -168,6 +168,33 @@ BOOST_FIXTURE_TEST_CASE(a_signature_explains_no_later_issue_in_the_erp, balanced
   expect("100 = 99 0 1 0 0 0 0 0");
 }
 
+BOOST_FIXTURE_TEST_CASE(a_return_leaves_no_link_for_an_issue_without_an_order, balanced_lot) {
+  issue_in_erp("A", 6);  // 10, of which 4 came back
+  issue_in_erp("none", 4);
+  account.written_off = {{"A", pieces(10)}};
+  expect("100 = 90 0 10 0 0 0 0 0", {{cause::no_link, pieces(4), "none"}});
+}
+
+BOOST_FIXTURE_TEST_CASE(a_report_of_the_mes_covers_an_issue_only_with_an_output, balanced_lot) {
+  const std::string balance = "100 = 49 0 51 0 0 0 0 0";
+  consume("A", 1);
+  issue_in_erp("A", 50);
+  expect(balance);
+  auto& outcome = outcomes["A"];
+  outcome.finished = outcome.has_output = true;
+  expect(balance);
+  outcome.has_output = false;
+  expect(balance, {{cause::no_output, pieces(1), "A"}, {cause::no_link, pieces(50), "A"}});
+  batch::ExplanationRowT signature;
+  signature.order = "A";
+  signature.at = moment(19);  // before the issue
+  account.add_explanation(signature);
+  expect(balance, {{cause::no_link, pieces(50), "A"}});
+  signature.at = moment(21);
+  account.add_explanation(signature);
+  expect(balance);
+}
+
 BOOST_FIXTURE_TEST_CASE(explanations_count_while_the_stock_is_missing, balanced_lot) {
   lose(30);
   account.destroyed = pieces(10);
