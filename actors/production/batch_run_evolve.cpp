@@ -62,9 +62,13 @@ void created(br::StateT& state, const br::CreatedT& e, evolution& evo) {
 
 void state_changed(br::StateT& state, const br::StateChangedT& e, evolution& evo) {
   state.status = e.to;
-  state.reason = e.reason;
-  state.since = e.at;
-  if (e.from == br::Status::idle) state.started_at = e.at;
+  // From feature level 4 on, the same state can be reported again with another time.
+  const bool is_repeat = e.from == e.to;
+  const bool is_earlier_start = is_repeat && e.to == br::Status::running && e.at < state.started_at;
+  if (!is_repeat || !e.reason.empty()) state.reason = e.reason;
+  if (!is_repeat || is_over(e.to) || (is_earlier_start && state.since == state.started_at))
+    state.since = e.at;
+  if (e.from == br::Status::idle || is_earlier_start) state.started_at = e.at;
   if (is_over(e.to)) state.ended_at = e.at;
   remember(evo, "state", e.report, e.print);
   record_entry entry("state", evo.stamp());

@@ -52,8 +52,11 @@ std::optional<made> wrong_unit(const br::ParameterStateT* p, const std::string& 
 made report_state(const br::StateT& state, const br::ReportStateT& c, context& ctx) {
   const auto print = print_of(c);
   if (auto done = answered(state, "state", c.report, print, ctx)) return std::move(*done);
-  if (c.status == state.status) return {};
-  if (!may_become(state.status, c.status)) {
+  if (c.status == state.status) {
+    const bool has_new_time =
+        c.status != br::Status::idle && c.occurred_at.given() && c.occurred_at != state.since;
+    if (!has_new_time || !in_force(ctx, feature::stock_facts)) return {};
+  } else if (!may_become(state.status, c.status)) {
     const auto words = std::string("The run is ") + br::EnumNameStatus(state.status) +
                        "; it cannot become " + br::EnumNameStatus(c.status) + " from there.";
     const bool ended = state.status == br::Status::complete || state.status == br::Status::aborted;
@@ -70,7 +73,7 @@ made report_state(const br::StateT& state, const br::ReportStateT& c, context& c
   const auto at = event.at;
   made d;
   d.emit(std::move(event));
-  if (is_over(c.status) && !is_over(state.status)) request_run_windows(d, state, at, ctx);
+  request_run_windows(d, state, c.status, at, ctx);
   return d;
 }
 
@@ -100,10 +103,7 @@ made report_phase(const br::StateT& state, const br::ReportPhaseT& c, context& c
     milestone.at = at;
     d.emit(std::move(milestone));
   }
-  // An MES may repeat the end under a new id, or correct it to a later time.
-  const bool is_news = c.status != phase->status || c.occurred_at > phase->ended;
-  if (is_news && (c.status == br::PhaseStatus::completed || c.status == br::PhaseStatus::stopped))
-    request_phase_windows(d, state, c.phase, at, ctx);
+  request_phase_windows(d, state, c, at, ctx);
   return d;
 }
 

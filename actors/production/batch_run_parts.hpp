@@ -61,10 +61,12 @@ inline constexpr std::uint32_t entries_max = 100'000;
 // batch_run_history.cpp
 /// Starts the id of a deviation for missing or bad historian data.
 inline constexpr std::string_view gap_prefix = "gap~";
-void request_phase_windows(made& d, const br::StateT& state, const std::string& phase,
-                           timestamp ended, context& ctx);
-/// For the parameters that no phase has asked for.
-void request_run_windows(made& d, const br::StateT& state, timestamp ended, context& ctx);
+/// These follow a report with the time `at`, which `state` does not include yet. They ask for each
+/// parameter whose last request does not cover all reported time.
+void request_phase_windows(made& d, const br::StateT& state, const br::ReportPhaseT& report,
+                           timestamp at, context& ctx);
+void request_run_windows(made& d, const br::StateT& state, br::Status status, timestamp at,
+                         context& ctx);
 /// The parameter that waits for this window, or with an empty `report` for any. Null if none does.
 [[nodiscard]] const br::ParameterStateT* awaiting_window(const br::StateT& state,
                                                          std::string_view report = {});

@@ -5,6 +5,7 @@
 #include "actors/production/batch_run.hpp"
 
 #include <set>
+#include <sstream>
 
 #include "actors/production/batch_record.hpp"
 #include "actors/production/order.hpp"
@@ -362,8 +363,86 @@ BOOST_AUTO_TEST_CASE(a_request_that_replaces_an_open_one_covers_its_time_too) {
   g.when(cooking(PhaseStatus::completed, 9'000), System::mes).then_event_names({"PhaseReported"});
   g.when(cooking(PhaseStatus::completed, 20'000), System::mes)
       .then_event_names({"PhaseReported", "WindowRequested"});
-  g.when(cooking(PhaseStatus::stopped, 8'000), System::mes);
-  BOOST_CHECK(g.event<WindowRequestedT>()->to == at.plus_ms(20'000));
+  g.when(cooking(PhaseStatus::stopped, 8'000), System::mes).then_event_names({"PhaseReported"});
+  BOOST_CHECK(g.state().parameters[0].window_to == at.plus_ms(20'000));
+}
+
+BOOST_AUTO_TEST_CASE(the_windows_cover_all_reported_time_or_there_is_a_gap) {
+  struct example {
+    bool has_phase;
+    const char* reports;  // R and C: the run is running or complete; r and c: the phase is
+    int from, to;
+    unsigned gaps = 0;
+  };
+  const std::vector<example> examples{{false, "R0 C200 C600", 0, 600},
+                                      {false, "R0 C600 C200", 0, 600},
+                                      {false, "R400 R200 C600", 200, 600},
+                                      {false, "R0 r10 c500 C200", 0, 500},
+                                      {false, "R0 C200 r10 c500", 0, 500},
+                                      {false, "R400 r200 c500 C600", 200, 600},
+                                      {false, "R400 C200 C200", 200, 400, 1},
+                                      {false, "R0 r300 C200", 0, 300, 1},
+                                      {true, "R0 r200 c500 C600 C900", 200, 500},
+                                      {true, "R0 r400 r200 c500 C600", 200, 500},
+                                      {true, "R0 r400 c500 r200 c350 C600", 200, 500},
+                                      {true, "R0 r250 c100 C600", 0, 600},
+                                      {true, "R0 r250 r10 c100 C600", 10, 600},
+                                      {true, "R0 r10 c100 r250 c200 C600", 10, 600},
+                                      {true, "R0 r10 C200 C600", 10, 600},
+                                      {true, "R0 r10 c100 C600 r250", 10, 600},
+                                      {true, "R400 c100 C600", 100, 600},
+                                      {true, "R400 c500 R200 C600", 200, 500}};
+  for (const auto& one : examples)
+    for (const bool is_answered : {false, true}) BOOST_TEST_CONTEXT(one.reports) {
+        auto formula = syrup();
+        if (!one.has_phase) formula.revisions[0].parameters[0].phase.clear();
+        given<subject> g;
+        g.id("BR-1").reference<actors::recipe>("R-SYRUP", formula).bound(System::historian);
+        g.when(create(), System::mes);
+        std::istringstream words(one.reports);
+        char what = 0;
+        for (int second = 0; words >> what >> second;) {
+          auto change = become(what == 'R' ? Status::running : Status::complete);
+          change.occurred_at = at.plus_ms(second * 1'000);
+          const auto status = what == 'r' ? PhaseStatus::running : PhaseStatus::completed;
+          if (what == 'R' || what == 'C')
+            g.when(change, System::mes).then_accepted();
+          else
+            g.when(cooking(status, second * 1'000), System::mes).then_accepted();
+          const auto asked = g.state().parameters[0];
+          if (!is_answered || asked.history != History::awaited) continue;
+          auto values = window(asked.awaited_window.c_str(), "82", "94");
+          values.from = asked.window_from;
+          values.to = asked.window_to;
+          g.when(values, System::historian).then_accepted();
+        }
+        BOOST_CHECK(g.state().parameters[0].window_from == at.plus_ms(one.from * 1'000));
+        BOOST_CHECK(g.state().parameters[0].window_to == at.plus_ms(one.to * 1'000));
+        BOOST_CHECK_EQUAL(g.state().gaps_open, one.gaps);
+      }
+}
+
+BOOST_AUTO_TEST_CASE(a_state_that_is_repeated_with_another_time_corrects_it_from_level_4_on) {
+  auto g = in({Status::running});
+  auto start = become(Status::running);
+  start.occurred_at = at.plus_ms(-1'000);
+  g.rule("feature_level", "3").when(start, System::mes).then_nothing();
+  g.rule("feature_level", "4").when(start, System::mes).then_event_names({"StateChanged"});
+  g.when(become(Status::complete), System::mes);
+  auto end = become(Status::complete);
+  end.occurred_at = at.plus_ms(1'000);
+  g.when(end, System::mes).then_event_names({"StateChanged"});
+  BOOST_CHECK(g.state().started_at == start.occurred_at);
+  BOOST_CHECK(g.state().ended_at == end.occurred_at);
+}
+
+BOOST_AUTO_TEST_CASE(an_end_that_is_repeated_without_a_time_does_not_extend_the_window) {
+  auto g = in({Status::running});
+  g.bound(System::historian).when(cooking(PhaseStatus::completed, 5'000), System::mes);
+  auto again = cooking(PhaseStatus::completed, 0);
+  again.occurred_at = timestamp();
+  g.at(at.plus_ms(9'000)).when(again, System::mes).then_event_names({"PhaseReported"});
+  g.when(become(Status::complete), System::mes).then_event_names({"StateChanged"});
 }
 
 BOOST_AUTO_TEST_CASE(a_phase_that_ended_before_a_historian_was_bound_keeps_its_own_window) {
@@ -376,9 +455,9 @@ BOOST_AUTO_TEST_CASE(a_phase_that_ended_before_a_historian_was_bound_keeps_its_o
 }
 
 BOOST_AUTO_TEST_CASE(good_values_for_a_part_of_the_time_or_for_no_time_are_a_gap) {
-  // The response covers 60 s.
+  // The response covers 60 s. An end before the start is a gap of its own.
   for (const auto& [length_ms, gaps] :
-       {std::pair(60'500, 0u), std::pair(90'000, 1u), std::pair(0, 1u), std::pair(-5'000, 1u)}) {
+       {std::pair(60'500, 0u), std::pair(90'000, 1u), std::pair(0, 1u), std::pair(-5'000, 2u)}) {
     auto g = in({Status::running});
     auto end = become(Status::complete);
     end.occurred_at = at.plus_ms(length_ms);
