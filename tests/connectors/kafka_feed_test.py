@@ -117,6 +117,16 @@ class Contract(Kafka, feed_contract.FeedContract, unittest.TestCase):
             self.wait_caught_up(name)
             self.assertEqual({record.event["id"] for record in other.records(name)}, {sent[0]["id"]})
 
+    def test_idle_feed_notices_that_the_brokers_are_down(self):
+        with contextlib.closing(kafka_mock.KafkaMock()) as other:
+            name = self.own_feed(after="now", timeout_ms="1000", types="inventory.batch.received.v1", **other.topic("idle"))
+            self.wait_caught_up(name)
+            other.set_up(False)
+            eventually("the failure is reported", lambda: "No broker responds" in self.status(name).get("error", ""))
+            self.assertFalse(self.status(name)["caught_up"])
+            other.set_up(True)
+            self.wait_caught_up(name)
+
     def test_large_event_links_to_its_data(self):
         name = self.own_feed(after="now", max_message_bytes="4096", types="masterdata.*")
         self.must("erp", f"materials/{self.name}/define", revision="A", base_unit="EA",

@@ -3,6 +3,7 @@
 #include "nodes/adapters/kafka/kafka_connector.hpp"
 
 #include <algorithm>
+#include <chrono>
 
 #include "nodes/adapters/feed/feed_settings.hpp"
 #include "nodes/adapters/kafka/producer.hpp"
@@ -24,6 +25,7 @@ class kafka_sink final : public feed_sink {
     auto connected = kafka::producer::connect(context_);
     if (!connected) return connected.error();
     producer_ = std::move(*connected);
+    contacted_at_ = steady::now();
     const auto name = producer_->cluster_id() + '/' + context_.settings.text("topic");
     if (std::exchange(receiver_, name) != name) acknowledged_.clear();
     return receiver_state{.name = name};
@@ -39,12 +41,19 @@ class kafka_sink final : public feed_sink {
     return sent;
   }
 
+  /// An idle feed would otherwise not notice that its brokers or its topic are gone.
   result<copy_state> maintain() override {
     producer_->poll();
+    const std::chrono::milliseconds idle_max(context_.settings.integer("timeout_ms"));
+    if (steady::now() - contacted_at_ < idle_max) return copy_state();
+    if (const auto found = producer_->find_topic(); !found) return found.error();
+    contacted_at_ = steady::now();
     return copy_state();
   }
 
  private:
+  using steady = std::chrono::steady_clock;
+
   result<void> add(const feed_event& event) {
     const auto& meta = event.meta;
     kafka::message next{context_.plant + '/' + meta.kind + '/' + meta.id, event.json};
@@ -68,6 +77,7 @@ class kafka_sink final : public feed_sink {
     waiting_bytes_ = 0;
     if (messages.empty()) return {};
     auto sent = producer_->send(messages);
+    contacted_at_ = steady::now();
     if (!sent) producer_.reset();
     for (std::size_t i = 0; i < ids.size(); ++i)
       if (messages[i].outcome == 0) acknowledged_.insert(std::move(ids[i]));
@@ -77,6 +87,7 @@ class kafka_sink final : public feed_sink {
   endpoint_context context_;
   std::size_t batch_bytes_max_;
   std::unique_ptr<kafka::producer> producer_;
+  steady::time_point contacted_at_;
   std::string receiver_;
   std::vector<kafka::message> waiting_;
   std::vector<std::string> waiting_ids_;

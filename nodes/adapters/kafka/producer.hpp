@@ -37,6 +37,8 @@ class producer {
   /// fit `max_message_bytes`, each partition gets one batch, which a broker stores or refuses as a
   /// whole. A later message then cannot overtake one that failed.
   [[nodiscard]] result<void> send(std::span<message> messages);
+  /// Succeeds if a broker responds and has the topic. Blocks.
+  [[nodiscard]] result<void> find_topic();
   /// Takes the errors that librdkafka has queued meanwhile. Call it regularly.
   void poll();
   /// Empty if the brokers report none.
@@ -44,7 +46,6 @@ class producer {
 
  private:
   result<void> start(const setting_values& given);
-  result<void> find_topic();
   error failure(const std::string& what, int code);
   void note_cause(std::string cause, bool is_refusal);
 
