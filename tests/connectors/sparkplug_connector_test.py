@@ -135,6 +135,15 @@ class Sparkplug(EdgeNode, unittest.TestCase):
         for step in ("0 to 5012", "5015 to 2000000000", "5016 to 2400"):
             self.expect_rejected(step)
 
+    def test_an_overflow_counts_only_if_the_type_settles_it(self):
+        self.born(65_530, 4, 6)
+        self.expect_rejected("from 65530 to 4")
+        self.expect_yield(2)
+        self.script("DBIRTH", 4, {"name": "Order", "type": "String", "value": self.name},
+                    {"name": "Good", "type": "UInt16", "value": 65_530})
+        self.script("DDATA", 5, {"name": "Good", "type": "UInt16", "value": 3})
+        self.expect_yield(2 + 65_524 + 9)
+
     def test_each_metric_has_its_own_time(self):
         self.released("SECOND")
         self.born(0)

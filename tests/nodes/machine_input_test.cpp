@@ -6,6 +6,8 @@
 #include <boost/test/unit_test.hpp>
 #include <set>
 
+#include "nodes/adapters/kit/machines/counter.hpp"
+
 using namespace millrace;
 using namespace millrace::connectors;
 using namespace millrace::connectors::machines;
@@ -66,4 +68,37 @@ BOOST_AUTO_TEST_CASE(a_large_message_after_many_small_ones_does_not_overflow_the
   source.send(200);
   source.drain();
   BOOST_TEST(source.keys.size() == 400u);
+}
+
+BOOST_AUTO_TEST_CASE(a_drop_from_near_an_integer_limit_counts_only_if_the_type_settles_it) {
+  constexpr std::int64_t ambiguous = -1;
+  struct example {
+    std::int64_t total;
+    int unsigned_bits;
+    std::int64_t delta, step_max = 0;
+  };
+  const std::vector<example> examples{{65'530, 16, 10},
+                                      {65'530, 32, ambiguous},
+                                      {65'530, 0, ambiguous},
+                                      {32'760, 0, ambiguous},
+                                      {2'147'483'640, 0, ambiguous},
+                                      {4'294'967'290, 0, ambiguous},
+                                      {4'294'967'290, 32, 10},
+                                      {65'000, 16, ambiguous},
+                                      {65'000, 16, 540, 600},
+                                      {65'000, 16, 4, 500},
+                                      {60'000, 16, 4},
+                                      {65'540, 32, 4},
+                                      {5'000, 0, 4, 100'000}};
+  for (const auto& one : examples) BOOST_TEST_CONTEXT(one.total << ' ' << one.unsigned_bits) {
+      counter_memory memory{decimal::from_units(one.total)};
+      const auto step_max =
+          one.step_max > 0 ? std::optional(decimal::from_units(one.step_max)) : std::nullopt;
+      const auto delta_at = [&](std::int64_t value) {
+        return advance_counter(memory, decimal::from_units(value), step_max, one.unsigned_bits)
+            .delta.value_or(decimal::from_units(ambiguous));
+      };
+      BOOST_CHECK(delta_at(4) == decimal::from_units(one.delta));
+      BOOST_CHECK(delta_at(14) == decimal::from_units(10));
+    }
 }

@@ -8,6 +8,11 @@ namespace {
 constexpr std::int64_t reorder_wait_ms = 1'000, rebirth_interval_ms = 3'000;
 constexpr std::uint8_t reorder_window = 128;  // sequence numbers wrap after 255
 
+std::uint8_t unsigned_bits_of(std::uint32_t datatype) {
+  constexpr std::uint32_t uint16_datatype = 6, uint32_datatype = 7;
+  return datatype == uint16_datatype ? 16 : datatype == uint32_datatype ? 32 : 0;
+}
+
 json_value birth_sequence_of(const wire_payload& payload) {
   for (const auto& metric : payload.metrics)
     if (metric.name == "bdSeq") return metric_value(metric, 0);
@@ -94,12 +99,14 @@ void edge_sessions::apply(edge_node& node, const edge_message& message) {
   for (const auto& metric : message.payload.metrics) {
     const bool by_alias = metric.name.empty() && metric.alias && born.names.contains(*metric.alias);
     const auto known = born.types.find(by_alias ? born.names[*metric.alias] : metric.name);
-    if (known == born.types.end())
+    if (known == born.types.end()) {
       node.needs_rebirth = true;
-    else
-      report.readings.push_back({known->first, metric_value(metric, known->second),
-                                 metric.at.given() ? metric.at : report.at, metric.historical,
-                                 metric.quality});
+      continue;
+    }
+    report.readings.push_back({known->first, metric_value(metric, known->second),
+                               metric.at.given() ? metric.at : report.at, metric.historical,
+                               metric.quality});
+    report.readings.back().unsigned_bits = unsigned_bits_of(known->second);
   }
   reports_.push_back(std::move(report));
 }

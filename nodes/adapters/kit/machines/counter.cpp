@@ -10,13 +10,28 @@ namespace {
 
 constexpr auto usual_step_max = decimal::from_units(1'000'000);
 constexpr auto small_total = decimal::from_units(10);
+/// Further from its type's limit, a counter that drops may as well have been reset.
+constexpr auto certain_overflow_distance = decimal::from_units(100);
 
 decimal tenth_of(decimal total) { return decimal::from_micros(total.micros() / 10); }
+
+/// The width of the integer that may have overflowed between the two values; 0 if none.
+int overflowed_bits(decimal total, decimal reading, std::optional<decimal> step_max) {
+  for (const int bits : {15, 16, 31, 32}) {
+    const auto limit = decimal::from_units(std::int64_t{1} << bits);
+    const auto left = limit - total;
+    const bool is_near =
+        step_max ? left <= tenth_of(limit) && left + reading <= *step_max
+                 : left <= std::min(decimal::from_micros(limit.micros() / 64), usual_step_max);
+    if (left.is_positive() && is_near) return bits;
+  }
+  return 0;
+}
 
 }  // namespace
 
 counter_step advance_counter(counter_memory& memory, decimal reading,
-                             std::optional<decimal> step_max) {
+                             std::optional<decimal> step_max, int unsigned_bits) {
   const auto follows = [&](decimal base) {
     return reading >= base && reading - base <= step_max.value_or(std::max(usual_step_max, base));
   };
@@ -40,8 +55,16 @@ counter_step advance_counter(counter_memory& memory, decimal reading,
     return {total, reading - total};
   }
   if (reading <= tenth_of(total) && follows(decimal())) {
-    memory = {reading, std::nullopt, total};
-    return {total, reading, true};
+    const int bits = overflowed_bits(total, reading, step_max);
+    if (bits == 0) {
+      memory = {reading, std::nullopt, total};
+      return {total, reading, true};
+    }
+    const auto left = decimal::from_units(std::int64_t{1} << bits) - total;
+    if (bits == unsigned_bits && (step_max || left <= certain_overflow_distance)) {
+      memory = {reading, std::nullopt, total};
+      return {total, left + reading};
+    }
   }
   memory.doubtful = reading;
   return {total, std::nullopt};

@@ -20,7 +20,8 @@ struct counter_step {
 };
 
 /// Updates `memory`. `step_max` is the largest plausible increment, if the endpoint states one.
+/// `unsigned_bits` is that of `machines::reading`.
 [[nodiscard]] counter_step advance_counter(counter_memory& memory, decimal reading,
-                                           std::optional<decimal> step_max);
+                                           std::optional<decimal> step_max, int unsigned_bits);
 
 }  // namespace millrace::connectors::machines

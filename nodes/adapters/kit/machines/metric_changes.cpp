@@ -188,7 +188,7 @@ class device_tracker {
     counter_memory memory{before, total_in(member_or_null(doubt, "reading")),
                           total_in(member_or_null(doubt, "before_reset"))};
     if (total == before && !memory.doubtful) return false;
-    const auto step = advance_counter(memory, total, watched_.counter_step_max);
+    const auto step = advance_counter(memory, total, watched_.counter_step_max, one.unsigned_bits);
     if (memory.total == total) values_.set(one.metric, one.value);
     json_value remembered;
     if (memory.doubtful) remembered.set("reading", memory.doubtful->to_string());

@@ -20,6 +20,7 @@ struct reading {
   std::string substitution = {};
   /// The metric is now read from another node or server, so its total may be another counter's.
   bool has_new_source = false;
+  std::uint8_t unsigned_bits = 0;  // 16 or 32 if the value's type is UInt16 or UInt32
 };
 
 struct edge_report {

@@ -173,6 +173,10 @@ machines::reading reading_of(const UA_DataValue& value, timestamp otherwise) {
   machines::reading out{{}, content.value_or(json_value()), timestamp_of(value.sourceTimestamp)};
   if (!out.at.given()) out.at = timestamp_of(value.serverTimestamp);
   if (!out.at.given()) out.at = otherwise;
+  if (const auto* type = value.value.type; type != nullptr)
+    out.unsigned_bits = type->typeKind == UA_DATATYPEKIND_UINT16   ? 16
+                        : type->typeKind == UA_DATATYPEKIND_UINT32 ? 32
+                                                                   : 0;
   if (value.status >> 30 != 0) {
     out.quality = is_bad(value.status) ? machines::bad_quality : machines::uncertain_quality;
     out.status = status_of(value.status);
