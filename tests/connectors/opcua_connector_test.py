@@ -80,6 +80,10 @@ class OneNode(PlantSteps):
     def set(self, **values):
         return self.line.set(self.device, **values)
 
+    def change(self, *changes):
+        """Each is a metric, a value and optionally a status."""
+        self.line.ask("set", [[f"{self.device}.{metric}", value, None, *status] for metric, value, *status in changes])
+
     def count(self, times):
         self.line.ask("count", {"names": [f"{self.device}.Good"], "times": times})
 
@@ -231,10 +235,6 @@ class Connector(OneNode, unittest.TestCase):
         self.count(2)
         self.expect_yield("O2", 2)
 
-    def change(self, *changes):
-        """Each is a metric, a value and optionally a status."""
-        self.line.ask("set", [[f"{self.device}.{metric}", value, None, *status] for metric, value, *status in changes])
-
     def test_a_count_is_not_given_to_an_order_that_a_bad_status_has_hidden(self):
         self.read("N")
         lost = "BadNoCommunication"
@@ -339,9 +339,11 @@ class Connector(OneNode, unittest.TestCase):
         self.count(2)
         self.expect_yield("O1", 5, confirmations=5)
         eventually("the input works", lambda: not self.input().get("error"))
+        logged = len(self.cluster.nodes[0].log.read_text())
         self.line.kill()
         try:
-            self.assertIn("was lost", eventually("the input fails", lambda: self.input().get("error")))  # not a timeout
+            eventually("the input fails", lambda: self.input().get("error"))
+            eventually("it is no timeout", lambda: "was lost" in self.cluster.nodes[0].log.read_text()[logged:])
         finally:
             self.line.start()
         self.count(1)
@@ -583,6 +585,37 @@ class UnusualServer(OneNode, unittest.TestCase):
             self.count(1)
             self.expect_yield("O1", total, confirmations=total)
         self.assertEqual(self.rejected(), [])
+
+
+class Download(OneNode, unittest.TestCase):
+    """It replaces the server's nodes and values."""
+
+    def test_a_hold_is_restored_while_a_missing_node_stops_the_input(self):
+        self.send()
+        self.update(counters=items("N0", "Good"), verify_interval_s=1)
+        self.hold("H")
+        self.wait_for("holds/H", status="enforced")
+        eventually("the first values are read", lambda: "server_started" in self.input().get("cursor", ""))
+        self.line.kill()
+        eventually("the input fails", lambda: self.input().get("error"))
+        (self.line.directory / "values.jsonl").unlink()
+        del self.line.options["devices"]["N0"]
+        self.line.start()
+        eventually("the lot is blocked again", lambda: self.name in self.line.held_lots())
+        self.assertEqual(self.state("holds/H")["last_lapse"]["system"], "mes")
+        eventually("the hold is verified", lambda: {one["system"]: one["proof"] for one in self.must("qms", "holds/H/verify")["systems"]}
+                   ["mes"] == "verified")
+        eventually("the missing node is named", lambda: "N0.Good (BadNodeIdUnknown)" in self.input().get("error", ""))
+
+    def test_an_overflow_counts_only_if_the_type_settles_it(self):
+        next(self.devices)  # the other test removes it
+        self.read("N")
+        self.change(("Good", 4_294_967_290), ("Good", 4_294_967_291), ("Good", 5))
+        self.expect_rejected("from 100 to 4294967290")
+        self.expect_yield("O1", 1 + 10)
+        self.change(("Good", 65_530), ("Good", 4), ("Good", 6))
+        self.expect_rejected("from 65530 to 4")
+        self.expect_yield("O1", 11 + 65_525 + 2)
 
 
 class DuringAnUpgrade(unittest.TestCase):

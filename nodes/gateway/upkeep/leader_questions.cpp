@@ -47,7 +47,8 @@ leader_answer describe_hold_proof(endpoints::endpoint_service& service, const js
     if (verifier == nullptr) return;
     if (verify && verifier->request(hold, asked_at)) poller.task().wake();
     const auto proof = verifier->proof_of(hold);
-    const bool failing = poller.progress().now().failing;
+    // Only the verification at an ERP depends on the input.
+    const bool failing = verifier->system() != System::mes && poller.progress().now().failing;
     const bool is_final = !verify || failing || proof.checked >= asked_at;
     out.is_final &= is_final;
     auto& body = verifier->system() == System::mes ? mes : out.body;

@@ -14,7 +14,7 @@ using std::chrono::milliseconds;
 
 constexpr milliseconds poll_interval_default{1'000};
 constexpr milliseconds poll_backoff_min{250};  // doubles five times
-constexpr milliseconds failure_report_interval{60'000};
+constexpr milliseconds failure_report_pause_step{5'000}, failure_report_pause_max{60'000};
 constexpr milliseconds retry_pause_min{500}, retry_pause_max{30'000};
 constexpr int retry_pause_factor = 10;  // retries take about a tenth of the time at most
 constexpr std::uint32_t retries_between_polls = 200;
@@ -68,8 +68,11 @@ milliseconds input_poller::step() {
   if (!state || !is_current()) return retry_pause_min;
   if (state->waiting > 0 && steady::now() >= next_retry_) retry_waiting();
   if (steady::now() >= poll_due()) after_poll(poll(*state), state->failure);
-  // Within a sweep Millrace has only a part of the ERP's changes, so blocks would seem to differ.
-  if (verifier_ && processor_ && failures_ == 0 && sweep_started_ == steady::time_point()) {
+  if (verifier_ && processor_ && verifier_->system() == System::mes) {
+    // A machine lists its blocked lots, and no record of the input can explain a missing one.
+    verifier_->step(processor_->input(), processor_->resolved(), steady::now());
+  } else if (verifier_ && processor_ && failures_ == 0 && sweep_started_ == steady::time_point()) {
+    // Within a sweep Millrace has only a part of the ERP's changes, so blocks would seem to differ.
     verifier_->step(processor_->input(), processor_->resolved(), progress_.now().read_until);
     progress_.want(verifier_->awaited_progress());
   }
@@ -178,11 +181,14 @@ void input_poller::after_poll(const result<bool>& polled, const std::string& rep
   next_poll_ = now + poll_backoff_min * (1 << std::min(failures_++, 5u));
   auto failure = polled.error().code + ": " + describe_error(polled.error());
   failure = display_text(processor_ ? processor_->resolved().redact(failure) : failure);
-  const bool due = reported_failure.empty() || now >= next_failure_report_;
+  // Each report is a journal entry, so only another kind of failure replaces the last one at once.
+  const bool due =
+      !reported_failure.starts_with(polled.error().code + ':') || now >= next_failure_report_;
   if (!due || failure == reported_failure || !leading_()) return;
   if (!ledger_.report_failure(failure)) return;
   spdlog::warn("plant={} endpoint={} input fails: {}", plant_, name, failure);
-  next_failure_report_ = now + failure_report_interval;
+  next_failure_report_ =
+      now + std::min<milliseconds>(failure_report_pause_step * failures_, failure_report_pause_max);
 }
 
 void input_poller::retry_waiting() {
