@@ -183,6 +183,7 @@ class OneNode(Logged):
         for words, code in (("typo",), 1), (("typo", "--plant", "lyon"), 1), (("receipts", "NEVER-SENT", "--plant", "hamburg"), 0):
             listed = run("message", "list", "--url", self.cluster.url, "--endpoint", *words)
             self.assertEqual((listed.returncode, "there is no endpoint" in listed.stderr), (code, code == 1), listed.stderr)
+            self.assertEqual("removed as secrets are not searched" in listed.stderr, code == 0)
 
     def test_bad_parameters_are_refused(self):
         for query in ("direction=up", "outcome=fine", "system=sap", "from=yesterday", "cursor=x", "limit=0", "q=" + "x" * 201, "plant=no"):

@@ -83,12 +83,30 @@ BOOST_AUTO_TEST_CASE(values_under_the_name_of_a_credential_are_hidden_in_every_n
       {R"({"apiKey": "cut off...)", R"({"apiKey": "[secret])"},
       {R"(<w:Password Type="x">p</w:Password><a pwd='p'/>)",
        R"(<w:Password Type="x">[secret]</w:Password><a pwd='[secret]'/>)"},
+      {R"({"Passwort":"p"})", R"({"Passwort":"[secret]"})"},
+      {R"(["https://bob:p@w@h/x", "amqp:\/\/u:p@h"])",
+       R"(["https://bob:[secret]@h/x", "amqp:\/\/u:[secret]@h"])"},
+      {R"("/x?sig=s&lot=L&amp;X-Amz-Signature=t\u0026jwt=j")",
+       R"("/x?sig=[secret]&lot=L&amp;X-Amz-Signature=[secret]\u0026jwt=[secret]")"},
+      {R"({"key":"password","value":"p"})", R"({"key":"password","value":"[secret]"})"},
+      {R"([{"value":"5"},{"value":"p}","name":"password"}])",
+       R"([{"value":"5"},{"value":"[secret]","name":"password"}])"},
+      {R"(<add value="p" key="ApiKey"/>)", R"(<add value="[secret]" key="ApiKey"/>)"},
+      {"&lt;Password&gt;p&amp;q&lt;/Password&gt;", "&lt;Password&gt;[secret]&lt;/Password&gt;"},
+      {R"("\u003cPwd\u003ep\u003c/Pwd\u003e")", R"("\u003cPwd\u003e[secret]\u003c/Pwd\u003e")"},
+      {"<a>{&quot;token&quot;:&quot;t&quot;}</a>",
+       "<a>{&quot;token&quot;:&quot;[secret]&quot;}</a>"},
+      {"pwd=p&to=ftp%3A%2F%2Fu%3Ap%40h", "pwd=[secret]&to=ftp%3A%2F%2Fu%3A[secret]%40h"},
       {"<Token><![CDATA[t]]></Token>", "<Token>[secret]</Token>"},
       {"user=u&client_secret=s%20s&x=1", "user=u&client_secret=[secret]&x=1"},
       {"Authorization: Bearer t\nHost: h", "Authorization: [secret]\nHost: h"}};
   for (const auto& [given, shown] : cases) BOOST_TEST(hidden(given) == shown);
   const std::string data = R"({"key":"batch/B","signature":{"meaning":"m"},"token_type":"x"})";
   BOOST_TEST(hidden(data) == data);
+  for (const std::string other :
+       {R"(["https://h:8080/a@b","http://h:80","a@b"])",
+        R"(<a signature="J. Doe">&lt;Lot&gt;L&lt;/Lot&gt;</a>)", R"({"key":"lot","value":"L"})"})
+    BOOST_TEST(hidden(other) == other);
 }
 
 BOOST_AUTO_TEST_CASE(a_secret_is_found_wherever_it_lies_in_a_word_of_the_scan) {
@@ -125,7 +143,13 @@ BOOST_AUTO_TEST_CASE(a_number_matches_whole_words_in_any_case_and_with_any_leadi
   BOOST_TEST(is_found("wh/mo/00012", "WH/MO/00012"));
   BOOST_TEST(is_found("öl-7", "lot ÖL-7"));
   BOOST_TEST(is_found("0", "a 000 b"));
-  for (const auto* other : {"XL-17", "L-170", "L-017", "L 17"})
+  for (const auto* number : {"L-17", "l-0017", "0L-00017"})
+    for (const auto* text : {"L-17", "a L-0017 b"}) BOOST_TEST(is_found(number, text));
+  BOOST_TEST(is_found("4500012345/10", "4500012345/00010"));
+  BOOST_TEST(is_found("WO42", "WO0042"));
+  BOOST_TEST(is_found("A-00", "A-0"));
+  BOOST_TEST(is_found("öl-7", "ÖL-007"));
+  for (const auto* other : {"XL-17", "L-170", "L-107", "L-1007", "L-0", "L-", "L 17"})
     BOOST_TEST(!is_found("L-17", other));
   BOOST_TEST(!is_found("43", "1000043"));
 }

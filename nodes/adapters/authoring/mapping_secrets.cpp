@@ -36,8 +36,9 @@ json_value change_leaves(const json_value& node, const leaf_place& at, const lea
   if (!node.is_object()) return change(at, node);
   auto out = node.members();
   for (auto& [key, value] : out) {
-    const bool is_secret =
-        at.is_secret || connectors::names_secret(key == "value" ? node.text("name") : key);
+    const bool is_secret = at.is_secret || connectors::names_secret(key) ||
+                           (key == "value" && (connectors::names_secret(node.text("name")) ||
+                                               connectors::names_secret(node.text("key"))));
     value = change_leaves(value, {at.pointer + pointer_step(key), key, is_secret}, change);
   }
   return out;

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <bit>
 #include <bitset>
+#include <cctype>
 #include <cstdint>
 #include <cstring>
 #include <span>
@@ -13,14 +14,19 @@
 namespace millrace::connectors {
 namespace {
 
-constexpr std::size_t xml_tag_bytes_max = 300;  // also bounds the search for a pair's name
+constexpr std::size_t xml_tag_bytes_max = 300;      // also bounds the search for a pair's name
+constexpr std::size_t pair_value_bytes_max = 4096;  // if the name comes after it
 // Unlike in a header or URL, a plain "key" or "signature" in a body is business data.
-constexpr std::string_view password_names[] = {"password", "passwd", "pwd", "passphrase"};
+constexpr std::string_view password_names[] = {
+    "password",   "passwd",     "pwd",          "passphrase", "passwort",  "kennwort",
+    "wachtwoord", "motdepasse", "mot_de_passe", "contrasena", "contraseña"};
 constexpr std::string_view token_names[] = {
     "secret",      "token",       "apikey",     "api_key",   "api-key",    "authorization",
     "private_key", "privatekey",  "access_key", "accesskey", "secret_key", "secretkey",
     "credential",  "credentials", "xsrf",       "csrf"};
-constexpr std::string_view pair_names[] = {"name"}, pair_values[] = {"value"};
+constexpr std::string_view parameter_names[] = {"sig", "signature", "jwt",
+                                                "auth"};  // only in a URL
+constexpr std::string_view pair_names[] = {"name", "key"}, pair_values[] = {"value"};
 
 /// The low five bits of a letter are the same in both cases.
 constexpr std::size_t tail_hash(std::string_view name) {
@@ -36,6 +42,7 @@ bool may_name_secret(std::string_view name) {
     std::bitset<1U << 15U> out;
     for (const auto ending : password_names) out.set(tail_hash(ending));
     for (const auto ending : token_names) out.set(tail_hash(ending));
+    for (const auto ending : parameter_names) out.set(tail_hash(ending));
     for (const auto ending : pair_values) out.set(tail_hash(ending));
     return out;
   }();
@@ -134,19 +141,50 @@ value_range value_after(std::string_view text, std::size_t sign) {
   return begin == sign + 1 ? value_range{} : up_to(text.find_first_of("\r\n\"<\\", begin));
 }
 
-/// For the `value` in <input name="N" value="V"> or {"name": "N", "value": "V"}, the name N.
-/// `before` is the text up to the end of that word.
-std::string_view name_of_pair(std::string_view before) {
-  before.remove_prefix(before.size() - std::min(before.size(), xml_tag_bytes_max));
-  before.remove_prefix(before.find_last_of("<{") + 1);  // npos + 1 = 0
-  for (std::size_t at = 1; at < before.size(); ++at) {
-    if ((before[at] != ':' && before[at] != '=') ||
-        !ends_with_one_of(name_before(before, at), pair_names))
-      continue;
-    const auto value = value_after(before, at);
-    return before.substr(value.begin, value.end - value.begin);
+/// The first secret's name that a `name` or `key` among these members or attributes has as its
+/// value.
+std::string_view secret_name_among(std::string_view members) {
+  if (members.empty()) return {};
+  for (auto at = next_sign(members, 1); at < members.size(); at = next_sign(members, at + 1)) {
+    if (members[at] == '>' || !ends_with_one_of(name_before(members, at), pair_names)) continue;
+    const auto value = value_after(members, at);
+    const auto name = members.substr(value.begin, value.end - value.begin);
+    if (names_secret(name)) return name;
   }
   return {};
+}
+
+/// For the `value` at `sign` in <input name="N" value="V"> or {"value": "V", "key": "N"}, the name
+/// N if it is that of a secret.
+std::string_view name_of_pair(std::string_view text, std::size_t sign) {
+  auto before = text.substr(0, sign);
+  before.remove_prefix(before.size() - std::min(before.size(), xml_tag_bytes_max));
+  before.remove_prefix(before.find_last_of("<{") + 1);  // npos + 1 = 0
+  if (const auto name = secret_name_among(before); !name.empty()) return name;
+  const auto value = value_after(text.substr(0, sign + pair_value_bytes_max), sign);
+  if (value.begin >= value.end) return {};
+  const auto after = text.substr(value.end, xml_tag_bytes_max);
+  return secret_name_among(after.substr(0, after.find_first_of("<>{}")));
+}
+
+/// `name` is the text up to the end of a name. The "&" before it may be "&amp;" or "\\u0026".
+bool names_secret_parameter(std::string_view name) {
+  if (!ends_with_one_of(name, parameter_names)) return false;
+  while (!name.empty() && (std::isalnum(static_cast<unsigned char>(name.back())) != 0 ||
+                           name.back() == '-' || name.back() == '_'))
+    name.remove_suffix(1);
+  return name.ends_with('?') || name.ends_with('&') || name.ends_with("&amp;") ||
+         name.ends_with('\\');
+}
+
+/// The password in scheme://user:password@host, whose first colon is at `sign`.
+value_range url_password(std::string_view text, std::size_t sign) {
+  const auto begin = text.find_first_not_of("/\\", sign + 1);
+  if (begin == std::string_view::npos || begin < sign + 3) return {};
+  const auto authority = text.substr(begin, text.find_first_of("/?# \t\r\n\"<>", begin) - begin);
+  const auto colon = authority.find(':'), at = authority.rfind('@');
+  return at != std::string_view::npos && colon < at ? value_range{begin + colon + 1, begin + at}
+                                                    : value_range{};
 }
 
 }  // namespace
@@ -157,10 +195,13 @@ bool names_secret(std::string_view name) {
 
 std::optional<named_secret> find_named_secret(std::string_view text, std::size_t from) {
   for (auto at = next_sign(text, from); at < text.size(); at = next_sign(text, at + 1)) {
+    if (text[at] == ':' && at + 1 < text.size() && (text[at + 1] == '/' || text[at + 1] == '\\'))
+      if (const auto password = url_password(text, at); password.begin < password.end)
+        return named_secret{password.begin, password.end};
     auto name = name_before(text, at);
     if (!may_name_secret(name)) continue;
-    if (text[at] != '>' && ends_with_one_of(name, pair_values)) name = name_of_pair(name);
-    if (!names_secret(name)) continue;
+    if (text[at] != '>' && ends_with_one_of(name, pair_values)) name = name_of_pair(text, at);
+    if (!names_secret(name) && (text[at] != '=' || !names_secret_parameter(name))) continue;
     const auto value = value_after(text, at);
     if (value.begin >= value.end) continue;
     named_secret out{value.begin, value.end, {}, ends_with_one_of(name, password_names)};

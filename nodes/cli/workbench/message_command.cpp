@@ -62,8 +62,11 @@ result<int> list_logged_messages(api_session& api, const message_options& o) {
     if (const auto known = check_endpoint_exists(api, o.session.plant, o.query.at("endpoint"));
         !known)
       return known.error();
-  return print_list(
+  const auto code = print_list(
       api, list, {"at", "endpoint", "direction", "outcome", "summary", "document", "links", "id"});
+  if (list.items.empty() && !o.query.at("q").empty() && !api.wants_json())
+    terminal::note("Values that were removed as secrets are not searched.");
+  return code;
 }
 
 void print_message_part(const std::string& title, const std::string& text) {

@@ -18,6 +18,24 @@ bool is_word_byte(char c) {
   return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
 }
 
+/// A zero before a word, or before the digits in it. `last` is the previous byte that is not one.
+bool is_padding(std::string_view text, std::size_t at, char last) {
+  const auto is_digit = [](char c) { return c >= '0' && c <= '9'; };
+  if (at + 1 >= text.size() || text[at] != '0' || is_digit(last)) return false;
+  return is_word_byte(last) ? is_digit(text[at + 1]) : is_word_byte(text[at + 1]);
+}
+
+/// The end of `number`, which has no padding, if it stands at `at`; otherwise npos.
+std::size_t end_of_number(std::string_view number, std::string_view text, std::size_t at) {
+  char last = 0;
+  for (const char wanted : number) {
+    while (is_padding(text, at, last)) ++at;
+    if (at == text.size() || ascii_lower(text[at++]) != wanted) return std::string_view::npos;
+    last = wanted;
+  }
+  return at;
+}
+
 bool is_all_ascii(std::string_view text) {
   return std::ranges::all_of(text, [](unsigned char c) { return c < 0x80; });
 }
@@ -33,10 +51,12 @@ void visit_word_hashes(std::string_view text, const auto& visit) {
   for (std::size_t at = 0; at < text.size(); ++at) {
     if (!is_word_byte(text[at])) continue;
     const bool is_joined = at == joins_at;
-    while (at < text.size() && text[at] == '0') ++at;
     std::uint64_t hash = 0xCBF29CE484222325U;  // FNV-1a
-    for (; at < text.size() && is_word_byte(text[at]); ++at)
-      hash = (hash ^ static_cast<unsigned char>(ascii_lower(text[at]))) * 0x100000001B3U;
+    for (char last = 0; at < text.size() && is_word_byte(text[at]); ++at) {
+      if (is_padding(text, at, last)) continue;
+      last = ascii_lower(text[at]);
+      hash = (hash ^ static_cast<unsigned char>(last)) * 0x100000001B3U;
+    }
     hash = scrambled(hash);
     visit(hash);
     if (is_joined) visit(scrambled(previous * 31 + hash));
@@ -52,8 +72,9 @@ std::size_t filter_bit(std::uint64_t hash, unsigned number) {
 }  // namespace
 
 number_pattern::number_pattern(std::string_view number) : is_ascii_(is_all_ascii(number)) {
-  while (number.size() > 1 && number[0] == '0' && is_word_byte(number[1])) number.remove_prefix(1);
-  folded_ = fold_case(number);
+  const auto padded = fold_case(number);
+  for (std::size_t at = 0; at < padded.size(); ++at)
+    if (!is_padding(padded, at, folded_.empty() ? '\0' : folded_.back())) folded_ += padded[at];
 }
 
 bool number_pattern::occurs_in(std::string_view text) const {
@@ -64,10 +85,9 @@ bool number_pattern::occurs_in(std::string_view text) const {
 
 bool number_pattern::occurs_in_folded(std::string_view text) const {
   for (std::size_t at = 0; at + folded_.size() <= text.size(); ++at) {
-    if (ascii_lower(text[at]) != folded_[0] ||
-        !std::ranges::equal(text.substr(at, folded_.size()), folded_, {}, ascii_lower))
-      continue;
-    const auto end = at + folded_.size();
+    if (ascii_lower(text[at]) != folded_[0] || is_padding(text, at, 0)) continue;
+    const auto end = end_of_number(folded_, text, at);
+    if (end == std::string_view::npos) continue;
     if (is_word_byte(folded_.back()) && end < text.size() && is_word_byte(text[end])) continue;
     auto start = at;
     while (start > 0 && text[start - 1] == '0') --start;

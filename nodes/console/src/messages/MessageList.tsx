@@ -35,7 +35,7 @@ export function Gaps({ incomplete }: { incomplete: string[] }) {
   ) : null;
 }
 
-function NoMessages({ next, logs }: MessagePage) {
+function NoMessages({ next, logs, isSearch }: MessagePage & { isSearch: boolean }) {
   const oldest = logs.flatMap((log) => log.oldest ?? []).sort()[0];
   if (next) return <Empty title="None so far">Older messages are on the next page.</Empty>;
   return (
@@ -43,6 +43,7 @@ function NoMessages({ next, logs }: MessagePage) {
       {oldest ? (
         <>
           The log reaches back to <Time at={oldest} />.
+          {isSearch && " Values that were removed as secrets are not searched."}
         </>
       ) : (
         "Records and deliveries appear here once a system is connected."
@@ -81,7 +82,7 @@ export function MessageTable({ params }: { params: Params }) {
               }}
             />
           ) : (
-            <NoMessages {...page} />
+            <NoMessages {...page} isSearch={!!params.q} />
           )}
         </>
       )}
