@@ -190,6 +190,42 @@ class OnANode(WithFiles):
         self.assertEqual(self.post("endpoints/mes/replay", {"mapping": untried})["incomplete"],
                          [f"the log has no message that tries the change of /deliveries/{LIFT}"])
 
+    def test_a_replay_names_each_untried_rule_that_a_change_affects(self):
+        saved = copy.deepcopy(SHOP) | {"script": "function f() return 1 end", "constants": {"a": "1", "b": "1", "unused": "1"},
+                                       "tables": {"t": {"B": "1"}}}
+        saved["deliveries"][LIFT]["body"] = {"a": {"$const": "a"}, "t": {"$from": "/data/batch", "table": "t"}}
+        hold = saved["inbound"]["rules"][0]["commands"][0]
+        rare = hold | {"body": {"hold": "R", "reason": {"$const": "b"}}}
+        release = {"when": {"/ok": "yes"}, "kind": "batch", "id": "B", "command": "release-hold", "body": {"hold": "H", "reason": "ok"}}
+        saved["inbound"]["rules"] = [{"when": {"/type": "return"}, "commands": [rare]}, {"when": {"/type": "test"}, "ignore": "x"},
+                                     {"commands": [hold, release]}]
+        self.start("untried")
+        self.post("endpoints", self.definition(mapping=saved))
+        self.post("endpoints/mes/records", {"id": "H", "lot": "B", "why": "burrs"}, "mes")
+        self.enforced("H")
+        eventually("both are logged", lambda: self.post("endpoints/mes/replay", {"mapping": saved})["replayed"] == 2)
+
+        def named(**change):
+            report = self.post("endpoints/mes/replay", {"mapping": saved | change})
+            self.assertEqual((report["changed"], report["complete"]), (0, not report["incomplete"]))
+            return sorted({gap.split()[-1] for gap in report["incomplete"]})
+
+        def rules(*listed):
+            return saved["inbound"] | {"rules": listed}
+
+        first, second, last = saved["inbound"]["rules"]
+        self.assertEqual(named(constants=saved["constants"] | {"unused": "2"}, script="function g() end"), [])
+        self.assertEqual(named(constants=saved["constants"] | {"a": "2"}), [f"/deliveries/{LIFT}"])
+        self.assertEqual(named(constants=saved["constants"] | {"b": "2"}), ["/inbound/rules/0"])
+        self.assertEqual(named(tables={"t": {"B": "2"}}), [f"/deliveries/{LIFT}"])
+        self.assertEqual(named(inbound=rules({"when": first["when"], "ignore": "x"}, second, last)), ["/inbound/rules/0"])
+        self.assertEqual(named(inbound=rules(first, last)), ["/inbound/rules/1"])
+        self.assertEqual(named(inbound=rules(second, first, last)), ["/inbound/rules/0", "/inbound/rules/1"])
+        self.assertEqual(named(inbound=rules(first, second, {"commands": [hold, release | {"id": "C"}]})), ["/inbound/rules/2/commands/1"])
+        saved["deliveries"][LIFT]["body"] = {"$lua": "f()"}
+        self.assertEqual(self.cli("endpoint", "update", "mes", "--set", f"mapping={self.file(saved)}").returncode, 0)
+        self.assertEqual(named(script="function g() end"), [f"/deliveries/{LIFT}"])
+
     def test_a_faulty_mapping_is_saved_with_warnings(self):
         self.start("faulty")
         added = self.cli("endpoint", "add", "mes", "--system", "mes", "--connector", "rest", "--set", f"url={self.mes.url}",

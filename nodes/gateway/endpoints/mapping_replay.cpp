@@ -7,6 +7,7 @@
 #include "nodes/adapters/authoring/mapping_trial.hpp"
 #include "nodes/adapters/delivery_rules.hpp"
 #include "nodes/adapters/mapping_inbound.hpp"
+#include "nodes/adapters/mapping_template.hpp"
 #include "nodes/audit/audit_file.hpp"
 #include "nodes/gateway/endpoints/endpoint_handlers.hpp"
 #include "nodes/gateway/messages/message_search.hpp"
@@ -93,20 +94,132 @@ bool differs_between(const json_value& saved, const json_value& changed, const s
   return before != nullptr && after != nullptr ? *before != *after : before != after;
 }
 
-/// `tried` has the places of the rules that a replayed message has used.
-void note_untried_changes(const json_value& saved, const json_value& changed,
-                          const std::set<std::string>& tried, std::set<std::string>& gaps) {
-  if (tried.empty()) {
+/// One version of the mapping, and the places of its rules that a replayed message has used.
+struct replayed_file {
+  json_value file;
+  std::set<std::string> tried = {};
+};
+
+json_value::array items_at(const json_value& node, std::string_view at) {
+  const auto* list = node.at(at);
+  return list != nullptr ? list->items() : json_value::array();
+}
+
+std::string command_place(const std::string& rule, const json_value& command) {
+  return rule + ' ' + command.text("kind") + ' ' + command.text("command");
+}
+
+/// Names the rules of `own` that no message has used, if the other version could treat them
+/// otherwise.
+class untried_rules {
+ public:
+  untried_rules(const replayed_file& own, const json_value& other, std::set<std::string>& gaps)
+      : own_(own), other_(other), gaps_(gaps) {}
+
+  void note_deliveries() {
+    const auto* rules = own_.file.find("deliveries");
+    if (rules == nullptr) return;
+    for (const auto& [type, rule] : rules->members()) {
+      const auto at = "/deliveries/" + type;
+      if (own_.tried.contains(at)) continue;
+      note(at, rule, differs(at));
+      if (rule.has("ignore") || rule.has("lookup")) continue;
+      note_shared(at, "/defaults/lookup");
+      if (const auto* lookup = own_.file.at("/defaults/lookup")) note_reads(at, *lookup);
+    }
+  }
+
+  void note_inbound() {
+    if (!own_.tried.contains("/inbound")) {
+      const auto* key = own_.file.at("/inbound/key");
+      if (differs("/inbound")) note_change("/inbound");
+      if (key != nullptr) note_reads("/inbound/key", *key);
+    }
+    const auto rules = items_at(own_.file, "/inbound/rules");
+    auto kept = items_at(other_, "/inbound/rules");
+    json_value::array other_commands;
+    for (const auto& rule : kept)
+      std::ranges::move(items_at(rule, "/commands"), std::back_inserter(other_commands));
+    // The first rule that matches decides, so a rule has also changed if the order has.
+    std::erase_if(kept, [&](const auto& one) { return std::ranges::count(rules, one) == 0; });
+    for (std::size_t i = 0, place = 0; i < rules.size(); ++i) {
+      const auto at = "/inbound/rules/" + std::to_string(i);
+      const bool is_same = place < kept.size() && kept[place] == rules[i];
+      if (std::ranges::count(kept, rules[i]) != 0) ++place;
+      if (!own_.tried.contains(at)) {
+        note(at, rules[i], !is_same);
+        continue;
+      }
+      const auto commands = items_at(rules[i], "/commands");
+      for (std::size_t n = 0; n < commands.size(); ++n)
+        if (!own_.tried.contains(command_place(at, commands[n])))
+          note(at + "/commands/" + std::to_string(n), commands[n],
+               std::ranges::count(other_commands, commands[n]) == 0);
+    }
+  }
+
+ private:
+  [[nodiscard]] bool differs(const std::string& at) const {
+    return differs_between(own_.file, other_, at);
+  }
+
+  void note_change(const std::string& at) {
+    gaps_.insert("the log has no message that tries the change of " + at);
+  }
+
+  void note_shared(const std::string& at, const std::string& shared) {
+    if (differs(shared))
+      gaps_.insert("the log has no message that tries how the change of " + shared + " affects " +
+                   at);
+  }
+
+  void note(const std::string& at, const json_value& rule, bool is_changed) {
+    if (is_changed) return note_change(at);
+    if (!rule.has("ignore")) note_shared(at, "/time_zone");
+    note_reads(at, rule);
+  }
+
+  /// Lua may read any constant, table or function.
+  void note_reads(const std::string& at, const json_value& node) {
+    if (node.has("$const")) note_shared(at, "/constants" + pointer_step(node.text("$const")));
+    if (node.has("table")) note_shared(at, "/tables" + pointer_step(node.text("table")));
+    if (node.has("$lua"))
+      for (const auto* shared : {"/constants", "/tables", "/script"}) note_shared(at, shared);
+    for (const auto& one : node.members()) note_reads(at, one.value);
+    for (const auto& one : node.items()) note_reads(at, one);
+  }
+
+  const replayed_file& own_;
+  const json_value& other_;
+  std::set<std::string>& gaps_;
+};
+
+void note_untried_changes(const replayed_file& saved, const replayed_file& changed,
+                          std::set<std::string>& gaps) {
+  if (saved.tried.empty()) {
     gaps.insert("the log has no message to replay, so the mapping was not tried");
     return;
   }
-  std::set<std::string> places{"/inbound"};
-  for (const auto* file : {&saved, &changed})
-    if (const auto* rules = file->find("deliveries"))
-      for (const auto& rule : rules->members()) places.insert("/deliveries/" + rule.key);
-  for (const auto& at : places)
-    if (!tried.contains(at) && differs_between(saved, changed, at))
-      gaps.insert("the log has no message that tries the change of " + at);
+  for (auto side :
+       {untried_rules(saved, changed.file, gaps), untried_rules(changed, saved.file, gaps)}) {
+    side.note_deliveries();
+    side.note_inbound();
+  }
+}
+
+/// Each inbound rule keeps its condition and ignores the record, with its own place as the reason.
+json_value with_rules_that_name_themselves(json_value file) {
+  json_value::array rules;
+  for (const auto& rule : items_at(file, "/inbound/rules")) {
+    auto one =
+        json_value::make_object({{"ignore", "/inbound/rules/" + std::to_string(rules.size())}});
+    if (const auto* when = rule.find("when")) one.set("when", *when);
+    rules.push_back(std::move(one));
+  }
+  auto inbound = *file.find("inbound");
+  inbound.set("rules", std::move(rules));
+  file.set("inbound", std::move(inbound));
+  return file;
 }
 
 /// An endpoint with one version of its mapping. It opens no output, so it cannot send.
@@ -129,6 +242,9 @@ class replay_side {
     if (!opened) return opened.error();
     out.input_ = *std::move(opened);
     if (auto rules = inbound_mapping::load_for(resolved->context)) out.inbound_ = *rules;
+    resolved->context.settings.values["mapping"] = {
+        with_rules_that_name_themselves(out.file()).dump()};
+    if (auto finder = resolved->open_input()) out.rule_finder_ = *std::move(finder);
     return out;
   }
 
@@ -151,6 +267,14 @@ class replay_side {
     return shown;
   }
 
+  /// The place of the inbound rule that matches the record; other text if that is unknown.
+  [[nodiscard]] std::string rule_for(const json_value& message, const std::string& content) const {
+    if (!rule_finder_) return {};
+    const auto mapped = rule_finder_->map(
+        {message.text("key"), content, message.text("source"), message.text("format")});
+    return mapped ? mapped->reason : std::string();
+  }
+
  private:
   /// A row of a table file has only its text here, so the rule stands for its key.
   [[nodiscard]] json_value key_of(const result<json_value>& record) const {
@@ -163,14 +287,14 @@ class replay_side {
   connectors::setting_values settings_;
   std::shared_ptr<const mapping> map_;
   std::shared_ptr<const inbound_mapping> inbound_;
-  std::unique_ptr<connectors::input> input_;
+  std::unique_ptr<connectors::input> input_, rule_finder_;
 };
 
 struct replay_run {
   const replay_side &saved, &changed;
   std::string zone;
-  json_value saved_file = saved.file(), changed_file = changed.file();
-  std::set<std::string> seen = {}, gaps = {}, tried = {};
+  replayed_file saved_file{saved.file()}, changed_file{changed.file()};
+  std::set<std::string> seen = {}, gaps = {};
   std::int64_t replayed = 0, differing = 0, cut = 0;
   json_value::array items = {};
 
@@ -191,10 +315,16 @@ struct replay_run {
     const auto after = changed.apply(message, content, zone);
     if (!before || !after) return (before ? after : before).error();
     ++replayed;
-    for (const auto* file : {&saved_file, &changed_file})
-      tried.insert(message.text("direction") == "in"
-                       ? "/inbound"
-                       : "/deliveries/" + delivery_rule_name(*file, message.text("summary")));
+    if (message.text("direction") == "in") {
+      note_record(saved_file, saved.rule_for(message, content), *before);
+      note_record(changed_file, changed.rule_for(message, content), *after);
+    } else {
+      for (const auto* file : {&saved_file.file, &changed_file.file}) {
+        const auto at = "/deliveries/" + delivery_rule_name(*file, message.text("summary"));
+        saved_file.tried.insert(at);
+        changed_file.tried.insert(at);
+      }
+    }
     auto changes = authoring::differences(*before, *after);
     if (changes.empty()) return {};
     ++differing;
@@ -207,11 +337,17 @@ struct replay_run {
     return {};
   }
 
+  static void note_record(replayed_file& side, const std::string& rule, const json_value& made) {
+    side.tried.insert("/inbound");
+    side.tried.insert(rule);
+    for (const auto& one : items_at(made, "/commands")) side.tried.insert(command_place(rule, one));
+  }
+
   /// A changed credential is listed, with "[secret]" on both sides.
   [[nodiscard]] json_value shown_difference(const json_value& before, const json_value& after,
                                             json_value::array changes) const {
-    auto secrets = authoring::mask_mapping(saved_file).values;
-    for (auto& one : authoring::mask_mapping(changed_file).values)
+    auto secrets = authoring::mask_mapping(saved_file.file).values;
+    for (auto& one : authoring::mask_mapping(changed_file.file).values)
       secrets.push_back(std::move(one));
     auto out = json_value::make_object({{"before", authoring::mask_mapped(before, secrets)},
                                         {"after", authoring::mask_mapped(after, secrets)}});
@@ -274,7 +410,7 @@ endpoint_response replay_mapping(const endpoint_call& in) {
   const auto more = run.read_log(in, limit);
   if (!more) return more.error();
   note_unreplayed_changes(saved->file(), changed->file(), run.gaps);
-  note_untried_changes(saved->file(), changed->file(), run.tried, run.gaps);
+  note_untried_changes(run.saved_file, run.changed_file, run.gaps);
   if (run.cut > 0)
     run.gaps.insert(std::to_string(run.cut) + " messages were too large to be logged in full");
   return json_value::make_object(
