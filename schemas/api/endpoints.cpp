@@ -41,6 +41,7 @@ void declare_endpoint_reads(description& out) {
       output?: EndpointOutput, feed?: EndpointFeed, nodes?: map<string>, replaced_by?,
       problems: string[],
       last_test?: {at: Time, result: `passed`|`failed`|`skipped`, detail?} "Of this version",
+      ignored_postings?: string[] "Posting types that the mapping keeps from the ERP",
       warnings?: MappingFinding[] "Faults of the mapping that do not prevent saving it"})";
   out.types["EndpointList"] = R"({items: Endpoint[], problems: string[], complete: boolean,
       missing: string[]})";

@@ -43,6 +43,17 @@ await run({
     await change({ check_path: null });
   },
 
+  async "a mapping that ignores postings is a risk"(user) {
+    const change = (mapping) => api("plants/lyon/endpoints/erp", { settings: { mapping } }, "ops", "PATCH");
+    const sent = { path: "", body: { $from: "/data" } };
+    const deliveries = { "quality.hold.place.v1": sent, "quality.hold.lift.v1": sent, "*": { ignore: "Later" } };
+    await change({ mapping: "holds", version: 1, deliveries });
+    await user.signIn();
+    await user.sees(/The mapping of erp ignores .*goods_issue/, user.card("lyon"));
+    await user.inspect("overview-ignored-postings");
+    await change(null);
+  },
+
   async "a drill holds nothing and leaves a signed report"(user, page) {
     await user.signIn();
     await user.open("/recall?supplier_lot=L-17");
@@ -81,6 +92,7 @@ await run({
     for (const plant of ["hamburg", "lyon"])
       await user.sees("Only acknowledged", user.row(plant, user.card("Plants and systems")));
     for (const customer of ["Nordwasser GmbH", "Eaux du Rhône"]) await user.sees(customer);
+    await user.sees("4 EA", user.row("Nordwasser GmbH"));
     await user.inspect("whole-hold");
 
     await user.follow("Recall report");
@@ -110,6 +122,10 @@ await run({
   async "an open recall outlives the release"(user) {
     await user.signIn();
     await user.sees("Hold H-17 has an open recall", user.card("lyon"));
+    await api("plants/lyon/holds/H-17/close-recall", { reason: "Customer told" }, "qms");
+    await user.card("lyon").getByText("open recall").waitFor({ state: "detached" });
+    await user.sees("Stock was shipped before the hold", user.card("hamburg"));
+    await user.inspect("overview-recall");
     await user.follow("Holds");
     await user.sees("Recall open", user.row("H-17"));
     assert.equal(await user.row("H-17").count(), 1);

@@ -27,5 +27,7 @@ await run({
     await user.signIn();
     await user.sees("Input erp is failing", user.card("hamburg"));
     await user.sees("ERP failing", user.card("hamburg"));
+    await user.sees(/backup/, user.card("Cluster"));
+    assert.equal(await user.card("hamburg").getByText("fault of the cluster").count(), 0);
   },
 });

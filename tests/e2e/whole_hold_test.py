@@ -63,6 +63,7 @@ class WholeHold(World):
         self.assertEqual([one["customer"] for one in sorted(view["escaped"], key=lambda e: e["plant"])], ["C-hamburg", "C-lyon"])
         self.assertEqual([(one["hold"], one["plants"]) for one in self.cluster.get("/v1/views/holds")["items"]],
                          [("H", ["hamburg", "lyon"])])
+        self.assertEqual([(one["quantity"], one["unit"]) for one in view["escaped"]], [("2", "EA")] * 2)
         for part in view["parts"]:
             self.assertEqual({one["system"]: one["proof"] for one in part["systems"]},
                              {"erp": "acknowledged", "mes": "not_notified", "wms": "not_notified"})
@@ -89,6 +90,15 @@ class WholeHold(World):
             self.cluster.must("qms", plant, "holds/H/close-recall", {"reason": "Customers told"})
         self.assertNotIn("H", open_holds())
         self.assertEqual([one["hold"] for one in self.cluster.get("/v1/views/holds?show=closed")["items"]], ["H"])
+
+    def test_the_list_keeps_the_facts_of_each_plant_apart(self):
+        mes = {"name": "mes", "system": "mes", "connector": "rest", "settings": {"url": self.erp.url}}
+        self.cluster.must("ops", "hamburg", "endpoints", mes)
+        self.hold_two_receipts()
+        self.cluster.must("qms", "lyon", "holds/H/close-recall", {"reason": "Customers told"})
+        expected = {"hamburg": (["recall_open", "not_notified"], ["wms"]), "lyon": (["not_notified"], ["mes", "wms"])}
+        eventually("each plant has its own", lambda: expected == {
+            one["plant"]: (one["problems"], one["not_notified"]) for one in self.cluster.get("/v1/views/holds")["items"][0]["by_plant"]})
 
     def test_the_list_finds_what_changed_among_many_released_holds(self):
         def listed():

@@ -2,6 +2,7 @@
 // `cluster doctor` prints the problems, so each one says what to do next.
 #include "cluster/base/sha256.hpp"
 #include "nodes/adapters/connector_reference.hpp"
+#include "nodes/adapters/delivery_rules.hpp"
 #include "nodes/adapters/mapping.hpp"
 #include "nodes/common/wall_clock.hpp"
 #include "nodes/gateway/admin/cluster.hpp"
@@ -50,6 +51,21 @@ json_value definition_json(const std::string& plant, const endpoint_set::Endpoin
   return out.set("settings", std::move(shown)).set("files", std::move(files));
 }
 
+/// The types that change the ERP's books and that the endpoint's mapping ignores.
+json_value::array ignored_postings(const endpoints::definition& endpoint) {
+  json_value::array out;
+  if (!endpoint.output || endpoint.system != System::erp) return out;
+  const auto text = endpoints::values_of(endpoint).text("mapping");
+  if (text.find("\"ignore\"") == std::string::npos) return out;
+  const auto map = mapping::load(text);
+  for (const auto* type :
+       {"production.confirmation.post.v1", "production.confirmation.cancel.v1",
+        "production.goods_movement.post.v1", "inventory.batch.movement.v1",
+        "logistics.shipment.goods_issue.v1", "logistics.shipment.goods_issue_reversal.v1"})
+    if (map && ignores_type((*map)->file(), type)) out.emplace_back(type);
+  return out;
+}
+
 /// The status of the endpoints of one plant.
 class plant_endpoints {
  public:
@@ -81,6 +97,8 @@ class plant_endpoints {
       check_secrets(d);
       if (auto warnings = mapping_warnings(d); !warnings.items().empty())
         item_.set("warnings", std::move(warnings));
+      if (auto ignored = ignored_postings(d); !ignored.empty())
+        item_.set("ignored_postings", std::move(ignored));
       items.push(item_.set("problems", problems_));
     }
     for (const auto system : set_.file_systems)

@@ -76,7 +76,9 @@ void add_hold_list_route(route_table& routes) {
       status: `requested`|`placing`|`contained`|`enforced`|`enforced_with_escapes`|
       `partially_enforced`|`partly_released`|`releasing`|`released`|`unknown`,
       problems: HoldProblem[], type, reason, placed_by?, placed_at?: Time, supplier_lot?, supplier?,
-      plants: string[] "Those with lots of the hold", waits_for: string[], not_notified: string[]})");
+      plants: string[] "Those with lots of the hold", waits_for: string[], not_notified: string[],
+      by_plant: {plant, problems: HoldProblem[], waits_for: string[], not_notified: string[]}[]
+        "The same for each readable plant on its own"})");
   routes.add({.route = "GET /v1/views/holds",
               .summary = "List open holds and recalls, each once for all its plants",
               .needs = api::access::read,

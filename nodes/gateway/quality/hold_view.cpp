@@ -78,7 +78,7 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
           if (const auto stored = unpack_table<millrace::hold::EscapeRowT>(r.row); stored.escape)
             take_escape(part.plant, *stored.escape);
         });
-    reads->run([self = shared_from_this()] { self->read_proofs(0); });
+    reads->run([self = shared_from_this()] { self->read_units(); });
   }
 
   void preview_release() {
@@ -134,6 +134,17 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
     set_text(entry, "customer", e.customer);
     set_time(entry, "at", e.at);
     escaped_.push_back(std::move(entry));
+  }
+
+  /// An escape's quantity is in the unit of its lot.
+  void read_units() {
+    const auto reads = new_reads();
+    for (const auto& one : escaped_) units_[{one.text("plant"), one.text("batch")}];
+    for (auto& one : units_)
+      reads->actor({one.first.first, "batch", one.first.second}, [&one](const actor_view& v) {
+        one.second = unpack_table<batch::StateT>(v.state).unit;
+      });
+    reads->run([self = shared_from_this()] { self->read_proofs(0); });
   }
 
   void read_proofs(std::size_t next) {
@@ -212,6 +223,8 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
     for (const auto& part : whole_.parts)
       (part.covers == hold_part::role::lots ? parts : containments).push_back(part_json(part));
     out.set("authority", authority()).set("parts", std::move(parts));
+    for (auto& one : escaped_)
+      set_text(one, "unit", units_[{one.text("plant"), one.text("batch")}]);
     out.set("containments", std::move(containments)).set("escaped", std::move(escaped_));
     add_lots(out);
     const auto missing = gaps();
@@ -316,7 +329,8 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
   std::set<std::string> unavailable_;
   std::vector<held_lot> lots_;
   json_value::array escaped_;
-  std::map<std::string, json_value::array> proofs_;  // by plant
+  std::map<std::pair<std::string, std::string>, std::string> units_;  // by plant and lot
+  std::map<std::string, json_value::array> proofs_;                   // by plant
 };
 
 result<whole_hold> choose_hold(found_holds& found, const std::string& id, const std::string& site) {
@@ -359,7 +373,7 @@ void add_hold_view_routes(route_table& routes) {
       lots: {plant, batch, material, origin: boolean, status: `waiting`|`held`|`released`,
              systems: {system, status, document?, reason?}[]}[] "One page, origins first",
       origins: {plant, batch}[],
-      escaped: {plant, shipment, batch, quantity: DecimalString, customer?, at?: Time}[],
+      escaped: {plant, shipment, batch, quantity: DecimalString, unit?, customer?, at?: Time}[],
       unavailable: string[], next?, complete: boolean, incomplete: string[]})");
   routes.add({.route = "GET /v1/views/holds/{id}",
               .summary = "Show one hold with all its plants, lots and systems",

@@ -80,6 +80,20 @@ bool has_status(const whole_hold& whole, hold_status status) {
   return std::ranges::count(whole.parts, status, &hold_part::status) != 0;
 }
 
+/// What the parts in one plant say, whatever the state of the other plants.
+json_value plant_summary(whole_hold own, const std::string& plant, const identity& client) {
+  std::erase_if(own.parts, [&](const auto& one) { return one.plant != plant; });
+  std::set<std::string> awaited, skipped;
+  for (const auto& one : own.parts) {
+    awaited.insert(one.waits_for.begin(), one.waits_for.end());
+    for (const auto system : one.not_notified) skipped.insert(EnumNameSystem(system));
+  }
+  return json_value::make_object({{"plant", plant},
+                                  {"problems", json_texts(own.problems(client, {}))},
+                                  {"waits_for", json_texts(awaited)},
+                                  {"not_notified", json_texts(skipped)}});
+}
+
 bool reaches_any(const whole_hold& whole, const std::set<std::string>& plants) {
   return std::ranges::any_of(whole.parts, [&](const hold_part& part) {
     return std::ranges::any_of(plants, [&](const auto& one) { return part.linked.contains(one); });
@@ -192,10 +206,13 @@ json_value whole_hold::summary(const identity& client,
                                       {"reason", first.reason}});
   if (!first.placed_by.empty()) out.set("placed_by", first.placed_by);
   if (first.placed_at.given()) out.set("placed_at", first.placed_at.to_string());
-  std::set<std::string> plants, awaited, skipped;
+  std::set<std::string> plants, awaited, skipped, readable;
+  json_value::array by_plant;
   for (const auto& one : parts) {
     if (one.covers == hold_part::role::lots) plants.insert(one.plant);
     if (!client.may_access(one.plant)) continue;
+    if (readable.insert(one.plant).second)
+      by_plant.push_back(plant_summary(*this, one.plant, client));
     plants.insert(one.linked.begin(), one.linked.end());
     awaited.insert(one.waits_for.begin(), one.waits_for.end());
     for (const auto system : one.not_notified) skipped.insert(EnumNameSystem(system));
@@ -203,7 +220,7 @@ json_value whole_hold::summary(const identity& client,
     if (!one.supplier.empty()) out.set("supplier", one.supplier);
   }
   out.set("plants", json_texts(plants)).set("waits_for", json_texts(awaited));
-  return out.set("not_notified", json_texts(skipped));
+  return out.set("not_notified", json_texts(skipped)).set("by_plant", std::move(by_plant));
 }
 
 }  // namespace millrace::gateway

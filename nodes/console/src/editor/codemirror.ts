@@ -85,6 +85,7 @@ export function createEditor(host: HTMLElement, label: string, text: string, onC
     doc: text,
     extensions: [
       lineNumbers(),
+      EditorView.lineWrapping,
       foldGutter(),
       history(),
       indentOnInput(),

@@ -229,7 +229,7 @@ function Escapes({ escaped }: WholeHold) {
           Shipment: (row) => <ActorLink address={`${row.plant}/shipment/${row.shipment}`} />,
           Plant: (row) => row.plant,
           Lot: (row) => <ActorLink address={`${row.plant}/batch/${row.batch}`} />,
-          Quantity: (row) => row.quantity,
+          Quantity: (row) => `${row.quantity} ${row.unit ?? ""}`,
           Shipped: (row) => <Time at={row.at} plant={row.plant} />,
         }}
       />

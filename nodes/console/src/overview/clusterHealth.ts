@@ -7,7 +7,7 @@ import { type Finding, Rank } from "./health";
 
 export interface ClusterHealth {
   /** `plant` is absent if the finding concerns all plants. */
-  findings: (Finding & { plant?: string })[];
+  findings: (Finding & { plant?: string; isEndpoint?: boolean })[];
   /** What could not be checked, and why. */
   unchecked: string[];
   /** The plants without a replica on this node, which therefore does not measure their service levels. */
@@ -15,15 +15,24 @@ export interface ClusterHealth {
 }
 
 /** Each plant's card lists these itself, with a link to their page. */
-const SHOWN_BY_PLANTS = ["dead_letters", "hold_unenforced", "records_kept", "feed_failing", "feed_gap", "feed_lagging"];
+const SHOWN_BY_PLANTS = [
+  "dead_letters",
+  "hold_unenforced",
+  "input_failing",
+  "records_kept",
+  "feed_failing",
+  "feed_gap",
+  "feed_lagging",
+];
 const isShownByPlants = ({ code, detail }: Schemas["DoctorFinding"]) =>
-  SHOWN_BY_PLANTS.includes(code) || detail.includes(": its last test failed (");
+  SHOWN_BY_PLANTS.includes(code) || /: (its last test failed \(|a push was refused at )/.test(detail);
 
 const fromDoctor = (rank: Rank) => (one: Schemas["DoctorFinding"]) => ({
   rank,
   plant: one.plant,
   title: one.plant ? one.detail : capitalize(one.detail),
   command: one.command,
+  isEndpoint: one.check === "endpoint",
   href: one.check === "endpoint" ? "#/endpoints" : "#/cluster",
 });
 

@@ -73,25 +73,36 @@ export async function loadOpenHolds() {
 
 export type OpenHolds = Awaited<ReturnType<typeof loadOpenHolds>>;
 
-export function* holdFindings(holds: HoldSummary[]): Iterable<Finding> {
+/** The other problems concern the whole hold. */
+const OF_ONE_PLANT = ["not_enforced", "recall_open", "not_notified"];
+
+/** A plant with lots of a hold shows its own part. Any other, such as `enterprise`, shows all parts by name. */
+export function* holdFindings(holds: HoldSummary[], plant: string): Iterable<Finding> {
   for (const one of holds) {
-    const { status, waits_for, not_notified } = one;
+    const own = one.plants.includes(plant) ? one.by_plant.find((part) => part.plant === plant) : undefined;
+    const parts = own ? [own] : one.by_plant;
+    const { status, waits_for } = one;
+    const skipped = parts.flatMap((part) =>
+      part.not_notified.map((system) => (own ? label(system) : `${label(system)} in ${part.plant}`)),
+    );
+    const shippers = parts.filter(({ problems }) => problems.includes("recall_open")).map((part) => part.plant);
     const texts: Record<HoldSummary["problems"][number], [Rank, string, string?]> = {
-      not_enforced: [Rank.unenforcedHold, "is not enforced", waits_for[0]],
+      not_enforced: [Rank.unenforcedHold, "is not enforced", (own ?? one).waits_for[0]],
       plant_unavailable: [Rank.unenforcedHold, "reaches a plant that is unavailable"],
-      recall_open: [Rank.unenforcedHold, "has an open recall", "Stock was shipped before the hold"],
-      not_notified: [
-        Rank.exception,
-        "did not reach every system",
-        `Not notified: ${not_notified.map(label).join(", ")}`,
+      recall_open: [
+        Rank.unenforcedHold,
+        "has an open recall",
+        `Stock ${own ? "" : `of ${shippers.join(", ")} `}was shipped before the hold`,
       ],
+      not_notified: [Rank.exception, "did not reach every system", `Not notified: ${skipped.join(", ")}`],
       release_unfinished: [
         Rank.release,
         status === "releasing" ? "is being released" : "is released only in part",
         waits_for[0],
       ],
     };
-    for (const [rank, text, detail] of one.problems.map((problem) => texts[problem]))
+    const shown = one.problems.filter((name) => !own || !OF_ONE_PLANT.includes(name) || own.problems.includes(name));
+    for (const [rank, text, detail] of shown.map((problem) => texts[problem]))
       yield { rank, title: `Hold ${one.hold} ${text}`, detail, href: holdHref(one) };
   }
 }
@@ -165,6 +176,17 @@ function* endpointFindings({ plant, now, queues, endpoints }: Views): Iterable<F
         href: problems,
       };
   }
+}
+
+function* mappingFindings({ plant, endpoints }: Views): Iterable<Finding> {
+  for (const { name, ignored_postings } of endpoints)
+    if (ignored_postings)
+      yield {
+        rank: Rank.exception,
+        title: "Some postings do not reach the ERP",
+        detail: `The mapping of ${name} ignores ${ignored_postings.join(", ")}`,
+        href: href("/endpoints/{plant}/{name}", { plant, name }),
+      };
 }
 
 /** The outputs that may be down unnoticed. */
@@ -244,7 +266,7 @@ export interface Health {
 async function loadPlant(plant: string): Promise<Health> {
   try {
     const views = await loadViews(plant);
-    const findings = [...endpointFindings(views), ...workFindings(views)];
+    const findings = [...endpointFindings(views), ...mappingFindings(views), ...workFindings(views)];
     return { plant, views, findings };
   } catch (error) {
     if (!(error instanceof ApiError) || [0, 403].includes(error.status)) throw error;

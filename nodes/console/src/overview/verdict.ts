@@ -32,12 +32,17 @@ function uncheckedOf({ plant, views }: Health, { stale, holds, cluster }: Source
 export function judge(health: Health, sources: Sources) {
   const { plant, views } = health;
   const holds = sources.holds.data?.items.filter((one) => one.plant === plant || one.plants.includes(plant));
-  const findings = [...health.findings, ...holdFindings(holds ?? [])];
-  const fault = sources.cluster.data?.findings.find((one) => toneOf(one) === "bad" && (one.plant ?? plant) === plant);
+  const findings = [...health.findings, ...holdFindings(holds ?? [], plant)];
+  const faults = sources.cluster.data?.findings.filter(
+    (one) => toneOf(one) === "bad" && (one.plant ?? plant) === plant,
+  );
+  const fault = faults?.find((one) => !one.isEndpoint) ?? faults?.[0];
   if (fault)
     findings.push({
       rank: Rank.release,
-      title: "A fault of the cluster affects this plant",
+      title: fault.isEndpoint
+        ? "The doctor has found a fault in an endpoint"
+        : "A fault of the cluster affects this plant",
       detail: "See Cluster above",
       href: fault.href,
     });
