@@ -120,7 +120,7 @@ class OnANode(unittest.TestCase):
         self.assertEqual(source["status"], "failed")
         self.assertIn("Booked on paper.", source["reason"])
 
-    def test_a_failed_test_is_a_problem_until_one_passes_or_the_endpoint_changes(self):
+    def test_a_failed_test_is_a_problem_until_the_endpoint_works_or_changes(self):
         self.start("tested")
 
         def fail():
@@ -136,8 +136,9 @@ class OnANode(unittest.TestCase):
         self.assertEqual((self.endpoint()["problems"], self.endpoint()["last_test"]["result"]), ([], "passed"))
         fail()
         self.post("batches/B/place-hold", {"hold": "H", "reason": "burrs"}, "qms")
+        eventually("a delivery clears it", lambda: not self.endpoint()["problems"])
         eventually("it is enforced", lambda: self.cluster.state("tested", "holds/H")["status"] == "enforced")
-        self.assertIn("its last test failed", self.endpoint()["problems"][0])
+        fail()
         self.cluster.request("PATCH", "/v1/plants/tested/endpoints/erp", {"settings": {"timeout_ms": 9000}})
         self.assertEqual((self.endpoint()["problems"], self.endpoint().get("last_test")), ([], None))
 

@@ -293,6 +293,15 @@ class PostgresContract(OnPostgres, Contract, feed_contract.FeedContract, unittes
         self.assertTrue(eventually("it is written", lambda: self.database.run(
             f"\\connect moved\nSELECT 1 FROM pg_tables WHERE tablename = '{name}_events'")))
 
+    def test_failed_test_ends_with_the_next_write(self):
+        self.refuse(True)
+        self.addCleanup(self.refuse, False)
+        self.assertEqual(self.endpoint_test().returncode, 1)
+        self.assertIn("its last test failed", str(self.cluster.get(self.path())["problems"]))
+        self.refuse(False)
+        self.work(self.name)
+        eventually("no problem is left", lambda: not self.cluster.get(self.path())["problems"])
+
     def test_bad_settings(self):
         good = self.new_target("bad")
         for text, bad in (("either host", {"host": None}), ("either host", {"odbc": "dsn"}), ("table_prefix", {"table_prefix": "a; b"}),

@@ -207,12 +207,17 @@ class plant_endpoints {
     item_.set("output", std::move(out));
   }
 
-  /// A failed test is a problem until one passes. A delivery does not disprove its other checks.
+  /// A failed test is a problem until the endpoint has worked again.
   result<void> add_last_test(std::uint32_t revision) {
     const auto test = read_last_test(in_.blocking(), site_.plant, item_.text("name"), revision);
     if (!test) return test.error();
     if (test->is_null()) return {};
-    if (test->text("result") == "failed")
+    const auto* worked = item_.at(item_.has("output") ? "/output/last_success"
+                                  : item_.has("feed") ? "/feed/last_success"
+                                                      : "/input/last_received_at");
+    const auto since = timestamp::parse(worked != nullptr ? worked->text() : "");
+    const auto at = timestamp::parse(test->text("at"));
+    if (test->text("result") == "failed" && !(since && at && *since > *at))
       problems_.push("its last test failed (" + test->text("detail") + "). Correct that, and run " +
                      command("test"));
     item_.set("last_test", *test);

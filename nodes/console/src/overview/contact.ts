@@ -8,14 +8,17 @@ const CONTACT_FRESH_MS = 15 * 60_000;
 
 const msOf = (at?: string) => (at ? Date.parse(at) : 0);
 
-export function contactOf({ output, input, last_test }: Endpoint, now: number) {
-  const passed = last_test?.result === "passed" ? msOf(last_test.at) : 0;
-  const worked = Math.max(msOf(output ? output.last_success : input?.last_received_at), passed);
+export function contactOf({ output, input, feed, last_test }: Endpoint, now: number) {
+  const tested = (result: string) => (last_test?.result === result ? msOf(last_test.at) : 0);
+  const worked = Math.max(
+    msOf(output || feed ? (output ?? feed)?.last_success : input?.last_received_at),
+    tested("passed"),
+  );
   return {
     /** Absent if no contact is known. */
     ageMs: worked ? Math.max(now - worked, 0) : undefined,
     isFresh: now - worked < CONTACT_FRESH_MS,
-    testFailed: last_test?.result === "failed",
+    testFailed: tested("failed") > worked,
     deliveryFailed: msOf(output?.last_failure) > worked,
   };
 }
