@@ -186,6 +186,6 @@ BOOST_AUTO_TEST_CASE(mappings_speak_of_deliveries_that_exist) {
     BOOST_REQUIRE(document);
     if (!document->has("deliveries")) continue;
     for (const auto& [type, rule] : document->find("deliveries")->members())
-      BOOST_TEST(exists(type), entry.path() << " names " << type);
+      BOOST_TEST((type == "*" || exists(type)), entry.path() << " names " << type);
   }
 }
