@@ -70,6 +70,13 @@ BOOST_AUTO_TEST_CASE(a_large_message_after_many_small_ones_does_not_overflow_the
   BOOST_TEST(source.keys.size() == 400u);
 }
 
+BOOST_AUTO_TEST_CASE(a_dropout_near_an_integer_limit_counts_nothing) {
+  const auto total = decimal::from_units(65'000), step_max = decimal::from_units(1'000);
+  counter_memory memory{total};
+  BOOST_CHECK(!advance_counter(memory, decimal(), step_max, 16).delta);
+  BOOST_CHECK(advance_counter(memory, total, step_max, 16).delta == decimal());
+}
+
 BOOST_AUTO_TEST_CASE(a_drop_from_near_an_integer_limit_counts_only_if_the_type_settles_it) {
   constexpr std::int64_t ambiguous = -1;
   struct example {

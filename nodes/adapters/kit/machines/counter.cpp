@@ -61,7 +61,10 @@ counter_step advance_counter(counter_memory& memory, decimal reading,
       return {total, reading, true};
     }
     const auto left = decimal::from_units(std::int64_t{1} << bits) - total;
-    if (bits == unsigned_bits && (step_max || left <= certain_overflow_distance)) {
+    // A counter that drops out reads zero too.
+    const bool may_be_dropout = reading.is_zero() && left > decimal::from_units(1);
+    if (bits == unsigned_bits && !may_be_dropout &&
+        (step_max || left <= certain_overflow_distance)) {
       memory = {reading, std::nullopt, total};
       return {total, left + reading};
     }
