@@ -223,8 +223,14 @@ class OnANode(WithFiles):
         self.assertEqual(named(inbound=rules(second, first, last)), ["/inbound/rules/0", "/inbound/rules/1"])
         self.assertEqual(named(inbound=rules(first, second, {"commands": [hold, release | {"id": "C"}]})), ["/inbound/rules/2/commands/1"])
         saved["deliveries"][LIFT]["body"] = {"$lua": "f()"}
+        second_hold = hold | {"when": {"/ok": "no"}}
+        first = first | {"commands": [rare, release]}
+        saved["inbound"] = rules(first, second, {"commands": [hold, release, second_hold]})
         self.assertEqual(self.cli("endpoint", "update", "mes", "--set", f"mapping={self.file(saved)}").returncode, 0)
         self.assertEqual(named(script="function g() end"), [f"/deliveries/{LIFT}"])
+        self.assertEqual(named(inbound=rules(first, second, {"commands": [hold, second_hold]})), ["/inbound/rules/2/commands/1"])
+        self.assertEqual(named(inbound=rules(first, second, {"commands": [hold, release, second_hold | {"id": "C"}]})),
+                         ["/inbound/rules/2/commands/2"])
 
     def test_a_faulty_mapping_is_saved_with_warnings(self):
         self.start("faulty")

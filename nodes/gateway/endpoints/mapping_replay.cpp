@@ -137,7 +137,9 @@ class untried_rules {
     }
     const auto rules = items_at(own_.file, "/inbound/rules");
     auto kept = items_at(other_, "/inbound/rules");
-    json_value::array other_commands;
+    json_value::array own_commands, other_commands;
+    for (const auto& rule : rules)
+      std::ranges::move(items_at(rule, "/commands"), std::back_inserter(own_commands));
     for (const auto& rule : kept)
       std::ranges::move(items_at(rule, "/commands"), std::back_inserter(other_commands));
     // The first rule that matches decides, so a rule has also changed if the order has.
@@ -151,10 +153,15 @@ class untried_rules {
         continue;
       }
       const auto commands = items_at(rules[i], "/commands");
-      for (std::size_t n = 0; n < commands.size(); ++n)
-        if (!own_.tried.contains(command_place(at, commands[n])))
-          note(at + "/commands/" + std::to_string(n), commands[n],
-               std::ranges::count(other_commands, commands[n]) == 0);
+      for (std::size_t n = 0; n < commands.size(); ++n) {
+        // A result does not show which of two commands with one name it came from.
+        const auto name = command_place(at, commands[n]);
+        const auto has_name = [&](const auto& one) { return command_place(at, one) == name; };
+        if (own_.tried.contains(name) && std::ranges::count_if(commands, has_name) == 1) continue;
+        note(at + "/commands/" + std::to_string(n), commands[n],
+             std::ranges::count(other_commands, commands[n]) <
+                 std::ranges::count(own_commands, commands[n]));
+      }
     }
   }
 
