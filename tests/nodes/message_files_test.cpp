@@ -84,6 +84,7 @@ BOOST_AUTO_TEST_CASE(values_under_the_name_of_a_credential_are_hidden_in_every_n
       {R"(<w:Password Type="x">p</w:Password><a pwd='p'/>)",
        R"(<w:Password Type="x">[secret]</w:Password><a pwd='[secret]'/>)"},
       {R"({"Passwort":"p"})", R"({"Passwort":"[secret]"})"},
+      {R"(http://CORP\svc:p@proxy)", R"(http://CORP\svc:[secret]@proxy)"},
       {R"(["https://bob:p@w@h/x", "amqp:\/\/u:p@h"])",
        R"(["https://bob:[secret]@h/x", "amqp:\/\/u:[secret]@h"])"},
       {R"("/x?sig=s&lot=L&amp;X-Amz-Signature=t\u0026jwt=j")",

@@ -181,7 +181,13 @@ bool names_secret_parameter(std::string_view name) {
 value_range url_password(std::string_view text, std::size_t sign) {
   const auto begin = text.find_first_not_of("/\\", sign + 1);
   if (begin == std::string_view::npos || begin < sign + 3) return {};
-  const auto authority = text.substr(begin, text.find_first_of("/\\?# \t\r\n\"<>", begin) - begin);
+  // A user name may contain a backslash, but a further Windows path ends the search.
+  constexpr std::string_view delimiters = "/?# \t\r\n\"<>";
+  auto end = begin;
+  while (end < text.size() && delimiters.find(text[end]) == std::string_view::npos &&
+         text.substr(end, 2) != ":\\")
+    ++end;
+  const auto authority = text.substr(begin, end - begin);
   const auto colon = authority.find(':'), at = authority.rfind('@');
   return at != std::string_view::npos && colon < at ? value_range{begin + colon + 1, begin + at}
                                                     : value_range{};
