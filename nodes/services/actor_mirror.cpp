@@ -103,6 +103,7 @@ void actor_mirror::load_copy() {
 }
 
 void actor_mirror::save_copy() {
+  const std::lock_guard writing(file_mutex_);
   std::unique_lock lock(mutex_);
   const auto at = installed_.value_or(saved_);
   if (file_.empty() || at == saved_) return;

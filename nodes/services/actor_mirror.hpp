@@ -34,13 +34,14 @@ class actor_mirror {
   void apply(const actor_view& view);
   /// Reads the actor now instead of at the next interval.
   void refresh() { task_.wake(); }
+  /// Writes the installed state to the copy on disk. Blocks.
+  void save_copy();
 
  private:
   [[nodiscard]] bool is_clustered() const;
   void install(version at, bytes state);
   /// False until the first state is installed.
   bool poll(bool ready);
-  void save_copy();
 
   const address home_;
   const std::filesystem::path file_;
@@ -50,6 +51,7 @@ class actor_mirror {
   std::mutex mutex_;  // guards the next two
   std::optional<version> installed_;
   bytes state_;
+  std::mutex file_mutex_;  // guards the file and the next two; locked before mutex_
   version saved_;
   bool save_failed_ = false;
   endpoints::repeating_task task_;

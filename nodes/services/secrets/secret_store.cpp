@@ -148,6 +148,8 @@ result<secret_state> secret_store::change(request command) {
   }
   if (const auto done = engine_.execute(std::move(command)); !done) return done.error();
   auto now = read();
+  // After a crash, the node uses its copy until it has read the set again.
+  mirror_.save_copy();
   const auto own = exchange_.holders().front().holdings->version;
   if (now) wait_for_peers([&](const node_holdings& theirs) { return theirs.version >= own; });
   return now;
