@@ -102,13 +102,17 @@ std::optional<obstacle> name_units(step& s, const lot::HoldEntryT& hold, decimal
 }
 
 /// A hold's own stock may also contain the pieces that holds on quantities mean. `left` is the lot
-/// without the stock that is `leaving`. Blocked stock cannot take the place of usable stock.
-bool uncovers_a_quantity(const lot::StateT& left, const stock_lines& leaving) {
+/// without the stock that is `leaving`. Blocked stock cannot take the place of usable stock, nor
+/// can stock that parked reports have taken.
+bool uncovers_a_quantity(step& s, const lot::StateT& left, const stock_lines& leaving) {
   auto unheld = unheld_stock_of(left);
-  if (unheld.unplaced > quantity_in(unheld.lines)) return true;
+  if (!unheld.unplaced.is_positive()) return false;
+  const auto gone = unposted_use(s) + quantity_in(unmade_stock(s));
+  if (unheld.unplaced > quantity_in(unheld.lines) - gone) return true;
   if (std::ranges::none_of(leaving, covers_unplaced_holds)) return false;
   std::erase_if(unheld.lines, [](const auto& line) { return !covers_unplaced_holds(line); });
-  return unnamed_part(left, unheld.unplaced) > quantity_in(unheld.lines);
+  const auto unnamed = unnamed_part(left, unheld.unplaced);
+  return unnamed.is_positive() && unnamed > quantity_in(unheld.lines) - gone;
 }
 
 /// A use under a hold takes stock of any type, unless it awaits a usage decision or is blocked
@@ -170,7 +174,7 @@ taking take_under(step& s, use wanted, const lot::HoldEntryT& hold, bool stays) 
                                                     "\". Name that location, or none."}};
   static_cast<void>(add(state, out.lines, -1));
   const bool leaves = wanted.to_other_lot ? is_part(hold) : !stays && !hold.location.empty();
-  if (leaves && uncovers_a_quantity(state, out.lines))
+  if (leaves && uncovers_a_quantity(s, state, out.lines))
     return {obstacle{lot::Refusal::held, "A hold on a quantity also keeps this stock."}};
   const auto rest = wanted.quantity - wanted.from_own_hold;
   // A nonconformance asks for blocked stock whatever the lot calls it, but means only its own.

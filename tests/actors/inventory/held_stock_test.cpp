@@ -140,6 +140,20 @@ BOOST_FIXTURE_TEST_CASE(a_held_location_leaves_the_stock_of_a_held_quantity, lot
   BOOST_TEST(split(10) == "ok");
 }
 
+BOOST_FIXTURE_TEST_CASE(stock_of_a_parked_consumption_does_not_cover_a_held_quantity, lot_floor) {
+  receive("L", 10, "'location':'DOCK'");
+  hold("L", "H", "'location':'DOCK','type':'logistics'");
+  order("O");
+  BOOST_TEST(consume("O", "L", 3) == "parked batch.held");
+  hold("L", "Q", amount(2));
+  const auto split = [&](int quantity) {
+    return outcome_of("batches/L/split", System::wms,
+                      "'posting':'X','batch':'K','hold':'H'," + amount(quantity));
+  };
+  BOOST_TEST(split(6) == "batch.held");
+  BOOST_TEST(split(5) == "ok");
+}
+
 BOOST_FIXTURE_TEST_CASE(a_disposition_of_held_units_names_them, lot_floor) {
   receive("L", 3, "'serials':['A','B','C']");
   hold("L", "H", "'serials':['A','B']");
