@@ -154,6 +154,8 @@ class OnANode(WithFiles):
         for n, (body, headers, defaults, outcome) in enumerate((
                 ("<html><body>Please log on</body></html>", html, None, "retry"), ("Please log on", html, {}, "retry"),
                 ("\n<!DOCTYPE HTML><title>Log on</title>", {}, {}, "retry"),
+                ("<html><h1>Down for maintenance</h1></html>", html, None, "retry"),
+                ("<html><title>Request Rejected</title></html>", html, None, "retry"),
                 ("<p>Saved</p><a>Log in</a>", html, {"on_html": "booked"}, "acknowledged"),
                 ("<html><p>Saved</p></html>", html, None, "acknowledged"), ('[{"login": "x"}]', html, None, "acknowledged"),
                 ('{"n": 1}', html, {}, "acknowledged"), ("OK", html, {}, "acknowledged"), ("", html, None, "acknowledged"))):

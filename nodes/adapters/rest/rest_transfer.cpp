@@ -46,11 +46,11 @@ attempt_result checked_verdict(const rest_answer& response, const http_headers& 
   std::string_view content_type;
   for (const auto& [name, value] : headers)
     if (name == "content-type") content_type = value;
-  if (!is_logon_page(*m.at->map, content_type, response.body)) return out;
+  if (!is_proxy_page(*m.at->map, content_type, response.body)) return out;
   attempt_result unknown;
   unknown.detail = "HTTP " + std::to_string(response.status) +
-                   " with an HTML page, which may be a logon page. Check the URL and the "
-                   "credentials. If the system acknowledges in this way, set \"on_html\": "
+                   " with an HTML page, which may be a logon page or a proxy's. Check the URL and "
+                   "the credentials. If the system acknowledges in this way, set \"on_html\": "
                    "\"booked\" in the mapping's \"defaults\"";
   unknown.unknown = unknown.answered = true;
   return unknown;

@@ -1,5 +1,5 @@
-// Recognises a logon page in the response to a JSON request. Such a page often has status 200,
-// although the request never reached the system.
+// Recognises a logon, maintenance or firewall page in the response to a JSON request. Such a page
+// often has status 200, although the request never reached the system.
 #pragma once
 
 #include <algorithm>
@@ -10,9 +10,9 @@
 
 namespace millrace {
 
-/// Some systems acknowledge with text/html, so only a page that mentions a logon counts. With
-/// "on_html": "booked" in its mapping, none does.
-[[nodiscard]] inline bool is_logon_page(const mapping& map, std::string_view content_type,
+/// Some systems acknowledge with text/html, so only a page that mentions a logon, an outage or a
+/// refusal counts. With "on_html": "booked" in its mapping, none does.
+[[nodiscard]] inline bool is_proxy_page(const mapping& map, std::string_view content_type,
                                         std::string_view body) {
   body = trim_blanks(body);
   if (body.empty() || body.starts_with('{') || body.starts_with('[')) return false;
@@ -23,8 +23,28 @@ namespace millrace {
   if (!text.starts_with("<!doctype html") && !text.starts_with("<html") &&
       !type.starts_with("text/html") && !type.starts_with("application/xhtml"))
     return false;
-  constexpr std::array signs{"password", "logon",   "log on", "login",
-                             "log in",   "sign in", "signin", "samlrequest"};
+  constexpr std::array signs{"password",
+                             "logon",
+                             "log on",
+                             "login",
+                             "log in",
+                             "sign in",
+                             "signin",
+                             "samlrequest",
+                             "for maintenance",
+                             "under maintenance",
+                             "scheduled maintenance",
+                             "maintenance mode",
+                             "unavailable",
+                             "try again",
+                             "bad gateway",
+                             "gateway time",
+                             "access denied",
+                             "request rejected",
+                             "forbidden",
+                             "page not found",
+                             "captcha",
+                             "enable javascript"};
   return std::ranges::any_of(
       signs, [&](const char* sign) { return text.find(sign) != std::string::npos; });
 }
