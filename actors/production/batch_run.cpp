@@ -203,11 +203,9 @@ made reopen(const br::StateT& state, const br::ReopenT& c, context& ctx) {
   return d;
 }
 
-}  // namespace run_parts
+namespace {
 
-decision<batch_run::schema> batch_run::decide(const schema::state& state,
-                                              const schema::command& command, context& ctx) {
-  using namespace run_parts;
+made decide_run(const br::StateT& state, const br::schema::command& command, context& ctx) {
   using br::Command;
   switch (command.type) {
     case Command::Create:
@@ -240,6 +238,37 @@ decision<batch_run::schema> batch_run::decide(const schema::state& state,
       break;
   }
   return made::fault("a command without a type");
+}
+
+bool has_event(const made& d, std::initializer_list<br::Event> types) {
+  return std::ranges::any_of(d.events,
+                             [&](const auto& e) { return std::ranges::count(types, e.type) > 0; });
+}
+
+/// A closed record parks the fact, so the fact is judged by what it would do to an open one.
+bool casts_doubt(const made& d, const br::StateT& state, const br::schema::command& command,
+                 context& ctx) {
+  using br::Event;
+  if (!state.closed)
+    return state.deviations_open == 0 &&
+           has_event(d, {Event::DeviationFound, Event::DeviationReported});
+  if (d.outcome != engine::Outcome::parked || ctx.reposting()) return false;
+  auto open = state;
+  open.closed = false;
+  return has_event(decide_run(open, command, ctx),
+                   {Event::DeviationFound, Event::DeviationReported, Event::WindowRequested});
+}
+
+}  // namespace
+}  // namespace run_parts
+
+decision<batch_run::schema> batch_run::decide(const schema::state& state,
+                                              const schema::command& command, context& ctx) {
+  using namespace run_parts;
+  auto d = decide_run(state, command, ctx);
+  if (casts_doubt(d, state, command, ctx) && in_force(ctx, feature::stock_facts))
+    warn_releases(d, state, ctx);
+  return d;
 }
 
 decision<batch_run::schema> batch_run::on_answer(const schema::state& state, const answer& a,

@@ -307,6 +307,7 @@ result<void> batch_run::evolve(schema::state& state, const schema::event& event,
     case Event::WindowRecorded:
       return window_recorded(state, *event.AsWindowRecorded(), evo), result<void>();
     case Event::WindowRequested:
+      index_reported_times(state, evo);
       return window_requested(state, *event.AsWindowRequested()), result<void>();
     case Event::MaterialReported:
       return material_reported(state, *event.AsMaterialReported(), evo), result<void>();

@@ -2,6 +2,7 @@
 // ends in a window, so missing data is a deviation in the record and never just absent.
 // A parameter's last request covers all time that was ever reported for its phase or run.
 #include <algorithm>
+#include <charconv>
 #include <map>
 
 #include "actors/production/batch_run_parts.hpp"
@@ -11,6 +12,9 @@ namespace millrace::actors::run_parts {
 namespace {
 
 constexpr std::string_view window_tag = "window~";
+/// In the rows `reports`, before the number of a record entry. The index is complete up to its last
+/// row.
+constexpr std::string_view time_index = "time~";
 /// A historian may round the times of a request.
 constexpr std::int64_t window_rounding_ms = 1'000;
 
@@ -87,18 +91,32 @@ bool is_entry_of_phase(std::string_view json, const std::string& phase) {
   return json.find(only_phase.substr(1, only_phase.size() - 2)) != std::string_view::npos;
 }
 
+bool has_reported_time(const std::optional<br::EntryRowT>& row) {
+  const auto what = row ? entry_member(row->json, "entry") : std::string_view();
+  return what == "state" || what == "phase";
+}
+
+/// The numbers of the indexed entries, and of all later ones.
+std::vector<std::uint32_t> entries_to_read(const br::StateT& state, context& ctx) {
+  std::vector<std::uint32_t> out;
+  for (const auto& [key, row] : ctx.scan_rows("reports", time_index, {}, state.entries))
+    std::from_chars(key.data() + time_index.size(), key.data() + key.size(), out.emplace_back());
+  for (auto number = out.empty() ? 1 : out.back() + 1; number <= state.entries; ++number)
+    out.push_back(number);
+  return out;
+}
+
 /// The state keeps one start and one end of each phase. Only the record has every reported time.
 run_times recorded_times(const br::StateT& state, context& ctx) {
   run_times out;
-  for (std::uint32_t number = 1; number <= state.entries; ++number) {
+  for (const auto number : entries_to_read(state, ctx)) {
     const auto row = ctx.row<br::EntryRowT>("record", number_key(number));
-    const auto what = row ? entry_member(row->json, "entry") : std::string_view();
-    if (what != "state" && what != "phase") continue;
+    if (!has_reported_time(row)) continue;
     const auto text = entry_member(row->json, "at");
     const auto at = timestamp::parse(text);
     if (!at) continue;
     const bool has_own_time = text != entry_member(row->json, "recorded_at");
-    if (what == "state") {
+    if (entry_member(row->json, "entry") == "state") {
       out.run.add(entry_member(row->json, "to"), *at, true);
       continue;
     }
@@ -223,6 +241,15 @@ void request_run_windows(made& d, const br::StateT& state, br::Status status, ti
   auto times = recorded_times(state, ctx);
   times.run.add(br::EnumNameStatus(status), at, true);
   request_for_ended_run(d, state, times, ctx);
+}
+
+void index_reported_times(const br::StateT& state, evolution& evo) {
+  for (auto number = state.entries; number > 0; --number) {
+    if (!has_reported_time(evo.row<br::EntryRowT>("record", number_key(number)))) continue;
+    const auto key = std::string(time_index) + number_key(number);
+    if (evo.row<br::ReportRowT>("reports", key)) return;
+    evo.put_row("reports", key, br::ReportRowT());
+  }
 }
 
 const br::ParameterStateT* awaiting_window(const br::StateT& state, std::string_view report) {

@@ -82,13 +82,33 @@ void recheck_release(made& d, const std::string& lot, context& ctx) {
   d.tell<millrace::batch_release::schema>(lot, command, Lane::release);
 }
 
+void start_release(made& d, const std::string& lot, context& ctx) {
+  millrace::batch_release::StartT command;
+  command.run = ctx.id();
+  d.tell<millrace::batch_release::schema>(lot, command, Lane::release);
+}
+
+/// A release that quality has rejected or cancelled stays as it is.
+bool doubt_starts_release(const std::string& lot, context& ctx) {
+  using millrace::batch_release::Status;
+  if (const auto* known = ctx.look_up_state<millrace::batch_release::schema>(lot))
+    return known->status != Status::rejected && known->status != Status::cancelled;
+  return rule_of(ctx, "batch_release.automatic") == "yes" &&
+         rule_of(ctx, "batch_release.open_deviations") == "quarantine";
+}
+
 /// The lot's release may await a signature on the evidence of an earlier run alone.
 void emit_noted(made& d, const br::StateT& state, br::MaterialNotedT event, context& ctx) {
   const auto is_its_lot = [&](const auto& one) { return one.batch == event.batch; };
   if (event.movement == br::Movement::production && event.status == br::MaterialStatus::posted &&
       !event.batch.empty() && std::ranges::none_of(state.outputs, is_its_lot) &&
-      in_force(ctx, feature::stock_facts))
-    recheck_release(d, event.batch, ctx);
+      in_force(ctx, feature::stock_facts)) {
+    const bool is_in_doubt = state.deviations_open > 0 || state.deviations_rejected > 0;
+    if (is_in_doubt && doubt_starts_release(event.batch, ctx))
+      start_release(d, event.batch, ctx);
+    else
+      recheck_release(d, event.batch, ctx);
+  }
   d.emit(std::move(event));
 }
 
@@ -197,14 +217,17 @@ void tell_releases(made& d, const br::StateT& state, context& ctx) {
   const bool start = rule_of(ctx, "batch_release.automatic") == "yes";
   for (const auto& lot : state.outputs) {
     if (lot.batch.empty()) continue;
-    if (start) {
-      millrace::batch_release::StartT command;
-      command.run = ctx.id();
-      d.tell<millrace::batch_release::schema>(lot.batch, command, Lane::release);
-    } else {
+    if (start)
+      start_release(d, lot.batch, ctx);
+    else
       recheck_release(d, lot.batch, ctx);
-    }
   }
+}
+
+void warn_releases(made& d, const br::StateT& state, context& ctx) {
+  for (const auto& lot : state.outputs)
+    if (!lot.batch.empty() && doubt_starts_release(lot.batch, ctx))
+      start_release(d, lot.batch, ctx);
 }
 
 }  // namespace millrace::actors::run_parts

@@ -67,6 +67,9 @@ void request_phase_windows(made& d, const br::StateT& state, const br::ReportPha
                            timestamp at, context& ctx);
 void request_run_windows(made& d, const br::StateT& state, br::Status status, timestamp at,
                          context& ctx);
+/// Lists the record's new entries that have a reported time, so that the next request need not read
+/// all parameter values again.
+void index_reported_times(const br::StateT& state, evolution& evo);
 /// The parameter that waits for this window, or with an empty `report` for any. Null if none does.
 [[nodiscard]] const br::ParameterStateT* awaiting_window(const br::StateT& state,
                                                          std::string_view report = {});
@@ -86,5 +89,7 @@ void request_run_windows(made& d, const br::StateT& state, br::Status status, ti
                                       const std::string& report, const answer& a, context& ctx);
 /// The releases of what this run has made look again.
 void tell_releases(made& d, const br::StateT& state, context& ctx);
+/// After a fact that casts doubt on the run's outputs, even on those that are already released.
+void warn_releases(made& d, const br::StateT& state, context& ctx);
 
 }  // namespace millrace::actors::run_parts

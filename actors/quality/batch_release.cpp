@@ -1,5 +1,5 @@
 // The batch release process's front: commands, answers and timers, and how its events change it.
-// Gathering and deciding are in batch_release_gather.cpp, acting in batch_release_act.cpp.
+// Searching, deciding and acting are in batch_release_search.cpp, _gather.cpp and _act.cpp.
 #include "actors/quality/batch_release.hpp"
 
 #include <algorithm>
@@ -128,15 +128,6 @@ made cancel(const rel::StateT& state, const rel::CancelT& c, context& ctx) {
   return work.done();
 }
 
-/// Which search of this round that answer is to; empty when to none.
-std::string_view searched(const rel::StateT& state, std::string_view tag) {
-  if (tag.ends_with(later_page)) tag.remove_suffix(1);
-  const auto round = '/' + std::to_string(state.round);
-  for (const std::string_view what : {"run", lots_own, orders_own})
-    if (tag == std::string(what) + round) return what;
-  return {};
-}
-
 std::vector<std::string> reasons(const rel::VerdictsT& decision) {
   std::vector<std::string> out;
   if (decision.signature_needed && decision.signed_by.empty())
@@ -226,7 +217,9 @@ result<void> apply(rel::StateT& state, const rel::schema::event& event, timestam
       if (e.what == "run") state.run = e.ids.empty() ? std::string() : e.ids.front();
       if (e.what == further_runs)
         state.further_runs.insert(state.further_runs.end(), e.ids.begin(), e.ids.end());
-      if (e.what == lots_own || e.what == orders_own)
+      if (e.what == further_searches)
+        state.searching.insert(state.searching.end(), e.ids.begin(), e.ids.end());
+      if (e.what == lots_own || e.what.starts_with(orders_own))
         for (const auto& id : e.ids)
           if (std::ranges::find(state.nonconformances, id) == state.nonconformances.end())
             state.nonconformances.push_back(id);

@@ -1,9 +1,8 @@
-// One look at everything: runs and nonconformances are searched, the rest is looked up; then the
-// rules decide, and the decision keeps what it rests on.
+// One look at everything: what the searches have found and what the lot names is looked up; then
+// the rules decide, and the decision keeps what it rests on.
 #include <algorithm>
 #include <charconv>
 
-#include "actors/common/paging.hpp"
 #include "actors/common/print_of.hpp"
 #include "actors/inventory/batch.hpp"
 #include "actors/policy/rules.hpp"
@@ -12,14 +11,12 @@
 #include "actors/quality/batch_release_parts.hpp"
 #include "actors/quality/inspection.hpp"
 #include "actors/quality/nonconformance.hpp"
-#include "cluster/feature_level.hpp"
 #include "cluster/lookups.hpp"
 
 namespace millrace::actors::release_of_batch {
 
 namespace {
 
-constexpr std::int64_t search_again_ms = 10'000;
 constexpr std::int64_t recheck_ms = 300'000;  // the fallback when nobody tells of a change
 
 /// Looks an actor up and notes what it was like.
@@ -90,44 +87,6 @@ timestamp overruled_at(const millrace::nonconformance::StateT& state, std::strin
   return {};
 }
 
-void search(step& work, std::string_view what, std::uint32_t round, std::string_view after = {}) {
-  auto tag = std::string(what) + '/' + std::to_string(round);
-  if (!after.empty()) tag += later_page;
-  std::pair<std::string, std::string> filter("order", work.next.order);
-  if (what == lots_own) filter = {"batch", std::string(work.ctx.id())};
-  const auto limit = in_force(work.ctx, feature::plant_data) ? page_size(work.ctx) : 1'000;
-  work.d.find_page(what == "run" ? "batch_run" : "nonconformance", {filter}, tag, after, limit);
-}
-
-/// Of the order's runs on this page, those that made this batch, or the order's only one.
-std::vector<std::string> making_runs(const rel::StateT& state, const answer& a, context& ctx) {
-  std::vector<std::string> out;
-  for (const auto id : a.found)
-    if (const auto* run = ctx.look_up<batch_run>(id))
-      if (std::ranges::any_of(run->outputs, [&](const auto& l) { return l.batch == ctx.id(); }))
-        out.emplace_back(id);
-  if (out.empty() && !state.run_named && a.found.size() == 1 && !a.tag.ends_with(later_page))
-    out.emplace_back(a.found.front());
-  return out;
-}
-
-/// Returns the batch's first run, if any, and records the others.
-std::vector<std::string> sort_runs(step& work, const answer& a) {
-  auto runs = making_runs(work.next, a, work.ctx);
-  const bool has_first =
-      work.next.run_named || (a.tag.ends_with(later_page) && !work.next.run.empty());
-  if (!has_first && runs.empty()) return {};
-  auto first = has_first ? work.next.run : runs.front();
-  std::erase(runs, first);
-  if (!runs.empty() && in_force(work.ctx, feature::stock_facts)) {
-    rel::FoundT event;
-    event.what = further_runs;
-    event.ids = std::move(runs);
-    work.emit(std::move(event));
-  }
-  return {std::move(first)};
-}
-
 /// A parked deviation or result is in no state yet, but it was reported.
 template <class Kind>
 void wait_for_parked(rel::VerdictsT& out, context& ctx, const std::string& id) {
@@ -138,29 +97,6 @@ void wait_for_parked(rel::VerdictsT& out, context& ctx, const std::string& id) {
   finding.subject = std::string(Kind::schema::name) + '/' + id;
   finding.verdict = rel::Verdict::wait;
   finding.reason = "Exception " + fact->exception + " is open: " + fact->code + '.';
-}
-
-void conclude(step& work) {
-  if (!work.next.searching.empty()) return;
-  if (work.next.recheck) return begin_round(work);
-  auto now = verdicts_now(work.next, work.ctx);
-  if (work.next.decision && !work.next.decision->findings.empty() &&
-      same_grounds(*work.next.decision, now)) {
-    work.emit(rel::ConfirmedT());
-  } else {
-    now.number = work.next.decisions + 1;
-    now.at = work.ctx.now();
-    rel::DecidedT event;
-    event.decision = std::make_unique<rel::VerdictsT>(std::move(now));
-    work.emit(std::move(event));
-  }
-  act(work);
-  const bool ended =
-      work.next.status == rel::Status::released || work.next.status == rel::Status::rejected;
-  if (ended)
-    work.d.cancel_timer(recheck_timer);
-  else
-    work.d.timer(recheck_timer, work.ctx.now().plus_ms(recheck_ms));
 }
 
 }  // namespace
@@ -197,7 +133,11 @@ rel::VerdictsT verdicts_now(const rel::StateT& state, context& ctx) {
     gone.reason = "The batch is not known here.";
   } else {
     if (!state.run.empty()) gather_run(out, e, state.run, ctx);
-    for (const auto& id : state.further_runs) gather_run(out, e, id, ctx);
+    for (const auto& id : state.further_runs)
+      if (id.starts_with(order_without_run))
+        e.orders_without_run.push_back(id.substr(order_without_run.size()));
+      else
+        gather_run(out, e, id, ctx);
     for (const auto& lot : e.batch->lots) {
       const auto* inspected = look<inspection>(out, ctx, lot.inspection);
       if (inspected != nullptr) out.evidence.back().note = note_of(*inspected);
@@ -216,34 +156,27 @@ rel::VerdictsT verdicts_now(const rel::StateT& state, context& ctx) {
   return out;
 }
 
-void begin_round(step& work) {
-  const auto round = work.next.round + 1;
-  rel::GatheringBegunT event;
-  const bool has_order = !work.next.order.empty();
-  if (has_order && (!work.next.run_named || in_force(work.ctx, feature::stock_facts)))
-    event.searching.emplace_back("run");
-  event.searching.emplace_back(lots_own);
-  if (has_order) event.searching.emplace_back(orders_own);
-  for (const auto& what : event.searching) search(work, what, round);
-  work.emit(std::move(event));
-}
-
-void on_found(step& work, std::string_view what, const answer& a) {
-  if (!a.granted() || (a.truncated && !in_force(work.ctx, feature::plant_data))) {
-    work.d.timer(search_timer, work.ctx.now().plus_ms(search_again_ms));
-    return;
+void conclude(step& work) {
+  if (!work.next.searching.empty()) return;
+  if (work.next.recheck) return begin_round(work);
+  auto now = verdicts_now(work.next, work.ctx);
+  if (work.next.decision && !work.next.decision->findings.empty() &&
+      same_grounds(*work.next.decision, now)) {
+    work.emit(rel::ConfirmedT());
+  } else {
+    now.number = work.next.decisions + 1;
+    now.at = work.ctx.now();
+    rel::DecidedT event;
+    event.decision = std::make_unique<rel::VerdictsT>(std::move(now));
+    work.emit(std::move(event));
   }
-  rel::FoundT event;
-  event.what = what;
-  if (what == "run")
-    event.ids = sort_runs(work, a);
+  act(work);
+  const bool ended =
+      work.next.status == rel::Status::released || work.next.status == rel::Status::rejected;
+  if (ended)
+    work.d.cancel_timer(recheck_timer);
   else
-    event.ids.assign(a.found.begin(), a.found.end());
-  event.more = a.truncated &&
-               (what != "run" || event.ids.empty() || in_force(work.ctx, feature::stock_facts));
-  if (event.more) search(work, what, work.next.round, a.found.back());
-  work.emit(std::move(event));
-  conclude(work);
+    work.d.timer(recheck_timer, work.ctx.now().plus_ms(recheck_ms));
 }
 
 }  // namespace millrace::actors::release_of_batch

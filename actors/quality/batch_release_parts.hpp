@@ -26,12 +26,21 @@ inline constexpr char later_page = '+';  // ends the tag of a search after its f
 /// What is searched beside the run: nonconformances about the lot, and about its order.
 inline constexpr const char* lots_own = "nonconformance";
 inline constexpr const char* orders_own = "order_nonconformance";
-inline constexpr const char* further_runs = "further_runs";  // found by the search "run"
+inline constexpr const char* further_runs = "further_runs";          // found by the search "run"
+inline constexpr const char* further_searches = "further_searches";  // that a result leads to
+/// Among the further runs, this and an order's id stand for a run that the rules require.
+inline constexpr std::string_view order_without_run = "order/";
 
-// batch_release_gather.cpp
+// batch_release_search.cpp
 /// Looks for what it cannot name, then concludes.
 void begin_round(step& work);
+/// The search of this round that has this tag; empty if none has.
+[[nodiscard]] std::string_view searched(const rel::StateT& state, std::string_view tag);
 void on_found(step& work, std::string_view what, const answer& a);
+
+// batch_release_gather.cpp
+/// Decides and acts, unless a search is still open.
+void conclude(step& work);
 /// The findings of what is there now, with evidence and rules, as they would be decided on.
 [[nodiscard]] rel::VerdictsT verdicts_now(const rel::StateT& state, context& ctx);
 

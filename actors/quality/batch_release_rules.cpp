@@ -88,7 +88,8 @@ void judge_parameters(const run_evidence& e, findings& out) {
         "Historian data is missing or bad, and quality has not assessed that.");
 }
 
-void judge_run(const run_evidence& e, const batch_release_policy& policy, findings& out) {
+void judge_run(const run_evidence& e, bool is_only_run, const batch_release_policy& policy,
+               findings& out) {
   const auto subject = "batch_run/" + e.id;
   if (e.run == nullptr) return add(out, "run", subject, Verdict::wait, unknown_run);
   if (e.run->status != br::Status::complete)
@@ -98,7 +99,11 @@ void judge_run(const run_evidence& e, const batch_release_policy& policy, findin
     add(out, "run", subject, Verdict::wait, "The batch record is not closed.");
   else
     add(out, "run", subject);
-  if (e.run->deviations_rejected > 0)
+  if (e.run->deviations_rejected > 0 && e.run->outputs.empty() && !is_only_run)
+    add(out, "deviation", subject, Verdict::wait,
+        "Run " + e.id +
+            " has a rejected deviation and names no output, so it may be in the batch.");
+  else if (e.run->deviations_rejected > 0)
     add(out, "deviation", subject, Verdict::reject,
         std::to_string(e.run->deviations_rejected) + " deviations were not accepted.");
   if (e.run->deviations_open > 0)
@@ -190,7 +195,11 @@ findings judge(const batch_evidence& evidence, const batch_release_policy& polic
   if (evidence.runs.empty())
     add(out, "run", "", policy.run_required ? Verdict::wait : Verdict::pass,
         policy.run_required ? unknown_run : "");
-  for (const auto& one : evidence.runs) judge_run(one, policy, out);
+  for (const auto& one : evidence.runs) judge_run(one, evidence.runs.size() == 1, policy, out);
+  if (policy.run_required && !evidence.runs.empty())
+    for (const auto& order : evidence.orders_without_run)
+      add(out, "run", "order/" + order, Verdict::wait,
+          "Order " + order + " has made a part of the batch without a batch run.");
   judge_inspections(evidence, policy, out);
   for (const auto& id : evidence.open_nonconformances)
     add(out, "nonconformance", "nonconformance/" + id, Verdict::wait,

@@ -33,7 +33,8 @@ struct run_evidence {
 struct batch_evidence {
   std::string batch_id;
   const millrace::batch::StateT* batch = nullptr;
-  std::vector<run_evidence> runs;  // all that have made the batch
+  std::vector<run_evidence> runs;               // all that have made the batch, or may have
+  std::vector<std::string> orders_without_run;  // that have made it
   std::vector<std::pair<std::string, const millrace::inspection::StateT*>> inspections;
   std::vector<std::pair<std::string, const millrace::batch::StateT*>> inputs;
   std::vector<std::string> open_nonconformances;
