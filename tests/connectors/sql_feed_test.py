@@ -91,6 +91,8 @@ class Tables(feed_contract.FeedSteps):
                     for lot, state in states["lots"].items()}
         for lot, state in states["lots"].items():
             state |= {"on_hand": sum(plain(line["quantity"]) for line in state["stock"]), "held": bool(in_force[lot])}
+        for state in states["orders"].values():
+            state["hold_id"] = next((one["hold"] for one in state.get("holds", ())), None)
         for view, actors in states.items():
             rows = {row.pop(f"{view[:-1]}_id"): row for row in self.select(f"{name}_{view}") if row.pop("plant") == self.plant}
             wrong += [(view, one) for one in rows.keys() ^ actors.keys()]
@@ -198,8 +200,10 @@ class Contract(Tables, feed_contract.FaultContract):
         self.must("mes", f"orders/{order}/confirm-operation", confirmation="C", operation="0010", scrap="1", **{"yield": "4"})
         self.must("mes", f"orders/{order}/report-production", report="P", batch="MADE", quantity="4", unit="EA")
         self.must("qms", "batches/lot/place-hold", hold="WIDE", type="quality", reason="It's \"wet\" \\u0000?")
+        self.must("qms", f"orders/{order}/place-hold", hold="STOP", type="quality", reason="test")
         self.wait_for("holds/WIDE", status="enforced", lots=2)
         self.assert_views_equal()
+        self.assertEqual([row["order_id"] for row in self.select("contract_orders", "hold_id = 'STOP'")], [order])
         self.assertEqual({row["lot_id"] for row in self.select("contract_lot_holds", "hold_id = 'WIDE' AND in_force")}, {"lot", "MADE"})
         self.assertEqual(len(self.select("contract_genealogy", "lot_id = 'MADE'")), 2)
         page = (ROOT / "docs/connectors/sql-feed.md").read_text().replace("millrace_", "contract_").replace("HSG-1", "LOT")

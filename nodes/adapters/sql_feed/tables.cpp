@@ -44,7 +44,7 @@ void define_view_tables(feed_tables& out) {
       {"postings_open", integer, "/postings_open"},
       {"postings_refused", integer, "/postings_refused"}, {"start_at", time, "/start"},
       {"due_at", time, "/due"}, {"released_at", time, "/released_at"}, {"erp_id", text, "/erp_id"},
-      {"mes_id", text, "/mes_id"}});
+      {"mes_id", text, "/mes_id"}, {"hold_id", text, "/holds/0/hold"}});
   out.lots = view_table("lot_rows", 2, {
       {"lot_id", name}, {"material", text, "/material"}, {"quality", name, "/quality"},
       {"unit", text, "/unit"}, {"allocatable", quantity, "/allocatable"},
