@@ -100,7 +100,7 @@ class ProcessPlant:
         self.line.set("KETTLE", Status="paused", Temperature=96.5)
         self.line.set("KETTLE", Temperature=98.2, Status="running")
         self.heat(97, 90, 88)
-        self.line.set("KETTLE", Status="complete")
+        self.line.set("KETTLE", Status="complete", Temperature=87)
         tell("Fault", f"Node {leader.number}, the leader, is killed. Meanwhile the kettle pauses, overheats and completes the run.")
         eventually("the historian has answered", lambda: bool(self.state(f"batch-runs/{RUN}").get("windows")))
         leader.start()

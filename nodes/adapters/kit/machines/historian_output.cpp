@@ -36,6 +36,33 @@ attempt_result wait_for_values(timestamp due) {
   return later;
 }
 
+struct window_end {
+  bool is_covered = true;     // the last value may stand for the rest of the window
+  timestamp open_until = {};  // values up to this time would change the result
+};
+
+/// A collector that is cut off stores nothing, and so does one whose value is steady. Only a later
+/// value tells them apart, unless the window ends before the next one was to be expected.
+result<window_end> end_of(const history_query& query, timestamp to, std::int64_t silence_ms) {
+  history_reader values(query, to.plus_ms(-silence_ms), to.plus_ms(silence_ms));
+  timestamp last, later;
+  std::int64_t shortest_step_us = 0;
+  for (; !later.given(); values.pop()) {
+    const auto next = values.peek();
+    if (!next) return next.error();
+    if (*next == nullptr) break;
+    const auto at = (*next)->at;
+    const auto step_us = last.given() && at < to ? at.micros() - last.micros() : 0;
+    if (step_us > 0 && (shortest_step_us == 0 || step_us < shortest_step_us))
+      shortest_step_us = step_us;
+    (at < to ? last : later) = at;
+  }
+  if (!values.refusal().empty()) return window_end{false};
+  const bool needs_later = last.given() && to.micros() - last.micros() > shortest_step_us;
+  if (later.given()) return window_end{!needs_later || later <= last.plus_ms(silence_ms)};
+  return window_end{!needs_later, needs_later ? last.plus_ms(silence_ms) : to};
+}
+
 class historian_output final : public blocking_output {
  public:
   historian_output(endpoint_context context, tag_query query)
@@ -83,13 +110,10 @@ class historian_output final : public blocking_output {
     const auto tag = request.text("tag");
     const auto silence_ms = context_.settings.integer("history_gap_s") * 1000;
     const auto query = [&](timestamp start, timestamp end) { return query_(tag, start, end); };
-    // If the MES's clock is ahead, the last value must not stand for a time that is yet to come.
-    if (const auto due = stored_by(*to); gateway::wall_clock() < due) {
-      history_reader afterwards(query, *to, to->plus_ms(silence_ms));
-      const auto later = afterwards.peek();
-      if (!later) return attempt_failed(later.error().detail);
-      if (*later == nullptr && afterwards.refusal().empty()) return wait_for_values(due);
-    }
+    const auto end = end_of(query, *to, silence_ms);
+    if (!end) return attempt_failed(end.error().detail);
+    if (end->open_until.given() && gateway::wall_clock() < stored_by(end->open_until))
+      return wait_for_values(stored_by(end->open_until));
     history_reader history(query, from->plus_ms(-silence_ms), *to);
     window_summary summary(
         {*from, *to, limit_in(request, "lower"), limit_in(request, "upper"), silence_ms});
@@ -102,7 +126,7 @@ class historian_output final : public blocking_output {
     if (!history.refusal().empty())
       return attempt_refused("Cannot read the history of " + tag + ": " + history.refusal() +
                              ". Correct this and retry, or discard the request to record a gap.");
-    auto body = summary.finish();
+    auto body = summary.finish(end->is_covered);
     for (const auto* name : {"report", "tag", "parameter", "phase", "from", "to", "unit"})
       if (!request.text(name).empty()) body.set(name, request.text(name));
     body.set("source", "endpoint " + context_.name);

@@ -93,7 +93,8 @@ void window_summary::measure(decimal value, timestamp from, timestamp to) {
   peak = is_low ? std::min(peak.value_or(value), value) : std::max(peak.value_or(value), value);
 }
 
-json_value window_summary::finish() {
+json_value window_summary::finish(bool is_end_covered) {
+  if (!is_end_covered) limits_.silence_ms_max = 0;
   advance(limits_.to);
   auto out = json_value::make_object({{"samples", samples_}, {"sha256", to_hex(digest_.end())}});
   if (minimum_ && maximum_)

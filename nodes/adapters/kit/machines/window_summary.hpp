@@ -24,8 +24,9 @@ class window_summary {
 
   /// In the order of their times. Values around the window show whether its ends are covered.
   void add(const reading& next);
-  /// The measured fields of the command `record-window`. Call it once.
-  [[nodiscard]] json_value finish();
+  /// The measured fields of the command `record-window`. Call it once. Without `is_end_covered`,
+  /// the time after the last value is a gap.
+  [[nodiscard]] json_value finish(bool is_end_covered);
 
  private:
   struct period {
