@@ -58,6 +58,11 @@ made recheck(const pr::StateT& state, const std::string& cause, context& ctx) {
   return work.done();
 }
 
+void recheck_on_request(draft& work, const pr::RecheckT& c) {
+  send_hold_again(work, c.cause);
+  check_again(work, c.cause);
+}
+
 made give_back_reservations(const pr::StateT& state, context& ctx) {
   draft work{ctx, state, {}};
   give_back(work);
@@ -343,7 +348,7 @@ decision<order_release::schema> order_release::decide(const schema::state& state
     case Command::Start:
       return start(state, *command.AsStart(), ctx);
     case Command::Recheck:
-      return recheck(state, command.AsRecheck()->cause, ctx);
+      return drafted(recheck_on_request, command.AsRecheck());
     case Command::Change:
       return drafted(ask_change, command.AsChange());
     case Command::Cancel:

@@ -142,6 +142,20 @@ void deliver_change(draft& work, const pr::ChangeT& c, std::string_view tag) {
   work.d.deliver(System::mes, key_of(work.ctx), call, tag, Lane::release);
 }
 
+void deliver_holds(draft& work, const std::string& reason) {
+  pr::HoldOrderT call;
+  call.order = work.ctx.id();
+  call.mes_id = work.next.order ? work.next.order->mes_id : std::string();
+  call.held = !work.next.holds.empty();
+  call.holds = work.next.holds;
+  call.reason = reason;
+  work.d.deliver(System::mes, key_of(work.ctx), call, "hold", Lane::hold);
+}
+
+bool is_dispatched(const pr::StateT& state) {
+  return state.mes == pr::Call::sent || state.mes == pr::Call::acknowledged;
+}
+
 void block(draft& work, const char* check, const std::string& reason) {
   po::BlockerT blocker;
   blocker.check = check;
@@ -236,21 +250,28 @@ void cancel(draft& work, const pr::CancelT& c) {
 
 void note_holds(draft& work, const pr::NoteHoldsT& c) {
   const bool turned = work.next.holds.empty() != c.holds.empty();
-  const bool with_mes =
-      c.with_mes || work.next.mes == pr::Call::sent || work.next.mes == pr::Call::acknowledged;
+  const bool with_mes = c.with_mes || is_dispatched(work.next);
   pr::HoldsNotedT event;
   event.holds = c.holds;
   event.reason = c.reason;
   work.emit(std::move(event));
-  pr::HoldOrderT call;
-  call.order = work.ctx.id();
-  call.mes_id = work.next.order ? work.next.order->mes_id : std::string();
-  call.held = !c.holds.empty();
-  call.holds = c.holds;
-  call.reason = c.reason;
-  if (turned && with_mes && work.ctx.bound(System::mes))
-    work.d.deliver(System::mes, key_of(work.ctx), call, "hold", Lane::hold);
+  if (turned && with_mes && work.ctx.bound(System::mes)) deliver_holds(work, c.reason);
   if (work.next.status == pr::Status::parked) begin_round(work);
+}
+
+void send_hold_again(draft& work, const std::string& reason) {
+  const auto& from = work.ctx.from();
+  // The state forgets the dispatch of an earlier partial release, but the MES knows it.
+  const bool with_mes =
+      is_dispatched(work.next) || (work.next.runs > 1 && from.speaks_for(System::mes));
+  if (work.next.holds.empty() || from.is_actor || !with_mes || !work.ctx.bound(System::mes) ||
+      work.next.status == pr::Status::cancelled || !in_force(work.ctx, feature::stock_facts))
+    return;
+  pr::HoldsNotedT event;
+  event.holds = work.next.holds;
+  event.reason = reason;
+  work.emit(std::move(event));
+  deliver_holds(work, reason);
 }
 
 made on_call(const pr::StateT& state, const delivered& in, context& ctx) {

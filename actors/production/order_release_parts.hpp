@@ -70,6 +70,8 @@ void give_back(draft& work);
 void ask_change(draft& work, const pr::ChangeT& c);
 void cancel(draft& work, const pr::CancelT& c);
 void note_holds(draft& work, const pr::NoteHoldsT& c);
+/// For an MES that has the order and may have lost its hold.
+void send_hold_again(draft& work, const std::string& reason);
 made on_call(const pr::StateT& state, const delivered& in, context& ctx);
 
 /// Numbers after the last slashes of "find/<round>/<need>"; false when the tag is none of ours.

@@ -438,6 +438,26 @@ class Connector(OneNode, unittest.TestCase):
         eventually("it is sent again", lambda: self.line.ask("calls").count(["Forget", self.name]) > 1)
         self.assertNotEqual(self.state("holds/H")["status"], "enforced")
 
+    def test_a_hold_on_an_order_is_placed_again_if_it_is_lifted_at_the_machine(self):
+        self.add(mapping=MAPPING, held_lots=NAMESPACE + "Line.HeldLots", confirm_timeout_ms=500, verify_interval_s=1)
+        self.released("STOPPED")
+        self.wait_for("orders/STOPPED", dispatch="dispatched")
+        self.must("qms", "orders/STOPPED/place-hold", hold="H", type="quality", reason="test")
+
+        def is_held():
+            return "STOPPED" in self.line.ask("get", "Line.HeldOrders")
+
+        eventually("the order is held", is_held)
+        queued = f"/v1/deliveries?plant={self.plant}&key=order/STOPPED"
+        for settings in ({}, {"counters": items("N19", "Good")}):  # without and with a subscription
+            self.update(**settings)
+            eventually("the hold is acknowledged", lambda: not self.cluster.get(queued)["items"])
+            self.line.ask("set", [["Line.HeldOrders", ["", ""]]])
+            self.assertIn("It is sent again", self.expect_rejected("The hold on order STOPPED has lapsed")["reason"])
+            eventually("the order is held again", is_held)
+        self.must("qms", "orders/STOPPED/release-hold", hold="H", reason="test")
+        eventually("the order is free", lambda: not is_held())
+
     def test_orders_by_call_and_by_write(self):
         self.send()
         self.released("O1")
@@ -504,6 +524,38 @@ class Historian(OneNode, unittest.TestCase):
         self.line.ask("set", [[f"{self.device}.Temperature", value, start + at] for value, at in ((99, 10_000), (75, 21_000))])
         self.assertEqual(eventually("the window is recorded", lambda: self.entries("window"))[0]["maximum"], "99")
 
+    def test_a_collector_that_is_cut_off_is_waited_for(self):
+        start = self.series([(-1, 75, True), (1, 76, True)])
+        self.start_run(f"{self.device}.Temperature", start)
+        self.end_run(start + 20_000)
+        request = f"/v1/deliveries?plant={self.plant}&key=batch-run/B/{self.state('batch-runs/B')['parameters'][0]['awaited_window']}"
+        due = f"has until {utc(start + 31_000):%FT%T}"  # history_gap_s after the last value
+        eventually("the request waits", lambda: due in json.dumps(self.cluster.get(request)))
+
+    def test_the_end_of_a_window_needs_a_later_value_or_a_regular_one(self):
+        database, start = self.keep(Postgres()), 1_700_000_000_000
+        series = {"before": [-5], "cut": [-1, 1, 3], "late": [-1, 1, 3, 34], "steady": [-20, 10, 39], "regular": [-4, 2, 8, 14]}
+        gaps = {"before": [(0, 20)], "cut": [(3, 20)], "late": [(3, 20)], "steady": [], "regular": []}
+        rows = ", ".join(f"('{tag}', '{utc(start + second * 1000)}', 75, 192)" for tag, seconds in series.items() for second in seconds)
+        database.run("CREATE TABLE samples (tag text, at timestamptz, value float8, quality int); GRANT SELECT ON samples TO millrace;"
+                     f"INSERT INTO samples VALUES {rows}")
+        connection = {name: database.settings[name] for name in ("host", "port", "tls", "database", "username")}
+        self.add_endpoint("sql", **connection, history_delay_s=0, history_gap_s=30, history_query=QUERY)
+        self.must("plm", "recipes/R/define", revision="A", material="M", batch_size="1", unit="EA",
+                  parameters=[{"parameter": tag, "unit": "CEL", "lower": "70", "upper": "80", "tag": tag} for tag in series])
+        self.must("qms", "recipes/R/approve", revision="A", signature={"meaning": "approval", "reason": "test"})
+        self.released("O1")
+        self.must("mes", "batch-runs/B/create", order="O1", recipe="R", quantity="1", unit="EA")
+        self.must("mes", "batch-runs/B/report-state", report="start", status="running", occurred_at=utc(start).isoformat())
+        self.end_run(start + 20_000)
+        self.wait_for("batch-runs/B", windows=len(series))
+
+        def seconds(gap):
+            return tuple((datetime.datetime.fromisoformat(gap[end]) - utc(start)).total_seconds() for end in ("from", "to"))
+
+        self.assertEqual({window["tag"]: [seconds(gap) for gap in self.entries("gap") if gap["report"] == window["report"]]
+                          for window in self.entries("window")}, gaps)
+
     def test_a_historian_that_is_removed_during_a_run_is_waited_for(self):
         start = self.series([(-1, 75, True), (21, 75, True)])
         self.start_run(f"{self.device}.Temperature", start)
@@ -521,6 +573,17 @@ class Historian(OneNode, unittest.TestCase):
         self.expect_quarantine("has not given the values of temperature")
         self.add(history=True, tag_prefix=NAMESPACE, history_delay_s=0)
         eventually("the second window is recorded", lambda: len(self.entries("window")) == 2)
+
+    def test_a_repeated_phase_keeps_the_times_of_its_earlier_reports(self):
+        start = self.series([(second, 75, True) for second in range(-10, 100, 10)])
+        self.start_run(f"{self.device}.Temperature", start)
+        for status, second in (("running", 10), ("completed", 20), ("running", 30), ("completed", 40), ("running", 5), ("completed", 50)):
+            self.must("mes", "batch-runs/B/report-phase", report=str(second), phase="COOK", status=status,
+                      occurred_at=utc(start + second * 1000).isoformat())
+        self.end_run(start + 60_000)
+        asked = self.state("batch-runs/B")["parameters"][0]
+        self.assertEqual([datetime.datetime.fromisoformat(asked[end]) for end in ("window_from", "window_to")],
+                         [utc(start + 5_000), utc(start + 50_000)])
 
     def test_a_tag_without_history_waits_for_a_person(self):
         start = self.series([])

@@ -11,6 +11,8 @@
 
 namespace millrace::connectors::opcua {
 
+inline constexpr std::string_view order_hold_type = "production.order.hold.v1";
+
 /// Whether a list has the item. A single text counts as a list of one.
 [[nodiscard]] bool lists(const json_value& list, const std::string& item);
 

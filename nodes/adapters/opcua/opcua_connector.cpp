@@ -7,6 +7,7 @@
 #include "nodes/adapters/kit/machines/historian_output.hpp"
 #include "nodes/adapters/kit/machines/machine_input.hpp"
 #include "nodes/adapters/opcua/certificates.hpp"
+#include "nodes/adapters/opcua/instructions.hpp"
 #include "nodes/adapters/opcua/items.hpp"
 #include "nodes/adapters/webhook_signature.hpp"
 
@@ -74,7 +75,7 @@ std::vector<setting> opcua_settings() {
         .help = "Serve as the plant's historian, and as nothing else"},
        {.name = "tag_prefix", .help = "Text before a recipe's tag that makes it a node id"}});
   std::ranges::find(all, "verify_interval_s", &setting::name)->help =
-      "How often every open hold is read back from held_lots";
+      "How often every open hold is read back from the machine";
   std::ranges::move(machines::historian_settings(), std::back_inserter(all));
   std::ranges::move(inbound_mapping_settings(), std::back_inserter(all));
   return all;
@@ -85,13 +86,14 @@ json_value delivery_rules(const setting_values& given) {
   return file && file->has("deliveries") ? *file->find("deliveries") : json_value();
 }
 
-bool sends_lot_holds(const setting_values& given) {
+bool sends_type(const setting_values& given, std::string_view type) {
   const auto rules = delivery_rules(given);
-  return std::ranges::any_of(
-      std::array{"quality.hold.place.v1", "quality.hold.lift.v1"}, [&](const char* type) {
-        const auto* rule = rules.has(type) ? rules.find(type) : rules.find("*");
-        return rule != nullptr && !rule->has("ignore");
-      });
+  const auto* rule = rules.has(type) ? rules.find(type) : rules.find("*");
+  return rule != nullptr && !rule->has("ignore");
+}
+
+bool sends_lot_holds(const setting_values& given) {
+  return sends_type(given, "quality.hold.place.v1") || sends_type(given, "quality.hold.lift.v1");
 }
 
 bool has_items(const setting_values& given) {
@@ -212,6 +214,8 @@ std::vector<check_result> check_opcua(const endpoint_context& context) {
 
 }  // namespace
 
+bool sends_order_holds(const setting_values& given) { return sends_type(given, order_hold_type); }
+
 result<json_value> browse(const endpoint_context& context, const std::string& node) {
   const auto server = open_session(context);
   if (!server) return server.error();
@@ -245,7 +249,8 @@ connector opcua_connector() {
   // An endpoint with nothing to do yet has an idle input, so that it can be trusted and browsed.
   out.enabled = [](const setting_values& given) {
     const bool sends = given.boolean("history") || !opcua::delivery_rules(given).is_null();
-    return directions{opcua::has_items(given) || given.has("held_lots") || !sends, sends};
+    const bool verifies = given.has("held_lots") || opcua::sends_order_holds(given);
+    return directions{opcua::has_items(given) || verifies || !sends, sends};
   };
   out.open_output = [](const endpoint_context& context) -> result<std::unique_ptr<output>> {
     const auto valid = opcua::validate_opcua(context);

@@ -13,6 +13,7 @@ namespace opcua {
 struct item;
 
 // These take validated settings.
+[[nodiscard]] bool sends_order_holds(const setting_values& given);
 [[nodiscard]] std::unique_ptr<input> make_input(const endpoint_context& context,
                                                 std::shared_ptr<endpoint_mapping> rules,
                                                 std::vector<item> items);

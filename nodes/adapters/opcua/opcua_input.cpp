@@ -7,6 +7,7 @@
 #include "nodes/adapters/opcua/instructions.hpp"
 #include "nodes/adapters/opcua/node_watch.hpp"
 #include "nodes/adapters/opcua/opcua_connector.hpp"
+#include "nodes/adapters/opcua/order_watch.hpp"
 #include "nodes/common/wall_clock.hpp"
 
 namespace millrace::connectors::opcua {
@@ -82,25 +83,36 @@ class opcua_input final : public machines::machine_input {
  public:
   opcua_input(const endpoint_context& context, std::shared_ptr<endpoint_mapping> rules,
               std::vector<item> items)
-      : machine_input(std::move(rules), watched_of(items, context.settings),
+      : machine_input(rules, watched_of(items, context.settings),
                       {{}, "Divide the nodes among several endpoints."}),
         context_(context),
         items_(std::move(items)),
-        spare_(context) {}
+        spare_(context) {
+    if (context.system == System::mes && sends_order_holds(context.settings))
+      orders_.emplace(context, std::move(rules));
+  }
 
   result<input_page> poll(const std::string& cursor) override {
-    if (items_.empty()) return input_page{{}, cursor};
-    auto page = machine_input::poll(cursor);
+    auto page = items_.empty() ? input_page{{}, cursor} : poll_values(cursor);
+    const auto verified = verify_orders();
     if (!page) return page;
-    page->more = has_backlog() || !live_ || live_->recovery;
-    page->unread_since = read_until_;
+    if (!verified && items_.empty())  // otherwise the subscription shows the failure
+      return error{verified.error().code,
+                   "Holds on orders cannot be read back: " + verified.error().detail};
+    page->records.insert(page->records.end(), lapses_.begin(), lapses_.end());
     return page;
+  }
+
+  result<void> acknowledge(const input_page& page,
+                           std::span<const record_outcome> outcomes) override {
+    lapses_.clear();
+    return machine_input::acknowledge(page, outcomes);
   }
 
   result<std::vector<block_reading>> read_blocks(std::span<const std::string> lots) override {
     const auto node = context_.settings.text("held_lots");
     if (node.empty()) return error{"config.invalid", "The endpoint has no setting held_lots."};
-    const auto server = live_ ? live_->server.get() : spare_.get();
+    const auto server = any_session();
     const auto held = server ? (*server)->read(node) : server.error();
     if (!held || !held->status.empty()) spare_.drop();
     if (!held) return held.error();
@@ -114,6 +126,30 @@ class opcua_input final : public machines::machine_input {
   }
 
  private:
+  result<input_page> poll_values(const std::string& cursor) {
+    auto page = machine_input::poll(cursor);
+    if (!page) return page;
+    page->more = has_backlog() || !live_ || live_->recovery;
+    page->unread_since = read_until_;
+    return page;
+  }
+
+  result<session*> any_session() { return live_ ? live_->server.get() : spare_.get(); }
+
+  result<void> verify_orders() {
+    if (!orders_) return {};
+    std::vector<std::string> found;
+    auto verified = orders_->step([this] { return any_session(); }, found);
+    if (!verified || !found.empty()) spare_.drop();
+    const auto now = gateway::wall_clock().to_string();
+    for (const auto& detail : found) {
+      const auto record =
+          json_value::make_object({{"event", "gap"}, {"at", now}, {"detail", detail}});
+      lapses_.push_back({{}, record.dump(), context_.name});
+    }
+    return verified;
+  }
+
   void disconnect() override { live_.reset(); }
 
   result<void> receive(const progress& known, input_page& page,
@@ -268,6 +304,8 @@ class opcua_input final : public machines::machine_input {
   const std::vector<item> items_;
   session_cache spare_;  // verifies holds while there is no subscription
   std::unique_ptr<live_subscription> live_;
+  std::optional<order_watch> orders_;
+  std::vector<input_record> lapses_;  // of holds on orders, until they are committed
   steady::time_point read_until_, next_loss_report_;
 };
 

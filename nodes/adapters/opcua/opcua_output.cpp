@@ -35,7 +35,7 @@ result<machine_task> task_of(const result<mapped_request>& rendered, const attem
   if (const auto* data = envelope->find("data")) out.data = *data;
   out.is_lot_hold = type == "quality.hold.place.v1" || type == "quality.hold.lift.v1";
   out.places = type == "quality.hold.place.v1" || out.data.text("held") == "true";
-  out.lifts = !out.places && (out.is_lot_hold || type == "production.order.hold.v1" ||
+  out.lifts = !out.places && (out.is_lot_hold || type == order_hold_type ||
                               type == "quality.supplier.unrestrict_material.v1");
   auto& expected = out.steps.expected;
   if (out.is_lot_hold)
