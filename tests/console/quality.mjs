@@ -178,6 +178,14 @@ await run({
     await user.sees("Nothing matches these filters");
   },
 
+  async "a hold names what it may not reach"(user) {
+    await api("plants/lyon/batches/Z-68/adjust-stock", { reason: "Count", document: "I", ...each(-30) }, "erp");
+    await user.signIn();
+    await user.open("/holds/lyon/H-19");
+    await user.sees("This hold may not reach everything");
+    await user.sees("A count found 30 EA of lot lyon/Z-68 missing");
+  },
+
   async "a plant without systems and a stopped node are risks"(user, page) {
     await api("plants/oslo/commission", { region: "local", time_zone: "Europe/Oslo" });
     await user.signIn();

@@ -91,6 +91,33 @@ class WholeHold(World):
         self.assertNotIn("H", open_holds())
         self.assertEqual([one["hold"] for one in self.cluster.get("/v1/views/holds?show=closed")["items"]], ["H"])
 
+    def test_a_hold_names_what_it_may_not_reach(self):
+        def reasons():
+            view = self.view("enforced")
+            self.assertEqual(view["complete"], not view["incomplete"])
+            return [reason.split(";")[0] for reason in view["incomplete"]]
+
+        for lot in "A", "OTHER":
+            self.receive("hamburg", lot, 100)
+        self.cluster.must("wms", "hamburg", "batches/A/split", {"posting": "S", "batch": "B", **each(50)})
+        self.hold("hamburg", "A")
+        eventually("the hold reaches everything", lambda: reasons() == [])
+        for lot in "B", "OTHER":
+            self.cluster.must("erp", "hamburg", f"batches/{lot}/adjust-stock", {"reason": "count", "document": "I", **each(-30)})
+        eventually("the loss shows", lambda: reasons() == ["a count found 30 EA of lot hamburg/B missing"])
+        self.assertRegex(self.cli("hold show H", 1), r"(?s)may not reach everything.*30 EA of lot hamburg/B missing")
+        self.assertEqual(len(self.cluster.get("/v1/views/holds/H?limit=1")["incomplete"]), 1)
+        self.cli("hold release H reason=Retested")
+        self.assertEqual(self.view("released")["incomplete"], [])
+
+    def test_a_hold_on_a_supplier_lot_names_another_spelling(self):
+        self.cluster.commission("enterprise")
+        self.receive("hamburg", "A", supplier_lot="L-17")
+        self.receive("lyon", "B", supplier_lot="l-17")
+        self.cli("hold place enterprise/H supplier_lot=L-17 reason=Porous")
+        reason, = self.view("enforced")["incomplete"]
+        self.assertIn("lot lyon/B was received as supplier lot l-17", reason)
+
     def test_the_list_keeps_the_facts_of_each_plant_apart(self):
         mes = {"name": "mes", "system": "mes", "connector": "rest", "settings": {"url": self.erp.url}}
         self.cluster.must("ops", "hamburg", "endpoints", mes)

@@ -41,6 +41,8 @@ void print_section(const json_value& document, const std::string& list, const st
 void print_whole_hold(const json_value& view) {
   terminal::record(members_named(view, {"hold", "status", "problems", "type", "reason", "supplier",
                                         "supplier_lot", "placed_by", "placed_at", "waits_for"}));
+  if (!value_at(view, "/complete").truth())
+    terminal::line("This hold may not reach everything. The reasons are at the end.");
   print_section(view, "parts", "Plants", {"plant", "status", "lots", "recall"});
   print_section(view, "containments", "Later receipts", {"plant", "status"});
   json_value::array proofs, lots;

@@ -43,23 +43,36 @@ actors::recall_tolerances tolerances_of(const core& g, const plant::StateT& site
           rule_value(g, site, actors::backflush_doubt_rule)};
 }
 
+bool is_searched(const recall_origin& from, const std::string& site) {
+  return from.lot.batch.empty() && !from.supplier_lot.empty() &&
+         (from.lot.plant.empty() || site == from.lot.plant);
+}
+
 class recall : public std::enable_shared_from_this<recall> {
  public:
   recall(core& g, call_ptr c, trace_options options, recall_handler then)
       : g_(g), call_(std::move(c)), options_(options), then_(std::move(then)) {}
 
+  /// `lots` are further origins.
+  void start(const recall_origin& from, std::vector<actors::lot_id> lots = {}) {
+    received_ = std::move(lots);
+    g_.engine.plants(on_thread_of<std::vector<plant_status>>(
+        call_, [self = shared_from_this(), from](const auto& plants) {
+          plants ? self->catch_up(*plants, from) : self->call_->fail(plants.error());
+        }));
+  }
+
+ private:
   /// A receipt of the supplier lot may still be unread in any plant that is searched.
-  void start(const std::vector<plant_status>& plants, const recall_origin& from) {
+  void catch_up(const std::vector<plant_status>& plants, const recall_origin& from) {
     inputs_ = std::make_shared<input_freshness>(g_, call_, plants);
     std::set<std::string> searched;
     for (const auto& site : plants)
-      if (from.lot.batch.empty() && (from.lot.plant.empty() || site.plant == from.lot.plant))
-        searched.insert(site.plant);
+      if (is_searched(from, site.plant)) searched.insert(site.plant);
     inputs_->check(new_reads(), searched, input_freshness::concern::receipts,
                    [self = shared_from_this(), plants, from] { self->find_origins(plants, from); });
   }
 
- private:
   void find_origins(const std::vector<plant_status>& plants, const recall_origin& from) {
     const auto reads = new_reads();
     if (!from.lot.batch.empty()) received_.push_back(from.lot);
@@ -73,8 +86,7 @@ class recall : public std::enable_shared_from_this<recall> {
             (name.starts_with("batch/") || name.starts_with("order/") ||
              name.starts_with("batch_run/")))
           quarantined_[site.plant].insert(site.plant + '/' + name + " is quarantined");
-      if (!from.lot.batch.empty() || (!from.lot.plant.empty() && site.plant != from.lot.plant))
-        continue;
+      if (!is_searched(from, site.plant)) continue;
       const auto take = [this, name = site.plant](const std::string& lot_name, const std::string&) {
         received_.push_back({name, lot_name});
       };
@@ -185,11 +197,11 @@ class recall : public std::enable_shared_from_this<recall> {
     if (flow.exception.empty() || flow.input.empty() || flow.code == "actor.quarantined" ||
         !plants_read_.contains(input.plant) || !g_.engine.has_plant(input.plant))
       return;
-    const auto [entry, is_new] = inputs_known_.try_emplace(input, false);
+    const auto [entry, is_new] = input_materials_.try_emplace(input);
     if (!is_new) return;
-    reads.actor({input.plant, "batch", input.batch}, [&known = entry->second](const actor_view& v) {
+    reads.actor({input.plant, "batch", input.batch}, [&of = entry->second](const actor_view& v) {
       const auto* state = flatbuffers::GetRoot<batch::State>(v.state.data());
-      known = !flatbuffers::GetStringView(state->material()).empty();
+      of = flatbuffers::GetStringView(state->material());
     });
   }
 
@@ -308,9 +320,13 @@ class recall : public std::enable_shared_from_this<recall> {
   }
 
   void follow_reports() {
-    for (auto& one : flows_)
-      if (const auto known = inputs_known_.find(input_of(one)); known != inputs_known_.end())
-        one.input_unknown = !one.exception.empty() && !known->second;
+    for (auto& one : flows_) {
+      const auto known = input_materials_.find(input_of(one));
+      if (known == input_materials_.end()) continue;
+      one.input_unknown = !one.exception.empty() && known->second.empty();
+      if (one.what == actors::parked_flow::type::departure && one.material.empty())
+        one.material = known->second;
+    }
     const auto additions = actors::additions_to(found_.traced, flows_, orders_);
     const auto before = reported_.size();
     if (before == 0 && !additions.lots.empty())
@@ -464,7 +480,7 @@ class recall : public std::enable_shared_from_this<recall> {
   std::string unknown_unit_;  // a gap, unless the recalled unit is found
   std::vector<actors::parked_flow> flows_;
   std::vector<const actors::parked_flow*> named_outputs_;     // of `flows_`; see recall_additions
-  std::map<actors::lot_id, bool> inputs_known_;               // of those that are parked
+  std::map<actors::lot_id, std::string> input_materials_;     // of parked ones; empty if unknown
   std::map<std::string, std::set<std::string>> quarantined_;  // gaps, by plant
   std::map<std::string, actors::recall_tolerances> tolerances_;
   actors::recall_orders orders_;
@@ -479,12 +495,7 @@ void trace_compact_recall(core& g, const call_ptr& c, const recall_origin& from,
   if (!options) return c->fail(options.error());
   if (unknown_plant(g, c, from.lot.plant)) return;
   const auto search = std::make_shared<recall>(g, c, *options, std::move(then));
-  const auto start = [&g, c, search, from] {
-    g.engine.plants(
-        on_thread_of<std::vector<plant_status>>(c, [c, search, from](const auto& plants) {
-          plants ? search->start(*plants, from) : c->fail(plants.error());
-        }));
-  };
+  const auto start = [search, from] { search->start(from); };
   if (from.lot.batch.empty() || !c->who.may_access(from.lot.plant)) return start();
   g.engine.read({from.lot.plant, "batch", from.lot.batch}, consistency::leader,
                 on_thread_of<actor_view>(
@@ -501,6 +512,20 @@ void trace_recall(core& g, const call_ptr& c, const recall_origin& from, recall_
     }
     then(std::move(found));
   });
+}
+
+void find_hold_gaps(core& g, const call_ptr& c, const recall_origin& receipts,
+                    std::vector<actors::lot_id> lots,
+                    std::function<void(std::vector<std::string>)> then) {
+  const auto take = [then = std::move(then)](recall_result found) {
+    for (const auto& one : found.unlinked)
+      found.gaps.push_back("lot " + one.plant + '/' + one.batch +
+                           " may contain held material by a report that is not posted; resolve "
+                           "its exception, or place the hold on that lot");
+    then(std::move(found.gaps));
+  };
+  std::make_shared<recall>(g, c, trace_options{0, {}, traced_lots_max(g)}, take)
+      ->start(receipts, std::move(lots));
 }
 
 recall_origin supplier_lot_in(const target& query) {

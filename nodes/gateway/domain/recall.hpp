@@ -1,5 +1,5 @@
 // Everything that contains material from a supplier lot, a lot or a unit.
-// The recall and the hold preview share this trace.
+// The recall, the hold preview and the view of a hold share this trace.
 #pragma once
 
 #include <map>
@@ -42,6 +42,11 @@ void trace_recall(core& g, const call_ptr& c, const recall_origin& from, recall_
 /// The same without `origins` and `consumers`, which repeat the nodes and the ledger.
 void trace_compact_recall(core& g, const call_ptr& c, const recall_origin& from,
                           recall_handler then);
+/// Why a hold on `lots` may not reach all their material: the reasons of their recall, and the lots
+/// that only unposted reports lead to. `receipts` names the hold's supplier lot, if it has one.
+void find_hold_gaps(core& g, const call_ptr& c, const recall_origin& receipts,
+                    std::vector<actors::lot_id> lots,
+                    std::function<void(std::vector<std::string>)> then);
 void write_recall(json_object& o, const recall_origin& from, const recall_result& found);
 /// Writes `complete` and `incomplete`.
 void write_completeness(json_object& o, const std::vector<std::string>& gaps);

@@ -5,6 +5,7 @@
 #include "actors/inventory/stock.hpp"
 #include "actors/masterdata/supplier_parts.hpp"
 #include "actors/policy/rules.hpp"
+#include "nodes/gateway/domain/recall.hpp"
 #include "nodes/gateway/quality/acknowledgers.hpp"
 #include "nodes/gateway/quality/hold_search.hpp"
 #include "nodes/gateway/quality/quality_routes.hpp"
@@ -148,7 +149,7 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
   }
 
   void read_proofs(std::size_t next) {
-    if (next == whole_.parts.size()) return respond();
+    if (next == whole_.parts.size()) return read_gaps();
     const auto& part = whole_.parts[next];
     if (part.covers != hold_part::role::lots || !part.in_force() || !may_read(part.plant) ||
         unavailable_.contains(part.plant))
@@ -164,6 +165,28 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
             self->unavailable_.insert(site);
           self->read_proofs(next + 1);
         });
+  }
+
+  /// `enforced` speaks only of the lots that links lead to. A recall of them knows what else may
+  /// contain the material. It costs as much as the whole hold, so later pages do without.
+  void read_gaps() {
+    recall_origin receipts;
+    for (const auto& part : whole_.parts) {
+      if (part.supplier_lot.empty() || !part.in_force() || !may_read(part.plant)) continue;
+      const bool everywhere =
+          part.plant == actors::enterprise_plant || !receipts.supplier_lot.empty();
+      receipts = {{everywhere ? "" : part.plant, {}},
+                  part.supplier == actors::any_supplier ? "" : part.supplier,
+                  part.supplier_lot};
+    }
+    std::vector<actors::lot_id> held;
+    for (const auto& one : lots_)
+      if ((one.member.origin || !one.member.lifted) && may_read(one.plant))
+        held.push_back({one.plant, one.member.batch});
+    if (!call_->target.get("cursor").empty() || (held.empty() && receipts.supplier_lot.empty()))
+      return respond({});
+    find_hold_gaps(g_, call_, receipts, std::move(held),
+                   [self = shared_from_this()](const auto& found) { self->respond(found); });
   }
 
   json_value part_json(const hold_part& part) {
@@ -183,8 +206,8 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
     return out;
   }
 
-  [[nodiscard]] std::vector<std::string> gaps() const {
-    std::set<std::string> out;
+  [[nodiscard]] std::vector<std::string> gaps(const std::vector<std::string>& of_recall) const {
+    std::set<std::string> out(of_recall.begin(), of_recall.end());
     for (const auto& site : unavailable_) out.insert("plant " + site + " is unavailable");
     for (const auto& part : whole_.parts)
       if (!may_read(part.plant))
@@ -216,7 +239,7 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
     return EnumNameSystem(actors::hold_authority(whole_.first_for(call_->who)->type));
   }
 
-  void respond() {
+  void respond(const std::vector<std::string>& recall_gaps) {
     auto out = whole_.summary(call_->who, unavailable_);
     json_value::array parts, containments;
     std::ranges::stable_sort(whole_.parts, {}, &hold_part::plant);
@@ -227,7 +250,7 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
       set_text(one, "unit", units_[{one.text("plant"), one.text("batch")}]);
     out.set("containments", std::move(containments)).set("escaped", std::move(escaped_));
     add_lots(out);
-    const auto missing = gaps();
+    const auto missing = gaps(recall_gaps);
     out.set("unavailable", json_texts(unavailable_)).set("complete", missing.empty());
     call_->json(200, out.set("incomplete", json_texts(missing)).dump());
   }
@@ -374,7 +397,8 @@ void add_hold_view_routes(route_table& routes) {
              systems: {system, status, document?, reason?}[]}[] "One page, origins first",
       origins: {plant, batch}[],
       escaped: {plant, shipment, batch, quantity: DecimalString, unit?, customer?, at?: Time}[],
-      unavailable: string[], next?, complete: boolean, incomplete: string[]})");
+      unavailable: string[], next?, complete: boolean,
+      incomplete: string[] "Why the hold may not reach everything; in full on the first page"})");
   routes.add({.route = "GET /v1/views/holds/{id}",
               .summary = "Show one hold with all its plants, lots and systems",
               .needs = api::access::read,

@@ -57,8 +57,8 @@ function Obstacles({ status, parts, containments, waits_for, incomplete }: Whole
       {incomplete.length > 0 && (
         <Notice
           tone="bad"
-          title="This page may lack a part of the hold"
-          items={incomplete.map((text) => text.replace(/^plant/, "Plant").replace("this client's", "your"))}
+          title="This hold may not reach everything"
+          items={incomplete.map((text) => text.replace(/^./, (first) => first.toUpperCase()).replace("this client's", "your"))}
         />
       )}
       {waits_for.length > 0 && (
