@@ -98,6 +98,7 @@ class recall_scope {
     }
     if (f.input_unknown) add_unknown_input(f);
     add_swapped_unit(f);
+    add_stock_without_lot(f);
     if (!is_recalled(f.input_plant.empty() ? f.plant : f.input_plant, f.input, f.serials)) return;
     const bool is_parked = !f.exception.empty();
     if (is_parked) found.parked.push_back(&f);
@@ -123,6 +124,7 @@ class recall_scope {
     if (f.what == flow_type::departure) {
       if (f.input_unknown) add_unknown_input(f);
       add_swapped_unit(f);
+      add_stock_without_lot(f);
       if (f.input.empty() || is_recalled(f.plant, f.input, f.serials)) found.parked.push_back(&f);
       return;
     }
@@ -188,6 +190,20 @@ class recall_scope {
       add_gap(f, "names a unit that lot " + f.plant + '/' + f.input +
                      " did not have, so an earlier report may have taken a recalled unit in its "
                      "place; correct the wrong report, or recall the whole lot");
+  }
+
+  /// Stock without a lot is kept under its material's id. If a report takes more of it than there
+  /// is, the rest came from the material's lots. The reverse holds too.
+  void add_stock_without_lot(const parked_flow& f) {
+    if (f.code != "batch.short_stock" || !lots_.nodes_of(f.plant, f.input).empty()) return;
+    if (f.input == f.material && materials_.contains(key_of(f.plant, f.material)))
+      add_gap(f, "reports more " + f.material +
+                     " without a lot than the plant has, which may have come from a recalled lot; "
+                     "report the lot that was taken, or receive the stock that is lacking");
+    else if (!lots_.nodes_of(f.plant, f.material).empty())
+      add_gap(f, "reports more of lot " + f.plant + '/' + f.input +
+                     " than it has, which may have been recalled stock without a lot; report that "
+                     "stock with made-from, or receive the stock that is lacking");
   }
 
   [[nodiscard]] bool is_recalled(const std::string& site, const std::string& id,

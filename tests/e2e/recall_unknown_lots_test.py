@@ -34,6 +34,14 @@ class UnknownInputs(Recalls):
         self.shop.receive("LATE", 10)
         self.gaps()
 
+    def test_a_departure_that_exceeds_the_stock_with_or_without_a_lot_may_have_taken_the_other(self):
+        self.shop.receive("C", 5)
+        for lot, quantity, query, reason in (("C", 60, "batch=L", "more C without a lot"), ("L", 103, "batch=C", "stock without a lot")):
+            self.shop.send("wms", f"shipments/{lot}/report-departure",
+                           {"report": "D", "customer": "K", "lines": [{"batch": lot} | amount(quantity)]}, 202)
+            becomes(lambda: reason in str(self.recall(query)["incomplete"]), True)
+            self.gaps(query="batch=OTHER")
+
     def test_a_made_from_input_concerns_every_recall_without_its_output(self):
         for output, issued in (("F", False), ("G", True)):
             self.shop.receive(output, 1, material="P")
