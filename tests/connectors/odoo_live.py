@@ -697,6 +697,135 @@ class Routes(Steps, unittest.TestCase):
             self.assertEqual([one["batch"] for one in found["batches"]], ["PARTY"])
 
 
+class Habits(Steps, unittest.TestCase):
+    """Other set-ups than the guide's: deliveries without lots, replaced products, subcontracting and multi-step routes."""
+
+    def test_move_without_a_lot_cannot_take_a_held_lot(self):
+        self.erp.add_product("BOLT", tracking="none")
+        self.erp.move("BOLT", None, 5, "SUP", "STO")
+        self.admin.write("product.product", self.erp.products["BOLT"], tracking="lot")
+        self.stocked("BOLTS", product="BOLT")
+        self.place("BOLTS")
+        deliveries = self.erp.warehouse["out_type_id"]
+        self.admin.write("stock.picking.type", deliveries, use_existing_lots=False, use_create_lots=False)
+        self.addCleanup(self.admin.write, "stock.picking.type", deliveries, use_existing_lots=True)
+        for quantity, source in ((1, "HOLD"), (6, "STO")):
+            self.assertRaisesRegex(Refused, "BOLTS is on hold", self.erp.move, "BOLT", None, quantity, source, "CUS")
+        self.erp.move("BOLT", None, 5, "STO", "CUS")
+        self.complete_recall("BOLTS")
+        self.lift("BOLTS")
+        self.erp.move("BOLT", None, 6, "STO", "CUS")
+        eventually("it is a gap", lambda: "more BOLT without a lot" in str(self.recall("BOLTS")["incomplete"]))
+
+    def test_lots_of_a_product_that_was_replaced_under_its_reference_are_held(self):
+        self.erp.add_product("VALVE")
+        only, first = self.stocked("ONLY", product="VALVE"), self.stocked("TWIN", product="VALVE")
+        self.admin.write("product.product", self.erp.products["VALVE"], active=False)
+        self.erp.add_product("VALVE")
+        second, = self.erp.receive(("VALVE", "TWIN", 4))
+        self.plant.wait_for("batches/TWIN", arrived="14")
+
+        def blocks():
+            return [(self.erp.stock(lot, "HOLD"), self.clerk.read("stock.lot", lot, MARK)) for lot in (only, first, second)]
+
+        self.place("ONLY")
+        self.place("TWIN")
+        self.clerk.write("stock.lot", second, **{MARK: False})
+        eventually("the lapse is recorded", lambda: self.plant.state("holds/TWIN").get("last_lapse"))
+        self.plant.wait_for("holds/TWIN", status="enforced")
+        self.assertEqual(blocks(), [(10, "all"), (10, "all"), (4, "all")])
+        self.lift("ONLY")
+        self.lift("TWIN")
+        self.assertEqual(blocks(), [(0, False)] * 3)
+
+    def test_final_confirmation_keeps_what_a_user_has_entered_on_the_order(self):
+        for side, ends in (("move_raw_ids", ("STO", "PROD")), ("move_byproduct_ids", ("PROD", "STO"))):
+            self.stocked(side, product="HOUSING")
+            oil, (production, order) = self.stocked(f"{side}-O", product="OIL"), self.order_of(10)
+            self.consume(order, side, "10")
+            self.plant.send("mes", f"orders/{order}/report-production", report="P", batch=f"{side}-P", quantity="10", unit="EA")
+            self.plant.wait_for_postings(order, 2)
+            line = self.erp.line("OIL", oil, 3, *ends)
+            self.clerk.write("mrp.production", production, **{side: children(
+                {name: line[name] for name in ("product_id", "location_id", "location_dest_id")} | {"product_uom_qty": 3})})
+            move = max(self.clerk.read("mrp.production", production, side))
+            planned = [[2, one] for one in self.clerk.read("stock.move", move, "move_line_ids")]
+            self.clerk.write("stock.move", move, move_line_ids=planned + children(line | {"picked": True}))
+            self.plant.send("mes", f"orders/{order}/confirm-operation", confirmation="C", operation="0010", final=True, **{"yield": "10"})
+            letter, = eventually("it is refused", lambda: [one for one in self.plant.problems() if f"lot {side}-O of OIL" in str(one)])
+            self.clerk.write("mrp.production", production, qty_producing=10,
+                             lot_producing_ids=[[6, 0, [self.erp.lot("PUMP", f"{side}-P")]]])
+            self.clerk.call("mrp.production", "button_mark_done", production, context={"skip_consumption": True, "skip_backorder": True})
+            self.assertEqual(self.erp.stock(oil, "STO"), 7 if side == "move_raw_ids" else 13)
+            self.assertEqual(self.cluster.request("POST", f"/v1/deadletters/{letter['id']}/retry", {}).status, 200)
+            self.plant.wait_for_postings(order, 3)
+            self.assertEqual(self.erp.stock(self.erp.lot("PUMP", f"{side}-P"), "STO"), 10)
+        self.assertEqual(self.complete_recall("move_raw_ids-O")[0], ["move_raw_ids-O", "move_raw_ids-P"])
+
+    def test_subcontractor_is_a_supplier_and_a_gap_of_the_components_hold(self):
+        self.admin.call("ir.module.module", "button_immediate_install", self.admin.find("ir.module.module", name="mrp_subcontracting"))
+        self.erp.locations["SUB"] = self.admin.search("res.company", [], "subcontracting_location_id")[0]["subcontracting_location_id"]
+        for product in "BLANK", "COATED":
+            self.erp.add_product(product)
+        self.erp.add_bom("COATED", {"BLANK": 1})
+        self.admin.write("mrp.bom", self.admin.search("mrp.bom", [])[-1]["id"], type="subcontract",
+                         subcontractor_ids=[[6, 0, [self.erp.partners["BALTIC"]]]])
+        self.erp.move("BLANK", self.stocked("BLANKS", product="BLANK"), 5, "STO", "SUB", "BALTIC")
+        ends = {"location_id": self.erp.location("SUP"), "location_dest_id": self.erp.location("STO"),
+                "picking_type_id": self.erp.warehouse["in_type_id"]}
+        receipt = self.clerk.create("stock.picking", partner_id=self.erp.partners["BALTIC"], **ends,
+                                    move_ids=children(ends | {"product_id": self.erp.products["COATED"], "product_uom_qty": 5}))
+        self.admin.call("stock.picking", "action_confirm", receipt)
+        self.admin.write("stock.move.line", self.line_of(receipt), lot_id=self.erp.new_lot("COATED", "COATS"), quantity=5)
+        self.admin.call("mrp.production", "action_assign", self.admin.find("mrp.production", product_id=self.erp.products["COATED"]))
+        self.erp.validate(receipt, self.admin)
+        self.erp.move("COATED", self.erp.new_lot("COATED", "NAMELESS"), 2, "SUP", "STO")
+        self.plant.wait_for("batches/NAMELESS", arrived="2")
+        for query, lot in (("supplier=BALTIC&supplier_lot=COATS", "COATS"), ("supplier_lot=NAMELESS", "NAMELESS")):
+            self.assertEqual([one["batch"] for one in self.cluster.get(f"/v1/views/recall?{query}")["batches"]], [lot])
+        self.place("BLANKS", status="enforced_with_escapes")
+        self.erp.move("COATED", self.erp.lot("COATED", "NAMELESS"), 1, "SUP", "CUS")
+        record, = self.kept("lot NAMELESS")
+        self.assertRegex(str(self.cluster.get("/v1/views/holds/BLANKS")["incomplete"]),
+                         "BLANKS went to site/Subcontracting.*has rejected or waiting records")
+        self.plant.send("ops", f"endpoints/erp/rejected/{record['id']}/discard", reason="traced")
+
+    def test_three_step_routes(self):
+        """Runs last, because the routes stay."""
+        warehouse = self.erp.warehouse["id"]
+        self.admin.write("stock.warehouse", warehouse, reception_steps="three_steps", delivery_steps="pick_pack_ship",
+                         manufacture_steps="pbm_sam")
+        for code, name in (("IN", "wh_input_stock_loc_id"), ("PACK", "wh_pack_stock_loc_id"), ("PRE", "pbm_loc_id")):
+            self.erp.locations[code] = self.admin.read("stock.warehouse", warehouse, name)
+
+        def next_step(product):
+            transfer, = self.clerk.search("stock.picking", [["move_ids.product_id", "=", self.erp.products[product]],
+                                                            ["state", "not in", ["done", "cancel"]]])
+            self.clerk.call("stock.picking", "action_assign", transfer["id"])
+            self.erp.validate(transfer["id"])
+
+        for product in "AXLE", "CART":
+            self.erp.add_product(product)
+        axles = self.erp.new_lot("AXLE", "AXLES")
+        self.erp.move("AXLE", axles, 100, "SUP", "IN", "ACME")
+        for _ in "quality control", "storage":
+            next_step("AXLE")
+        _, order = self.erp.plan("CART", 10, "AXLE")
+        next_step("AXLE")
+        self.plant.wait_for(f"orders/{order}", life="released")
+        self.consume(order, "AXLES", "10", "AXLE")
+        self.plant.send("mes", f"orders/{order}/report-production", report="P", batch="CARTS", quantity="10", unit="EA")
+        self.plant.wait_for_postings(order, 2)
+        self.assertEqual((self.erp.stock(axles, "PRE"), self.erp.stock(axles, "STO")), (0, 90))
+        next_step("CART")
+        carts = self.erp.lot("CART", "CARTS")
+        self.erp.move("CART", carts, 4, "STO", "PACK", "NORDIC")
+        self.place("AXLES")
+        self.assertEqual(self.erp.stock(carts, "HOLD"), 10)
+        self.lift("AXLES")
+        self.assertEqual((self.erp.stock(carts, "PACK"), self.complete_recall("AXLES")), (4, (["AXLES", "CARTS"], [])))
+
+
 class ReplayingProxy(FaultProxy):
     """Odoo only has a record's latest version, so older ones are added to a poll's response."""
 

@@ -460,6 +460,34 @@ class Routes(Steps, unittest.TestCase):
                         inputs=[{"batch": "BARE", "quantity": "10", "unit": "EA", "already_issued": True}])
         self.assertEqual((self.complete_recall("BARE"), self.stock("BARE-P")), ((["BARE", "BARE-P"], [("BARE-P", "3")]), 7))
 
+    def test_lots_of_a_product_that_was_replaced_under_its_code_are_held(self):
+        self.erp.add_product("VALVE", "u")
+        only, first = self.stocked("ONLY", product="VALVE"), self.stocked("TWIN", product="VALVE")
+        self.erp.admin.call("product.product.write", [self.erp.products["VALVE"]["product"]], {"active": False})
+        self.erp.add_product("VALVE", "u")
+        second, = self.erp.receive(("VALVE", "TWIN", 4))
+        self.plant.wait_for("batches/TWIN", arrived="14")
+        for step, held in ((self.place, [10, 10, 4]), (self.lift, [0, 0, 0])):
+            step("ONLY")
+            step("TWIN")
+            self.assertEqual([self.erp.stock(lot, "HOLD") for lot in (only, first, second)], held)
+
+    def test_final_confirmation_keeps_what_a_user_has_added_to_the_production(self):
+        for side, ends in (("inputs", ("STO", "PROD")), ("outputs", ("PROD", "STO"))):
+            name = f"ADDED-{side}"
+            (_, _, production, order), oil = self.production(name, 10), self.stocked(f"{name}-O", product="OIL")
+            Users.consume(self, order, name, "10")
+            self.plant.send("mes", f"orders/{order}/report-production", report="P", batch=f"{name}-P", quantity="10", unit="EA")
+            self.plant.wait_for_postings(order, 2)
+            self.clerk.call("production.write", [production], {side: [["create", [self.erp.line("OIL", oil, 3, *ends)]]]})
+            self.plant.send("mes", f"orders/{order}/confirm-operation", confirmation="C", operation="0010", final=True, **{"yield": "10"})
+            letter, = eventually("it is refused", lambda: [one for one in self.plant.problems() if f"lot {name}-O of OIL" in str(one)])
+            self.assertEqual(self.clerk.press("production", production, "assign_try", "run", "done"), "done")
+            self.assertEqual(self.erp.stock(oil, "STO"), 7 if side == "inputs" else 13)
+            self.assertEqual(self.cluster.request("POST", f"/v1/deadletters/{letter['id']}/retry", {}).status, 200)
+            self.plant.wait_for_postings(order, 3)
+        self.assertEqual(self.complete_recall("ADDED-inputs-O")[0], ["ADDED-inputs-O", "ADDED-inputs-P"])
+
     def test_every_route_outside_the_warehouse_is_kept(self):
         self.erp.add_warehouse("WH2")
         self.erp.add_location("WH2-BIN", "WH2-STO")

@@ -261,7 +261,7 @@ void link_former_lot(translation& t, const std::string& former, const erp_moveme
 }
 
 void add_supplier(translation& t, const erp_movement& receipt) {
-  if (!receipt.receipt.has("supplier_lot")) return;
+  if (!receipt.receipt.has("supplier") || !receipt.receipt.has("supplier_lot")) return;
   const std::string reason = "A user has changed the supplier of " + receipt.document;
   auto& added =
       t.send(System::erp, "batch", receipt.lot.id, "add-supplier-lot",

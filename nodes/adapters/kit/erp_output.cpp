@@ -7,6 +7,7 @@
 #include "nodes/adapters/kit/erp_commands.hpp"
 #include "nodes/adapters/kit/erp_keys.hpp"
 #include "schemas/json.hpp"
+#include "schemas/text.hpp"
 
 namespace millrace::connectors::erp {
 namespace {
@@ -318,6 +319,29 @@ bool adopt_movement(erp_session& s, const order_posting& posting, const std::str
       !sent)
     s.fail(fault::not_yet, sent.error().detail);
   return true;
+}
+
+void keep_lines_of_users(erp_session& s, const std::string& order,
+                         const std::vector<open_line>& lines) {
+  if (lines.empty()) return;
+  auto& plant = *s.endpoint().reader;
+  const auto state = s.need(state_or_null(plant, "order", order));
+  for (const auto& line : lines) {
+    const auto is_its = [&](const json_value& one) {
+      return one.text("material") == line.material;
+    };
+    const bool added =
+        line.is_input && std::ranges::none_of(documents::items_of(state, "components"), is_its) &&
+        is_actor_id(line.material) &&
+        (!line.lot.empty() ||
+         s.need(state_or_null(plant, "material", line.material)).text("batch_managed") == "true");
+    if (line.entered || added)
+      return s.fail(fault::rejected,
+                    "A user has entered " + (line.lot.empty() ? "" : "lot " + line.lot + " of ") +
+                        line.material + " on the order in " + s.erp_name() +
+                        ", which the MES has not reported. Finish the order there, or remove "
+                        "that line. Then retry.");
+  }
 }
 
 void reject_posted_by_hand(erp_session& s) {

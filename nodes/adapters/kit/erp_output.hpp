@@ -111,4 +111,15 @@ void wait_for_stock(erp_session& s, const std::string& what, decimal available, 
 /// Rejects a posting that may repeat a user's movement on the production, so that a person decides.
 void reject_posted_by_hand(erp_session& s);
 
+/// A line of a production that is not booked, and that the MES's reports do not replace.
+struct open_line {
+  std::string material, lot;  // `lot` is its number, if it has one
+  bool is_input = false;
+  bool entered = false;  // a user has said that this lot was used or made
+};
+/// A final confirmation drops the rest of the plan, and recalls know that plan. This rejects it if
+/// it would drop more: what a user has entered, or a component that the order in Millrace lacks.
+void keep_lines_of_users(erp_session& s, const std::string& order,
+                         const std::vector<open_line>& lines);
+
 }  // namespace millrace::connectors::erp

@@ -271,7 +271,7 @@ json_value state_of_line(session& s, const json_value& line) {
   const auto &from = field(line, "location_id"), &to = field(line, "location_dest_id");
   const auto& lot = field(line, "lot_id");
   const bool inbound = is_inside(s, to);
-  const bool is_trade = from.text("usage") == "supplier" || to.text("usage") == "customer";
+  const bool is_trade = is_from_supplier(line) || to.text("usage") == "customer";
   return dict(
       {{"lot", lot.is_null() ? "" : lasting_key(lot_model, lot)},
        {"quantity", field(line, "quantity_product_uom")},

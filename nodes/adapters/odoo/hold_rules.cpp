@@ -8,16 +8,26 @@ namespace millrace::connectors::erp::odoo {
 namespace {
 
 /// Millrace's own user is exempt, because a posting records what has already happened. An edit
-/// that gives a done arrival another lot would turn held stock into free stock.
+/// that gives a done arrival another lot would turn held stock into free stock. Odoo can accept a
+/// line without a lot. That takes a lot's pieces once the stock without a lot is negative.
 constexpr std::string_view refusal_code = R"(for line in @lines.sudo():
     held, source, target = line.lot_id.@mark, line.location_id, line.location_dest_id
     former = record._name == line._name and (env.context.get('old_values') or {}).get(line.id, {}).get('lot_id')
     if former and former != line.lot_id and former.@mark and env.uid != @user and target.usage in ('internal', 'transit'):
         raise UserError('Lot %s is on hold in Millrace (held: %s).' % (former.name, former.@mark))
-    if not held or not line.quantity or env.uid == @user or source.usage not in ('internal', 'transit'):
+    if (line.lot_id and not held) or not line.quantity or env.uid == @user or source.usage not in ('internal', 'transit'):
         continue
     from_here = source.usage == 'internal' and source.warehouse_id.id == @warehouse
     if from_here and target.usage == 'internal' and target.warehouse_id.id == @warehouse:
+        continue
+    if not line.lot_id:
+        quants = env['stock.quant'].sudo()
+        here = [('product_id', '=', line.product_id.id), ('location_id.usage', '=', 'internal'), ('location_id.warehouse_id', '=', @warehouse)]
+        lot = from_here and quants.search(here + [('quantity', '>', 0), ('lot_id.@mark', '!=', False)], limit=1).lot_id
+        if lot and source.id == @hold:
+            here.append(('location_id', '=', @hold))
+        if lot and float_compare(sum(quants.search(here + [('lot_id', '=', False)]).mapped('quantity')), 0, precision_digits=6) < 0:
+            raise UserError('Lot %s is on hold in Millrace (held: %s). Name the lot that this move takes.' % (lot.name, lot.@mark))
         continue
     if not from_here and (held != 'all' or target.usage in ('internal', 'transit')):
         continue

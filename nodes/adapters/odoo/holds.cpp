@@ -185,14 +185,22 @@ std::vector<block_reading> read_blocks(session& s, std::span<const std::string> 
   const auto name = mark_field(s);
   const auto found =
       find_lots(s, lots, name + " product_id.tracking quant_ids.location_id quant_ids.quantity");
+  const auto is_untracked = [](const json_value& record) {
+    return field(record, "product_id.tracking").text() == "none";
+  };
   std::vector<block_reading> out;
   for (std::size_t i = 0; i < lots.size(); ++i) {
     decimal blocked;
-    for (const auto& quant : field(found[i], "quant_ids").items())
-      if (id_of(quant, "location_id") == s.site().hold) blocked += s.quantity(quant);
+    json_value weakest;  // of the lot's records, one that does not block it if there is one
+    for (const auto& [product, record] : found[i]) {
+      for (const auto& quant : field(record, "quant_ids").items())
+        if (id_of(quant, "location_id") == s.site().hold) blocked += s.quantity(quant);
+      if (weakest.is_null() || is_untracked(record) || !covers(record.text(name), lots[i]))
+        weakest = record;
+    }
     auto& reading = out.emplace_back(read_hold_location(s.erp_name(), lots[i], blocked));
-    const auto mark = found[i].text(name);
-    if (field(found[i], "product_id.tracking").text() == "none")
+    const auto mark = weakest.text(name);
+    if (is_untracked(weakest))
       reading = {finding::gone, "Odoo no longer tracks " + lots[i].material + " by lot."};
     else if (!lots[i].number.empty() && !covers(mark, lots[i]) && reading.what != finding::gone)
       reading = {mark.empty() ? finding::gone : finding::too_small,

@@ -22,7 +22,9 @@ std::string created_for(const session& s, const json_value& record) {
              : "";
 }
 
-rows find_lots(session& s, std::span<const plant_lot> lots, const std::string& more_fields) {
+std::vector<std::map<std::int64_t, json_value>> find_lots(session& s,
+                                                          std::span<const plant_lot> lots,
+                                                          const std::string& more_fields) {
   std::vector<std::string> keys;
   auto ids = list(), numbers = list(), references = list();
   for (const auto& lot : lots) {
@@ -37,9 +39,9 @@ rows find_lots(session& s, std::span<const plant_lot> lots, const std::string& m
             list("|", "|", list("id", "in", ids), list("name", "in", numbers),
                  list("ref", "in", references)),
             "name ref create_uid create_date product_id.default_code " + more_fields);
-  rows out(lots.size());
+  std::vector<std::map<std::int64_t, json_value>> out(lots.size());
   for (std::size_t i = 0; i < lots.size(); ++i) {
-    int best = 0;
+    std::map<std::int64_t, int> best;
     for (const auto& record : found) {
       if (lots[i].number.empty() ||
           field(record, "product_id.default_code").text() != lots[i].material)
@@ -47,29 +49,47 @@ rows find_lots(session& s, std::span<const plant_lot> lots, const std::string& m
       const int fit = (lasting_key(lot_model, record) == keys[i] ? 4 : 0) +
                       (created_for(s, record) == lots[i].id ? 2 : 0) +
                       (record.text("name") == lots[i].number ? 1 : 0);
-      if (fit > best) out[i] = record;
-      best = std::max(best, fit);
+      const auto product = id_of(record, "product_id.id");
+      if (fit > best[product]) out[i][product] = record;
+      best[product] = std::max(best[product], fit);
     }
   }
   return out;
 }
 
-linked_lot link_lot(session& s, const std::string& material, const std::string& batch) {
-  linked_lot lot{s.need(read_plant_lot(*s.endpoint().reader, batch)), {}};
-  const auto code = lot.ours.material.empty() ? material : lot.ours.material;
-  lot.product = s.one(product_model, list(is("default_code", code)),
-                      "default_code is_storable tracking property_stock_production "
-                      "property_stock_inventory uom_id.name uom_id.factor uom_id.rounding "
-                      "uom_id.parent_path",
-                      "product with the internal reference " + code);
-  if (lot.ours.number.empty()) return lot;
-  if (lot.product.text("tracking") == "none")
-    s.fail(fault::rejected, "Odoo does not track " + code + " by lot, so it cannot book or block " +
-                                lot.ours.number + ". Set the product's tracking to lots.");
-  auto wanted = lot.ours;
+std::vector<linked_lot> link_lots(session& s, const std::string& material,
+                                  const std::string& batch) {
+  const auto ours = s.need(read_plant_lot(*s.endpoint().reader, batch));
+  const auto code = ours.material.empty() ? material : ours.material;
+  const auto product_with = [&](const json_value& clause) {
+    return s.one(product_model, list(clause),
+                 "default_code is_storable tracking property_stock_production "
+                 "property_stock_inventory uom_id.name uom_id.factor uom_id.rounding "
+                 "uom_id.parent_path",
+                 "product with the internal reference " + code);
+  };
+  const auto active = product_with(is("default_code", code));
+  if (ours.number.empty()) return {{ours, active}};
+  auto wanted = ours;
   wanted.material = code;
-  lot.id = id_of(find_lots(s, {&wanted, 1}).front());
-  return lot;
+  const auto found = find_lots(s, {&wanted, 1});
+  std::vector<linked_lot> out;
+  for (const auto& [product, record] : found.front())
+    if (product == id_of(active))
+      out.insert(out.begin(), {ours, active, id_of(record)});
+    else
+      out.push_back({ours, product_with(is("id", product)), id_of(record)});
+  if (out.empty()) out.push_back({ours, active});
+  for (const auto& lot : out)
+    if (lot.product.text("tracking") == "none")
+      s.fail(fault::rejected, "Odoo does not track " + code +
+                                  " by lot, so it cannot book or block " + ours.number +
+                                  ". Set the product's tracking to lots.");
+  return out;
+}
+
+linked_lot link_lot(session& s, const std::string& material, const std::string& batch) {
+  return link_lots(s, material, batch).front();
 }
 
 void ensure_lot(session& s, linked_lot& lot) {

@@ -13,10 +13,15 @@ struct linked_lot {
   std::int64_t id = 0;  // of the stock.lot; 0 = none
 };
 
-/// The stock.lot of each lot, or null, with one request. A user may have renumbered a lot since the
-/// last poll, so Odoo's id comes before the number.
-[[nodiscard]] rows find_lots(session& s, std::span<const plant_lot> lots,
-                             const std::string& more_fields = {});
+/// For each lot, its stock.lot by the id of the product, with one request. An archived product and
+/// its replacement share an internal reference, and both can have the lot. A user may have
+/// renumbered a lot since the last poll, so Odoo's id comes before the number.
+[[nodiscard]] std::vector<std::map<std::int64_t, json_value>> find_lots(
+    session& s, std::span<const plant_lot> lots, const std::string& more_fields = {});
+/// The lot in each product that has it, the active product first. Else only that product.
+[[nodiscard]] std::vector<linked_lot> link_lots(session& s, const std::string& material,
+                                                const std::string& batch);
+/// The first of those, which postings use.
 [[nodiscard]] linked_lot link_lot(session& s, const std::string& material,
                                   const std::string& batch);
 /// Creates the stock.lot unless it exists, or the stock has no lot.

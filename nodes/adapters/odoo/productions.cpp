@@ -3,6 +3,7 @@
 #include "nodes/adapters/odoo/productions.hpp"
 
 #include <algorithm>
+#include <set>
 
 #include "nodes/adapters/kit/erp_keys.hpp"
 #include "nodes/adapters/odoo/holds.hpp"
@@ -22,7 +23,7 @@ json_value find_production(session& s, const delivery& d) {
                      list(key.empty() ? is("name", number) : is("id", referenced_id(key)),
                           is("picking_type_id.warehouse_id", s.site().warehouse)),
                      "name state create_date product_id production_location_id "
-                     "location_dest_id.warehouse_id",
+                     "location_src_id.warehouse_id location_dest_id.warehouse_id",
                      "manufacturing order " + number + " in this warehouse");
   if (!key.empty() && key != lasting_key(production_model, found))
     s.fail(fault::rejected, "The number " + number + " now names another order in Odoo.");
@@ -101,7 +102,34 @@ rows moves_of(session& s, const json_value& production, bool input) {
   return s.all("stock.move",
                list(is(side_field(input), id_of(production)), list("state", "!=", "cancel"),
                     is(input ? "location_dest_usage" : "location_usage", "production")),
-               "state product_id product_qty quantity move_line_ids.lot_id");
+               "state product_id.default_code product_qty quantity move_line_ids.picked "
+               "move_line_ids.quantity move_line_ids.lot_id.name");
+}
+
+/// Odoo itself reserves the lots of inputs, so only a picked one is a user's statement.
+std::vector<open_line> open_lines_in(session& s, const rows& moves, bool input,
+                                     const json_value& production) {
+  std::set<std::int64_t> booked_products, booked_lots;
+  for (const auto& move : moves) {
+    if (move.text("state") != "done") continue;
+    booked_products.insert(id_of(move, "product_id.id"));
+    for (const auto& line : field(move, "move_line_ids").items())
+      booked_lots.insert(id_of(line, "lot_id.id"));
+  }
+  std::vector<open_line> out;
+  for (const auto& move : moves) {
+    const auto product = id_of(move, "product_id.id");
+    const auto code = field(move, "product_id.default_code").text();
+    if (!input && product == id_of(production, "product_id")) continue;
+    for (const auto& line : field(move, "move_line_ids").items())
+      if (const auto lot = id_of(line, "lot_id.id");
+          lot != 0 && !booked_lots.contains(lot) && s.quantity(line).is_positive() &&
+          (input ? field(line, "picked").truth() : !booked_products.contains(product)))
+        out.push_back({code, field(line, "lot_id.name").text(), input, true});
+    if (!booked_products.contains(product) && s.quantity(move, "product_qty").is_positive())
+      out.push_back({code, {}, input});
+  }
+  return out;
 }
 
 /// Links the booked move and changes the plan by its quantity, in one transaction. Otherwise a
@@ -109,7 +137,8 @@ rows moves_of(session& s, const json_value& production, bool input) {
 void attach(session& s, const json_value& production, const linked_lot& lot, bool input,
             json_value commands, decimal quantity) {
   for (const auto& move : moves_of(s, production, input)) {
-    if (move.text("state") == "done" || id_of(move, "product_id") != id_of(lot.product)) continue;
+    if (move.text("state") == "done" || id_of(move, "product_id.id") != id_of(lot.product))
+      continue;
     const auto before = s.quantity(move, "product_qty");
     const auto taken = std::min(before, quantity);
     if (taken.is_zero()) continue;
@@ -122,14 +151,17 @@ void attach(session& s, const json_value& production, const linked_lot& lot, boo
 
 /// Books only what the MES has reported: Odoo would also book the rest of the plan. False if the
 /// order has no output, because Odoo would then produce the whole quantity.
-bool finish(session& s, const json_value& production) {
+bool finish(session& s, const json_value& production, const std::string& order) {
   confirm_if_draft(s, production);
   auto changes = dict({});
   auto inputs = list(), outputs = list();
   decimal produced;
+  std::vector<open_line> open;
   for (const bool input : {true, false}) {
     auto commands = list();
-    for (const auto& move : moves_of(s, production, input)) {
+    const auto moves = moves_of(s, production, input);
+    std::ranges::move(open_lines_in(s, moves, input, production), std::back_inserter(open));
+    for (const auto& move : moves) {
       const auto& lines = field(move, "move_line_ids").items();
       if (move.text("state") != "done") {
         commands.push(update_child(
@@ -137,15 +169,16 @@ bool finish(session& s, const json_value& production) {
         continue;
       }
       for (const auto& line : lines) (input ? inputs : outputs).push(id_of(line));
-      if (input || id_of(move, "product_id") != id_of(production, "product_id")) continue;
+      if (input || id_of(move, "product_id.id") != id_of(production, "product_id")) continue;
       produced += s.quantity(move);
-      if (!lines.empty() && id_of(lines.front(), "lot_id") != 0)
-        changes.set("lot_producing_ids", set_children(list(id_of(lines.front(), "lot_id"))));
+      if (!lines.empty() && id_of(lines.front(), "lot_id.id") != 0)
+        changes.set("lot_producing_ids", set_children(list(id_of(lines.front(), "lot_id.id"))));
     }
     changes.set(side_list(input), commands);
   }
   if (production.text("state") != "done") {
     if (produced.is_zero()) return false;
+    keep_lines_of_users(s, order, open);
     s.write(production_model, id_of(production), changes.set("qty_producing", to_float(produced)));
     if (const auto state = press(s, production, "button_mark_done"); state != "done")
       s.fail(fault::rejected, "Manufacturing order " + production.text("name") + " is '" + state +
@@ -223,10 +256,9 @@ const json_value& move_of(const json_value& transfer) {
 
 json_value post_on(session& s, const json_value& production, linked_lot& lot,
                    const order_posting& posting) {
-  const bool to_order_location =
-      !posting.is_input && id_of(production, "location_dest_id.warehouse_id") == s.site().warehouse;
+  const auto& place = field(production, posting.is_input ? "location_src_id" : "location_dest_id");
   auto transfer = post_stock(s, lot, posting, id_of(production, "production_location_id"),
-                             to_order_location ? id_of(production, "location_dest_id.id") : 0);
+                             id_of(place, "warehouse_id") == s.site().warehouse ? id_of(place) : 0);
   align_after(s, lot, transfer);
   return transfer;
 }
@@ -284,7 +316,7 @@ std::string post_goods_movement(session& s, const delivery& d, const order_posti
         list(update_child(id_of(move), dict({{side_field(posting.is_input), id_of(production)}}))),
         in_product_unit(s, lot.product, posting));
   if (!posting.is_input && !find_note(s, production, early_end_title).is_null())
-    finish(s, production);
+    finish(s, production, posting.order);
   return transfer.text("name");
 }
 
@@ -293,7 +325,8 @@ std::string post_confirmation(session& s, const delivery& d) {
   const auto production = find_production(s, d);
   auto document = note_once(s, production, "confirmation " + confirmation.text("confirmation"),
                             confirmation_text(confirmation));
-  if (field(confirmation, "completes_order").truth() && !finish(s, production))
+  if (field(confirmation, "completes_order").truth() &&
+      !finish(s, production, d.data.text("order")))
     note_once(s, production, std::string(early_end_title),
               "Millrace finishes the order when the MES reports its output.");
   return document;

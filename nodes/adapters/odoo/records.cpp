@@ -217,8 +217,10 @@ class record_mapper : erp_mapper {
       set_given(m.receipt, "material", m.lot.material);
       set_given(m.receipt, "erp_id", field(row_, "lot_id.name").text());
       set_given(m.receipt, "expires", iso_of(row_, "lot_id.expiration_date"));
-      if (m.other_end == counterpart::supplier) set_given(m.receipt, "supplier", m.party);
-      if (m.receipt.has("supplier")) set_given(m.receipt, "supplier_lot", m.receipt.text("erp_id"));
+      if (is_from_supplier(row_)) {
+        set_given(m.receipt, "supplier", party_of(row_));
+        set_given(m.receipt, "supplier_lot", m.receipt.text("erp_id"));
+      }
     }
     return m;
   }
@@ -350,6 +352,13 @@ class record_mapper : erp_mapper {
 };
 
 }  // namespace
+
+bool is_from_supplier(const json_value& line) {
+  const auto& from = field(line, "location_id");
+  return from.text("usage") == "supplier" ||
+         (from.text("usage") == "internal" && id_of(from, "warehouse_id.id") == 0 &&
+          id_of(line, "picking_id.partner_id.id") != 0);
+}
 
 outside_route route_of(const json_value& line) {
   const auto &from = field(line, "location_id"), &to = field(line, "location_dest_id");

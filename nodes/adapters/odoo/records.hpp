@@ -16,4 +16,7 @@ inline constexpr std::string_view mirrored_shipment = "odoo-";
 [[nodiscard]] result<mapped_record> map_record(const endpoint_context& endpoint,
                                                std::string_view content);
 
+/// A subcontractor's goods come from an internal location that belongs to no warehouse.
+[[nodiscard]] bool is_from_supplier(const json_value& line);
+
 }  // namespace millrace::connectors::erp::odoo

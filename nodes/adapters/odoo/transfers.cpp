@@ -121,7 +121,9 @@ rows only_source(std::int64_t location, decimal quantity) {
 }
 
 /// Blocked stock comes last unless the posting asks for it, and reserved stock after free stock.
-rows sources_of(session& s, const linked_lot& lot, decimal quantity, bool from_blocked) {
+/// `preferred` is where a multi-step route has brought an order's components.
+rows sources_of(session& s, const linked_lot& lot, decimal quantity, bool from_blocked,
+                std::int64_t preferred) {
   if (!field(lot.product, "is_storable").truth()) return only_source(s.site().stock, quantity);
   auto quants = quants_of(s, lot);
   decimal available;
@@ -131,8 +133,9 @@ rows sources_of(session& s, const linked_lot& lot, decimal quantity, bool from_b
         s, lot.ours.number.empty() ? lot.product.text("default_code") : "lot " + lot.ours.number,
         available, quantity);
   std::ranges::stable_sort(quants, std::greater(), [&](const json_value& quant) {
-    return std::pair((id_of(quant, "location_id") == s.site().hold) == from_blocked,
-                     s.quantity(quant) - s.quantity(quant, "reserved_quantity"));
+    return std::tuple((id_of(quant, "location_id") == s.site().hold) == from_blocked,
+                      id_of(quant, "location_id") == preferred,
+                      s.quantity(quant) - s.quantity(quant, "reserved_quantity"));
   });
   return quants;
 }
@@ -220,7 +223,7 @@ void relocate(session& s, const std::string& reference, const linked_lot& lot, c
 }
 
 json_value post_stock(session& s, linked_lot& lot, const erp_posting& posting, std::int64_t outside,
-                      std::int64_t destination) {
+                      std::int64_t inside) {
   auto booked = find_transfer(s, posting.reference);
   if (!s.ok()) return {};
   s.may_have_booked = !booked.is_null();
@@ -233,9 +236,10 @@ json_value post_stock(session& s, linked_lot& lot, const erp_posting& posting, s
     if (posting.inbound) {
       ensure_lot(s, lot);
       request.sources = only_source(outside, quantity);
-      request.to = destination != 0 ? destination : s.site().stock;
+      request.to = inside != 0 ? inside : s.site().stock;
     } else {
-      request.sources = sources_of(s, lot, quantity, posting.from_blocked);
+      request.sources =
+          sources_of(s, lot, quantity, posting.from_blocked, inside == s.site().stock ? 0 : inside);
     }
     if (!s.ok()) return {};
     if (request.sources.empty() || !quantity.is_positive()) {

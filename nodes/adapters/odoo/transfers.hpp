@@ -41,9 +41,9 @@ void relocate(session& s, const std::string& reference, const linked_lot& lot, c
               std::int64_t to, decimal quantity);
 
 /// Books the posting once and returns its transfer. Creates the lot for inbound stock. Waits for
-/// missing stock. `outside` is the location at the other end, and `destination` that of inbound
-/// stock; 0 = the usual one.
+/// missing stock. `outside` is the location at the other end, and `inside` the one that the stock
+/// goes to or is first taken from; 0 = the usual one.
 json_value post_stock(session& s, linked_lot& lot, const erp_posting& posting,
-                      std::int64_t outside = 0, std::int64_t destination = 0);
+                      std::int64_t outside = 0, std::int64_t inside = 0);
 
 }  // namespace millrace::connectors::erp::odoo

@@ -2,6 +2,7 @@
 #include "nodes/adapters/tryton/lot_stock.hpp"
 
 #include <algorithm>
+#include <set>
 
 #include "nodes/adapters/kit/erp_keys.hpp"
 #include "schemas/time_zone.hpp"
@@ -103,9 +104,8 @@ stock_place source_of(session& s, const linked_lot& lot, decimal quantity, bool 
   return {};
 }
 
-}  // namespace
-
-linked_lot link_lot(session& s, const std::string& material, const std::string& batch) {
+linked_lot link_in_active_product(session& s, const std::string& material,
+                                  const std::string& batch) {
   linked_lot lot;
   auto ours = read_plant_lot(*s.endpoint().reader, batch);
   if (ours)
@@ -118,6 +118,37 @@ linked_lot link_lot(session& s, const std::string& material, const std::string& 
   if (lot.records.empty()) lot.records = find_records_by_key(s, lot);
   if (lot.records.empty()) lot.records = find_renumbered_records(s, lot);
   return lot;
+}
+
+std::vector<linked_lot> with_other_products(session& s, const linked_lot& active) {
+  if (active.ours.number.empty()) return {active};
+  const auto code = active.product.text("code");
+  std::set<std::int64_t> products;
+  for (const auto& record : s.all("stock.lot",
+                                  list(is("number", active.ours.number), is("product.code", code),
+                                       list("product", "!=", id_of(active.product))),
+                                  "product"))
+    products.insert(id_of(record, "product"));
+  std::vector<linked_lot> out;
+  if (products.empty() || !active.records.empty()) out.push_back(active);
+  for (const auto product : products) {
+    auto& lot = out.emplace_back(active);
+    lot.product = find_product(s, code, is("id", product));
+    lot.records = find_lot_records(s, lot);
+  }
+  return out;
+}
+
+}  // namespace
+
+std::vector<linked_lot> link_lots(session& s, const std::string& material,
+                                  const std::string& batch) {
+  return with_other_products(s, link_in_active_product(s, material, batch));
+}
+
+linked_lot link_lot(session& s, const std::string& material, const std::string& batch) {
+  auto lot = link_in_active_product(s, material, batch);
+  return lot.records.empty() ? with_other_products(s, lot).front() : lot;
 }
 
 lot_ledger read_ledger(session& s, const linked_lot& lot) {

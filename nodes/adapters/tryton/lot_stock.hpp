@@ -15,6 +15,11 @@ struct linked_lot {
   rows records;
 };
 
+/// The lot in each product that has it, the active product first. Else only that product. An
+/// inactive product and its replacement share a code, and both can have the lot.
+[[nodiscard]] std::vector<linked_lot> link_lots(session& s, const std::string& material,
+                                                const std::string& batch);
+/// The first of those, which postings use.
 [[nodiscard]] linked_lot link_lot(session& s, const std::string& material,
                                   const std::string& batch);
 

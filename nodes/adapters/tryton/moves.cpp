@@ -58,7 +58,11 @@ std::int64_t create_draft(session& s, const move_request& move) {
 }  // namespace
 
 json_value find_product(session& s, const std::string& code) {
-  return s.one("product.product", list(is("code", code)),
+  return find_product(s, code, is("code", code));
+}
+
+json_value find_product(session& s, const std::string& code, const json_value& clause) {
+  return s.one("product.product", list(clause),
                "code cost_price consumable default_uom.symbol default_uom.category "
                "default_uom.factor default_uom.rounding",
                "product with the code " + code);

@@ -21,6 +21,9 @@ struct move_request {
 };
 
 [[nodiscard]] json_value find_product(session& s, const std::string& code);
+/// `clause` selects among several products with that code.
+[[nodiscard]] json_value find_product(session& s, const std::string& code,
+                                      const json_value& clause);
 /// The quantity in the product's default unit. Rejects what Tryton would round.
 [[nodiscard]] decimal in_default_unit(session& s, const json_value& product, decimal quantity,
                                       const std::string& unit);

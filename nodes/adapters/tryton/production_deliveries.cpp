@@ -14,7 +14,7 @@ json_value find_production(session& s, const delivery& d) {
   auto found = s.one("production",
                      list(is("number", number), is("company", s.site().company),
                           is("warehouse", s.site().warehouse)),
-                     "number state location create_date write_date",
+                     "number state product location create_date write_date",
                      "production " + number + " in this warehouse");
   if (const auto entered = s.need(value_of_key(s.endpoint(), production_key(found)));
       !entered.empty() && entered != iso_of(field(found, "create_date")))
@@ -141,6 +141,24 @@ std::string note_once(session& s, const json_value& production, const std::strin
   return reference_to("ir.note", id);
 }
 
+/// Of the products that have no done move on their side. An input's lot is only a plan in Tryton.
+std::vector<open_line> open_lines_in(session& s, const rows& moves, const json_value& production) {
+  const auto is_input = [](const json_value& move) { return id_of(move, "production_input") != 0; };
+  std::vector<open_line> out;
+  for (const auto& move : moves) {
+    const auto replaces_it = [&](const json_value& one) {
+      return one.text("state") == "done" && is_input(one) == is_input(move) &&
+             id_of(one, "product") == id_of(move, "product");
+    };
+    if (s.quantity(move).is_zero() || std::ranges::any_of(moves, replaces_it)) continue;
+    const auto lot = field(move, "lot.number").text();
+    out.push_back({field(move, "product.code").text(), lot, is_input(move),
+                   !is_input(move) && !lot.empty() &&
+                       id_of(move, "product") != id_of(production, "product")});
+  }
+  return out;
+}
+
 /// An order with postings cannot be cancelled. They are queued behind its release, and must reach
 /// Tryton so that their rejection shows.
 bool may_yet_be_cancelled(session& s, const std::string& order) {
@@ -213,8 +231,11 @@ std::string post_confirmation(session& s, const delivery& d) {
   // Only what the MES reported is posted; `run` and `done` would post the rest of the plan.
   const auto attached = list("OR", is("production_input", id_of(production)),
                              is("production_output", id_of(production)));
-  if (const auto rest = s.all("stock.move", list(attached, still_planned()), "id"); !rest.empty())
-    s.call("stock.move.cancel", list(ids_of(rest)));
+  auto moves = s.all("stock.move", list(attached, list("state", "!=", "cancelled")),
+                     "state quantity production_input product product.code lot.number");
+  keep_lines_of_users(s, d.data.text("order"), open_lines_in(s, moves, production));
+  std::erase_if(moves, [](const json_value& move) { return move.text("state") == "done"; });
+  if (!moves.empty()) s.call("stock.move.cancel", list(ids_of(moves)));
   advance(s, production, "done");
   return document;
 }

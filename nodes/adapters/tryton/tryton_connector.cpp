@@ -43,8 +43,11 @@ class tryton_output final : public erp_output {
     return count_lots(session_, material);
   }
   block align(const std::string& material, const std::string& batch) override {
-    const auto lot = link_lot(session_, material, batch);
-    return {lot.ours, align_blocked_stock(session_, lot),
+    const auto lots = link_lots(session_, material, batch);
+    decimal blocked;
+    for (const auto& lot : lots) blocked += align_blocked_stock(session_, lot);
+    const auto& lot = lots.front();
+    return {lot.ours, blocked,
             lot.records.empty() ? "no stock" : reference_to("stock.lot", id_of(lot.records[0]))};
   }
 
