@@ -4,28 +4,14 @@
 #include "nodes/gateway/cloud_event.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <limits>
 
 #include "nodes/common/json_text.hpp"
 #include "nodes/common/path.hpp"
+#include "nodes/common/position_text.hpp"
 
 namespace millrace::gateway {
 namespace {
-
-template <class T>
-bool read_number(std::string_view& text, T& out) {
-  const auto [end, failed] = std::from_chars(text.data(), text.data() + text.size(), out);
-  if (failed != std::errc() || end == text.data()) return false;
-  text.remove_prefix(static_cast<std::size_t>(end - text.data()));
-  return true;
-}
-
-bool read_dot(std::string_view& text) {
-  if (text.empty() || text.front() != '.') return false;
-  text.remove_prefix(1);
-  return true;
-}
 
 std::string zero_padded(std::uint64_t value, std::size_t width) {
   const auto digits = std::to_string(value);
@@ -39,11 +25,8 @@ std::string position::text() const {
 }
 
 result<position> parse_position(std::string_view text) {
-  position p;
-  if (text.empty() || text == "0") return p;
-  if (read_number(text, p.generation) && read_dot(text) && read_number(text, p.index) &&
-      read_dot(text) && read_number(text, p.ordinal) && text.empty())
-    return p;
+  if (text.empty() || text == "0") return position();
+  if (const auto p = read_position(text)) return position{p->generation, p->index, p->ordinal};
   return error{"cursor.invalid",
                "The cursor is invalid. Use one from an earlier response, or 0 to start over."};
 }

@@ -4,9 +4,9 @@
 #include "nodes/adapters/feed/feed_settings.hpp"
 
 #include <algorithm>
-#include <charconv>
 
 #include "cluster/api/bindings.hpp"
+#include "nodes/common/position_text.hpp"
 #include "schemas/api/kind_rights.hpp"
 #include "schemas/asyncapi.hpp"
 
@@ -35,19 +35,6 @@ std::vector<std::string_view> published_types() {
     for (const auto& event : kind.events)
       if (event.member != 0 && is_published(&kind)) types.emplace_back(event.wire_name);
   return types;
-}
-
-bool is_position(std::string_view text) {
-  const auto* end = text.data() + text.size();
-  const auto* at = text.data();
-  const auto number = [&](auto value) {
-    const auto read = std::from_chars(at, end, value);
-    at = read.ptr;
-    return read.ec == std::errc();
-  };
-  const auto dot = [&] { return at != end && *at++ == '.'; };
-  return number(std::uint32_t()) && dot() && number(std::uint64_t()) && dot() &&
-         number(std::uint32_t()) && at == end;
 }
 
 }  // namespace
@@ -101,9 +88,10 @@ result<void> validate_feed(const feed_connector& feed, const endpoint_context& c
                                       "version, or a prefix that ends in *"});
     }
   }
-  if (const auto after = given.text("after"); after != "0" && after != "now" && !is_position(after))
+  if (const auto after = given.text("after");
+      after != "0" && after != "now" && !gateway::read_position(after))
     findings.push_back({"/settings/after", "must be 0, now or a position such as 1.42.3"});
-  if (given.has("accepted_gap") && !is_position(given.text("accepted_gap")))
+  if (given.has("accepted_gap") && !gateway::read_position(given.text("accepted_gap")))
     findings.push_back({"/settings/accepted_gap", "must be a position such as 1.42.3"});
   if (!findings.empty()) return error{"config.invalid", "The settings are not valid.", findings};
   return feed.validate(context);

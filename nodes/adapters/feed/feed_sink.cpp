@@ -2,6 +2,7 @@
 // `,"data":` is the member itself.
 #include "nodes/adapters/feed/feed_sink.hpp"
 
+#include "nodes/common/utf8_repair.hpp"
 #include "schemas/json.hpp"
 #include "schemas/text.hpp"
 
@@ -27,14 +28,8 @@ std::string feed_event::json_with_reference(std::string_view uri) const {
 
 std::string well_formed(std::string text) {
   if (is_utf8(text)) return text;
-  std::string out;
-  for (std::string_view rest = text; !rest.empty();) {
-    std::size_t length = 1;
-    while (length <= 4 && !is_utf8(rest.substr(0, length))) ++length;
-    out += length <= 4 ? rest.substr(0, length) : "\uFFFD";
-    rest.remove_prefix(length <= 4 ? length : 1);
-  }
-  return out;
+  std::string_view rest = text;
+  return gateway::take_as_utf8(rest, "\uFFFD");
 }
 
 }  // namespace millrace::connectors

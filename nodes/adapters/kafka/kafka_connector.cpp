@@ -8,6 +8,7 @@
 #include "nodes/adapters/feed/feed_settings.hpp"
 #include "nodes/adapters/kafka/producer.hpp"
 #include "nodes/adapters/kit/connector_support.hpp"
+#include "nodes/adapters/kit/endpoint_guard.hpp"
 #include "nodes/common/path.hpp"
 
 namespace millrace::connectors {
@@ -150,7 +151,7 @@ result<void> validate_kafka(const endpoint_context& context) {
     return error{"config.invalid", "Set both username and password, or neither."};
   if (given.has("client_cert_file") != given.has("client_key_file"))
     return error{"config.invalid", "Set both client_cert_file and client_key_file, or neither."};
-  if (const auto guard = kafka::broker_guard(context); !guard) return guard.error();
+  if (const auto guard = endpoint_guard(context); !guard) return guard.error();
   return {};
 }
 

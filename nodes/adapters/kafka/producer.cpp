@@ -7,6 +7,8 @@
 #include <array>
 #include <cerrno>
 
+#include "nodes/adapters/kit/endpoint_guard.hpp"
+
 namespace millrace::connectors::kafka {
 namespace {
 
@@ -75,14 +77,8 @@ std::string numeric_host(const sockaddr* address, int length) {
 
 }  // namespace
 
-result<address_guard> broker_guard(const endpoint_context& context) {
-  auto allowed = context.settings.list("allowed");
-  if (context.allow_loopback) allowed.insert(allowed.end(), {"127.0.0.0/8", "::1/128"});
-  return address_guard::with_allowed(allowed);
-}
-
 result<std::unique_ptr<producer>> producer::connect(const endpoint_context& context) {
-  auto guard = broker_guard(context);
+  auto guard = endpoint_guard(context);
   if (!guard) return guard.error();
   auto made = std::make_unique<producer>(context, std::move(*guard));
   auto outcome = made->start(context.settings);

@@ -57,7 +57,4 @@ class producer {
   rd_kafka_s* handle_ = nullptr;
 };
 
-/// The guard for the setting `allowed`. Error: config.invalid.
-[[nodiscard]] result<address_guard> broker_guard(const endpoint_context& context);
-
 }  // namespace millrace::connectors::kafka

@@ -3,7 +3,7 @@
 
 #include <netdb.h>
 
-#include "nodes/adapters/address_guard.hpp"
+#include "nodes/adapters/kit/endpoint_guard.hpp"
 #include "nodes/adapters/rest/rest_message.hpp"
 
 namespace millrace::connectors {
@@ -86,9 +86,7 @@ std::vector<setting> server_settings(const std::string& default_port) {
 }
 
 result<std::vector<std::string>> permitted_addresses(const endpoint_context& context) {
-  auto allowed = context.settings.list("allowed");
-  if (context.allow_loopback) allowed.insert(allowed.end(), {"127.0.0.0/8", "::1/128"});
-  const auto guard = address_guard::with_allowed(allowed);
+  const auto guard = endpoint_guard(context);
   if (!guard) return guard.error();
   const auto host = context.settings.text("host");
   addrinfo hints{}, *first = nullptr;

@@ -8,6 +8,7 @@
 #include "cluster/base/sha256.hpp"
 #include "nodes/adapters/webhook_signature.hpp"
 #include "nodes/audit/audit_file.hpp"
+#include "nodes/common/utf8_repair.hpp"
 #include "schemas/text.hpp"
 
 namespace millrace::endpoints {
@@ -24,13 +25,7 @@ std::string short_digest(std::string_view text) { return sha256_hex(text).substr
 
 std::string display_text(std::string_view text) {
   if (text.size() <= display_bytes_max && is_utf8(text)) return std::string(text);
-  std::string out;
-  while (!text.empty() && out.size() < display_bytes_max) {
-    std::size_t length = 1;
-    while (length <= 4 && !is_utf8(text.substr(0, length))) ++length;
-    out += length <= 4 ? text.substr(0, length) : "?";
-    text.remove_prefix(length <= 4 ? length : 1);
-  }
+  const auto out = gateway::take_as_utf8(text, "?", display_bytes_max);
   return text.empty() ? out : out + "...";
 }
 
