@@ -203,6 +203,7 @@ void depart(step& s, goods::DepartureReportedT event) {
   ask.unit = gone.unit;
   ask.location = gone.location;
   ask.serials = event.serials;
+  ask.stock = event.stock;
   ask.occurred_at = gone.occurred_at;
   const auto batch = gone.batch;
   const auto position = std::to_string(s.next.departures.size());
@@ -287,6 +288,7 @@ made record(step& s, const goods::ReportDepartureT& c) {
     gone.command = s.ctx.command_id();
     event.material = line.material;
     event.serials = line.serials;
+    event.stock = line.stock;
     event.carrier = c.carrier;
     event.document = c.document;
     depart(s, std::move(event));

@@ -17,7 +17,7 @@ using departed_lines = std::vector<lot::StockLineT>;
 
 /// Up to `quantity`, in the order in which it is likely to have left: the named location before
 /// stock without one, and there free stock before held stock, and unrestricted stock before other
-/// types. If the type of the named units is known, that comes first.
+/// types. If the type of the goods is known, that comes first.
 departed_lines stock_that_left(const lot::StateT& state, const std::string& location,
                                lot::StockType known, decimal quantity) {
   using lot::StockType;
@@ -84,9 +84,10 @@ lot::ShippedT issue_of(step& s, const lot::DepartT& c, decimal quantity) {
   event.item = c.item;
   event.report = c.report;
   event.customer = c.customer;
-  event.taken =
-      stock_that_left(s.next, location_for(s, c.location, c.serials),
-                      place_of(s, c.serials).type.value_or(lot::StockType::unrestricted), quantity);
+  const auto type = c.stock != lot::StockType::unrestricted
+                        ? c.stock
+                        : place_of(s, c.serials).type.value_or(c.stock);
+  event.taken = stock_that_left(s.next, location_for(s, c.location, c.serials), type, quantity);
   event.quantity = quantity_in(event.taken);
   event.erp_id = s.next.erp_id;
   event.occurred_at = c.occurred_at;
@@ -185,7 +186,12 @@ void record_departure(step& s, const lot::DepartT& c, decimal quantity) {
   event.other_units =
       s.next.places_units && !event.serials.empty() &&
       decimal::from_units(std::ranges::count_if(event.serials, is_there)) < quantity;
-  const bool took_held = event.quantity < quantity || takes_held_stock(s, event.taken) ||
+  // The sender sees held stock as blocked.
+  const bool named_held =
+      c.stock == lot::StockType::blocked &&
+      std::ranges::any_of(event.taken, [&](const auto& line) { return line.type != c.stock; });
+  const bool took_held = named_held || event.quantity < quantity ||
+                         takes_held_stock(s, event.taken) ||
                          unit_at_held_place(s, s.next, event.serials);
   const auto issued = event.quantity;
   s.emit(std::move(event));

@@ -122,6 +122,20 @@ BOOST_FIXTURE_TEST_CASE(unreleased_stock_is_recorded_parked_and_posted_as_it_was
   BOOST_TEST(postings().size() == 1u);
 }
 
+BOOST_FIXTURE_TEST_CASE(a_departure_takes_the_stock_type_that_it_names, dock) {
+  const auto blocked = [&](const std::string& lot, const std::string& id) {
+    return report(System::wms, R"({"report":")" + id + R"(","customer":"C","lines":[{"batch":")" +
+                                   lot + R"(","stock":"blocked",)" + amount(4) + "}]}");
+  };
+  receive("B", 10, R"(,"stock":"blocked")");
+  receive("B", 10, R"(,"receipt":"2")");
+  BOOST_TEST(blocked("B", "D-1").code == "batch.not_released");
+  BOOST_TEST(actors::stock_of(lot("B"), batch::StockType::blocked).to_string() == "6");
+  must("batches/A/place-hold", System::qms, R"({"hold":"H","reason":"cracks",)" + amount(5) + '}');
+  BOOST_TEST(blocked("A", "D-2").code == "");
+  BOOST_TEST(escapes() == "C 4");
+}
+
 BOOST_FIXTURE_TEST_CASE(a_departure_that_overtakes_its_receipts_is_posted_in_full_once, dock) {
   BOOST_TEST(report(System::wms, departure("LATE", 10)).code == "batch.unknown");
   for (const int quantity : {3, 3, 5}) receive("LATE", quantity);

@@ -25,7 +25,7 @@ async def depart(h, c):
     pieces = await pick_pieces(h, c, lot, (FREE,) if c.routine or len(types) > 1 else (FREE, INSPECTION, BLOCKED), usual=10)
     line, system = pieces[0].line, c.variant("by", "wms", "erp")
     if line.stock != FREE:
-        await h.catch_up(lot)  # The report names no stock type, so a receipt that overtakes this stock's would be taken for it.
+        await h.catch_up(lot)  # Until the lot has this stock, it takes that of any receipt that overtakes it.
     if system == "erp":
         require(line.stock == FREE)
         # An issue and its return wait at an unreleased order. The ERP would have to refuse the issue after this departure.
@@ -35,10 +35,14 @@ async def depart(h, c):
         h.erp.book([(key_of(lot), line, -len(pieces))])
     departure = leave(h, c.new("shipment", "D"), c.variant("customer", *shipping.CUSTOMERS), pieces)
     goods = {"batch": lot.name, "location": line.location} | amount(pieces) | ({"item": "1", "material": lot.material} if h.details else {})
+    untyped = line.stock != FREE and c.flag("untyped", 0.4)  # Such a report can be understood only if nothing overtakes it.
+    if not untyped and (h.details or line.stock != FREE):
+        goods["stock"] = line.stock
     body = {"report": "gone", "customer": departure.customer, "lines": [goods], "erp_id": departure.shipment if h.details else None}
     if not h.reports and not named_location(c, lot, line):
         goods["location"], c = None, None
-    departure.report = await h.report(c, system, lot.plant, f"shipments/{departure.shipment}/report-departure", body, (lot,))
+    path = f"shipments/{departure.shipment}/report-departure"
+    departure.report = await h.report(None if untyped else c, system, lot.plant, path, body, (lot,))
 
 
 @action(routine=1, rough=2, needs="shipments/report-departure")
