@@ -109,14 +109,20 @@ def unit_text(group: list[Source], suites: bool) -> str:
     )
 
 
-def main() -> None:
-    suites, output = sys.argv[1] == "suites", pathlib.Path(sys.argv[2])
+def grouped(paths: list[pathlib.Path], suites: bool) -> dict[str, list[list[Source]]]:
+    """The groups of each folder."""
     folders: dict[str, list[list[Source]]] = collections.defaultdict(list)
-    for name in sorted(sys.argv[3:], key=lambda name: (pathlib.Path(name).name, name)):
-        source = Source(pathlib.Path(name))
-        groups = folders[source.path.parent.name]
+    for path in sorted(paths, key=lambda path: (path.name, str(path))):
+        source = Source(path)
+        groups = folders[path.parent.name]
         if not any(place(source, group, suites) for group in groups):
             groups.append([source])
+    return folders
+
+
+def main() -> None:
+    suites, output = sys.argv[1] == "suites", pathlib.Path(sys.argv[2])
+    folders = grouped([pathlib.Path(name) for name in sys.argv[3:]], suites)
     output.mkdir(parents=True, exist_ok=True)
     units = []
     for folder, groups in folders.items():

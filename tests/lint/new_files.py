@@ -11,13 +11,16 @@ import sys
 from tree import tracked
 
 
-def main() -> None:
+def with_suffixes(suffixes: list[str]) -> list[pathlib.Path]:
     released = set(pathlib.Path("tests/lint/released_files.txt").read_text(encoding="utf-8").split())
     moves = pathlib.Path("cmake/moved_files.txt").read_text(encoding="utf-8").splitlines()
     released |= {line.split()[1] for line in moves if not line.startswith("#")}
-    for path in tracked():
-        if path.suffix in sys.argv[1:] and str(path) not in released:
-            print(path)
+    return [path for path in tracked() if path.suffix in suffixes and str(path) not in released]
+
+
+def main() -> None:
+    for path in with_suffixes(sys.argv[1:]):
+        print(path)
 
 
 if __name__ == "__main__":
