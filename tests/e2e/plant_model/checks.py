@@ -162,8 +162,10 @@ async def recall_faults(h, supplier_lot, final):
     plants = {real: plant for plant, real in h.plants.items()}
     path = f"/v1/views/recall?supplier={h.supplier}&supplier_lot={h.shared(supplier_lot)}"
     pages = [await h.get(f"{path}&plant={real}") for real in plants if lots]
-    if not all(page["complete"] for page in pages):
-        reasons = [reason for page in pages for reason in page["incomplete"]]
+    # Histories share a cluster and its materials, so a return of unknown origin in another history's plant is a reason too.
+    reasons = [reason for page in pages for reason in page["incomplete"]]
+    foreign = reasons and all(" may contain recalled " in one and one.split()[1].split("/")[0] not in plants for one in reasons)
+    if not foreign and not all(page["complete"] for page in pages):
         return [Failure("the recall of a routine history is incomplete", f"{supplier_lot}: {reasons}")] if final and h.setup.routine else []
     named = {(plants[one["plant"]], one["batch"], one.get("serial")): one for page in pages for one in page["batches"]}
     told = {(one["shipment"], one["customer"]) for page in pages for one in page["shipments"]}

@@ -36,7 +36,7 @@ class Erp:
         self.ahead = set()  # lots for which it has booked something that Millrace has parked
         self.booked, self.refusals, self.log = {}, [], []
         self.down = self.responses_to_lose = self.issues_to_refuse = 0  # numbers of requests
-        self.open = asyncio.Event()  # cleared while it reports its stock
+        self.open = asyncio.Event()  # cleared while it reports its stock or a movement
         self.open.set()
 
     async def respond(self, delivery):

@@ -162,7 +162,7 @@ async def carry_out(h, case, tasks, lot, way, pieces, taken):
     tasks = [task for task in tasks if task["batch"] == lot.name]
     mine = [task for task in tasks if task["disposition"] == way and task["kind"] in ("dispose", "rework")]
     if way in USABLE:
-        overrule(h, lot, pieces, [task for task in tasks if task["kind"] == "unblock" and task["status"] == "done"])
+        overrule(h, lot, pieces, [task for task in tasks if task["kind"] == "unblock" and task["status"] == "done"], taken)
     elif way in ("rework", "repair"):
         await rework(h, case, mine, lot, pieces)
     elif mine and all(task["status"] == "done" for task in mine):
@@ -181,15 +181,15 @@ async def carry_out(h, case, tasks, lot, way, pieces, taken):
         case.hold.cause = "product of a lot that was disposed of"
 
 
-def overrule(h, lot, pieces, unblocked):
-    """The board's decision to use the pieces also ends an inspection's rejection."""
+def overrule(h, lot, pieces, unblocked, taken):
+    """The board's decision to use the pieces also ends an inspection's rejection. Another hold can stop the task at a later location."""
     for hold in [hold for hold in h.suspicion.holds.values() if hold.cause == "rejected lot" and lot in hold.scopes]:
         h.suspicion.release(hold)
     h.suspicion.input_released(lot)
     lot.concession = None
     lot.misplaced |= any(line.stock != FREE for line in lot.lines()) and len(pieces) < len(lot.pieces)
-    if unblocked:
-        h.floor.relabel([piece for piece in pieces if piece.line.stock in (BLOCKED, RETURNS)], FREE)
+    if freed := [piece for piece in pieces if piece.line.stock in (BLOCKED, RETURNS) and (unblocked or taken.get(piece.line))]:
+        h.floor.relabel(freed, FREE)
 
 
 def regrade(h, case, lot, pieces):

@@ -83,6 +83,14 @@ class Histories(unittest.TestCase):
             reverse-movement posting=M
             inspect""")
 
+    def test_use_as_is_beside_a_hold_on_a_quantity(self):
+        self.check_script("""
+            receive lot=L quantity=5 location=STORE damaged
+            move lot=a/L from=STORE:blocked quantity=2 to=LINE
+            hold lot=a/L scope=quantity quantity=2
+            nonconformance lot=a/L disposed_at_once disposition=use_as_is
+            ship lot=a/L from=STORE quantity=1""")
+
     def test_many_backflushed_components(self):
         parts = "".join(f"receive lot=L{n} material=PART{n} quantity=20\n" for n in range(250))
         self.check_script(f"{parts}assemble quantity=10\nhold lot=a/L249 watched")

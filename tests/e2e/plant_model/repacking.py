@@ -57,6 +57,8 @@ async def misreport_origin(h, c):
     await h.catch_up(lot, source)
     require(await h.state(lot.plant, f"batches/{lot.name}"))
     body = {"report": c.new("report", "X")}
+    # A hold on the product of unreleased stock now reaches that stock, and only quality can end it.
+    lot.irregular |= source in h.suspicion.downstream([lot]) and source in h.suspicion.doubted()
     h.suspicion.flow(source, lot)
     await h.report(None, "wms", lot.plant, f"batches/{lot.name}/made-from", body | {"inputs": [source_of(source, pieces)]}, (lot,))
     await h.must("wms", lot.plant, f"batches/{lot.name}/reverse-made-from", body)

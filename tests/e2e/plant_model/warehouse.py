@@ -52,7 +52,12 @@ async def request(h, c, command, pieces, fields, hold=None, target=None, line=No
     if command != "transfer-stock":
         fields = {"posting": c.new("posting", "M"), "location": named_location(c, lot, source), **amount(pieces)} | fields
     due = h.is_calm(lot) and source.stock == FREE and command != "merge"
-    if not await h.ask(system, lot.plant, f"batches/{lot.name}/{command}", fields | {"hold": hold and hold.name}, due):
+    if system == "erp":
+        h.erp.open.clear()  # It reports what it has booked, so no posting that the report triggers comes before the booking below.
+    accepted = await h.ask(system, lot.plant, f"batches/{lot.name}/{command}", fields | {"hold": hold and hold.name}, due)
+    if system == "erp":
+        h.erp.open.set()
+    if not accepted:
         return False
     if hold and source.stock == BLOCKED and not pieces[0].serial and lot in hold.scopes and hold.scopes[lot].unnamed:
         # The sender sees held stock as blocked, so Millrace takes the hold's known pieces at that location first.
