@@ -69,8 +69,9 @@ taking take_for(step& s, const lot::ConsumeT& c, decimal quantity, const std::st
                     rework);
 }
 
-/// Takes only what the order has kept of a report that is short of stock, and names the returns.
-std::optional<taking> take_less_returns(step& s, const lot::ConsumeT& c, decimal quantity,
+/// Takes only what the order has kept of a report whose stock or units others have used since, and
+/// names the returns.
+std::optional<taking> take_less_returns(step& s, lot::ConsumeT c, decimal quantity,
                                         std::vector<std::string>& returns) {
   std::vector<std::string> parts;
   for (const auto& [exception, code, back] : s.ctx.parked<lot::schema, lot::ReverseConsumeT>()) {
@@ -79,6 +80,7 @@ std::optional<taking> take_less_returns(step& s, const lot::ConsumeT& c, decimal
         *part >= quantity || (!back.location.empty() && back.location != c.location))
       continue;
     quantity -= *part;
+    for (const auto& unit : back.serials) std::erase(c.serials, unit);
     parts.push_back(back.part);
   }
   if (parts.empty()) return std::nullopt;
@@ -244,7 +246,9 @@ made consume(step& s, const lot::ConsumeT& c) {
   const auto* rework = rework_hold(s, c.order);
   auto taken = unfit ? taking{unfit} : take_for(s, c, *quantity, rework ? rework->hold : "");
   std::vector<std::string> less_returns;
-  if (taken.why_not && taken.why_not->why == lot::Refusal::short_stock && !rework)
+  if (taken.why_not && !rework &&
+      (taken.why_not->why == lot::Refusal::short_stock ||
+       taken.why_not->why == lot::Refusal::serials_mismatch))
     taken = take_less_returns(s, c, *quantity, less_returns).value_or(taken);
   auto why = taken.why_not ? taken.why_not : used_held_place(s, c);
   if (expired && !wrong_material && !(why && why->why == lot::Refusal::held)) why = expired;

@@ -174,6 +174,7 @@ made consumed(const po::StateT& state, po::MovementT m, const answer& a, context
   event.report = m.report;
   take_posted(event, posted, m, ctx);
   m.posted_quantity = event.quantity;
+  if (posted && !posted->less_returns.empty()) m.serials = posted->serials;
   if (in_force(ctx, feature::plant_data)) m.line = event.line = line_for(state, m);
   const auto* component = component_for(state, m);
   event.planned_quantity = increment_of(m, component ? component->consumed : decimal(),

@@ -39,8 +39,9 @@ std::optional<made> misfit(const po::MovementT& m, const po::MovementT& issue, c
   const auto* item = ctx.look_up<material>(m.material);
   const auto& base_unit = item ? item->base_unit : issue.unit;
   // Others may have taken the returned stock meanwhile, so the lot can only post the difference.
-  const bool is_short = issue.status == po::MovementStatus::parked && issue.serials.empty() &&
-                        issue.code == "batch.short_stock" && issue.unit == base_unit;
+  const bool is_short = issue.status == po::MovementStatus::parked && issue.unit == base_unit &&
+                        (issue.code == "batch.short_stock" ||
+                         (issue.code == "batch.serials_mismatch" && !m.serials.empty()));
   if (issue.status != po::MovementStatus::posted && !is_short)
     return made::park(po::Refusal::report_not_posted,
                       "Report " + issue.report + " is " + po::EnumNameMovementStatus(issue.status) +

@@ -91,6 +91,15 @@ class Histories(unittest.TestCase):
             nonconformance lot=a/L disposed_at_once disposition=use_as_is
             ship lot=a/L from=STORE quantity=1""")
 
+    def test_a_returned_unit_is_used_before_its_issue_is_reported(self):
+        self.check_script("""
+            setup routine
+            order order=O material=VALVE quantity=1000
+            receive lot=L material=MOTOR quantity=5
+            consume order=O lot=a/L from=DOCK all report=R sent=later
+            put-back order=O report=R part quantity=3
+            repack lot=a/L from=DOCK quantity=1""")
+
     def test_many_backflushed_components(self):
         parts = "".join(f"receive lot=L{n} material=PART{n} quantity=20\n" for n in range(250))
         self.check_script(f"{parts}assemble quantity=10\nhold lot=a/L249 watched")
