@@ -55,6 +55,12 @@ bool takes_held_stock(step& s, const departed_lines& taken) {
          may_be_held(state, locked_in(taken));
 }
 
+/// Whether the sender calls the goods blocked, and the lot had to take other stock for them.
+bool lacks_blocked_stock(const lot::DepartT& c, const departed_lines& taken) {
+  return c.stock == lot::StockType::blocked &&
+         std::ranges::any_of(taken, [&](const auto& line) { return line.type != c.stock; });
+}
+
 void report_escape(step& s, const lot::HoldEntryT& hold, const lot::ShippedRowT& row,
                    bool took_held) {
   if (!is_active(hold)) return;
@@ -84,10 +90,8 @@ lot::ShippedT issue_of(step& s, const lot::DepartT& c, decimal quantity) {
   event.item = c.item;
   event.report = c.report;
   event.customer = c.customer;
-  const auto type = c.stock != lot::StockType::unrestricted
-                        ? c.stock
-                        : place_of(s, c.serials).type.value_or(c.stock);
-  event.taken = stock_that_left(s.next, location_for(s, c.location, c.serials), type, quantity);
+  event.taken = stock_that_left(s.next, location_for(s, c.location, c.serials),
+                                place_of(s, c.serials).type.value_or(c.stock), quantity);
   event.quantity = quantity_in(event.taken);
   event.erp_id = s.next.erp_id;
   event.occurred_at = c.occurred_at;
@@ -186,10 +190,9 @@ void record_departure(step& s, const lot::DepartT& c, decimal quantity) {
   event.other_units =
       s.next.places_units && !event.serials.empty() &&
       decimal::from_units(std::ranges::count_if(event.serials, is_there)) < quantity;
-  // The sender sees held stock as blocked.
+  // The sender sees a held quantity as blocked, although the hold has moved nothing in the lot.
   const bool named_held =
-      c.stock == lot::StockType::blocked &&
-      std::ranges::any_of(event.taken, [&](const auto& line) { return line.type != c.stock; });
+      lacks_blocked_stock(c, event.taken) && unheld_stock_of(s.next).unplaced.is_positive();
   const bool took_held = named_held || event.quantity < quantity ||
                          takes_held_stock(s, event.taken) ||
                          unit_at_held_place(s, s.next, event.serials);
@@ -260,7 +263,13 @@ made depart(step& s, const lot::DepartT& c) {
     link_stray_units(s, c.serials, c.shipment + '/' + c.item + '/' + c.report);
     record_departure(s, c, *quantity);
   }
-  if (!why) why = broken_rule(s, row_after(s, std::move(row)));
+  row = row_after(s, std::move(row));
+  if (!why) why = broken_rule(s, row);
+  if (!why && lacks_blocked_stock(c, row.taken) && !any_hold(s.next))
+    why = obstacle{lot::Refusal::not_released,
+                   "Shipment " + c.shipment +
+                       " is recorded, but its sender calls the goods blocked. Hold the lot, or "
+                       "discard this exception once assessed."};
   if (why) return s.park(why->why, std::move(why->detail));
   return s.done();
 }

@@ -131,6 +131,7 @@ BOOST_FIXTURE_TEST_CASE(a_departure_takes_the_stock_type_that_it_names, dock) {
   receive("B", 10, R"(,"receipt":"2")");
   BOOST_TEST(blocked("B", "D-1").code == "batch.not_released");
   BOOST_TEST(actors::stock_of(lot("B"), batch::StockType::blocked).to_string() == "6");
+  BOOST_TEST(blocked("A", "D-3").code == "batch.not_released");
   must("batches/A/place-hold", System::qms, R"({"hold":"H","reason":"cracks",)" + amount(5) + '}');
   BOOST_TEST(blocked("A", "D-2").code == "");
   BOOST_TEST(escapes() == "C 4");
