@@ -737,6 +737,41 @@ class Habits(Steps, unittest.TestCase):
         self.lift("ONLY")
         self.lift("TWIN")
         self.assertEqual(blocks(), [(0, False)] * 3)
+        self.place("TWIN", "SOME", quantity="3")
+        self.assertEqual(blocks()[1:], [(0, False), (3, "3")])
+        self.place("TWIN", "MORE", quantity="4")
+        self.assertEqual(blocks()[1:], [(3, "3"), (4, "4")])
+        path = f"/v1/plants/{PLANT}/holds/MORE/verification"
+        eventually("both marks are verified", lambda: self.cluster.get(path)["systems"][0]["proof"] == "verified")
+        self.assertFalse(self.plant.state("holds/MORE").get("last_lapse"))
+        self.clerk.write("stock.lot", first, **{MARK: False})
+        eventually("the mark is set again", lambda: blocks()[1:] == [(3, "3"), (4, "4")])
+        self.lift("TWIN", "SOME")
+        self.lift("TWIN", "MORE")
+        self.assertEqual(blocks(), [(0, False)] * 3)
+
+    def test_report_of_a_by_product_replaces_its_plan_but_not_another_lot(self):
+        self.erp.add_product("CHIPS")
+        for name, planned, picked in (("PLANNED", 3, False), ("PICKED", 3, True), ("FURTHER", 6, False)):
+            self.stocked(name, product="HOUSING")
+            production, order = self.order_of(10)
+            line = self.erp.line("CHIPS", self.erp.new_lot("CHIPS", f"{name}-Y"), 3, "PROD", "STO")
+            self.clerk.write("mrp.production", production, move_byproduct_ids=children(
+                {field: line[field] for field in ("product_id", "location_id", "location_dest_id")} | {"product_uom_qty": planned}))
+            move = max(self.clerk.read("mrp.production", production, "move_byproduct_ids"))
+            old = [[2, one] for one in self.clerk.read("stock.move", move, "move_line_ids")]
+            self.clerk.write("stock.move", move, move_line_ids=old + children(line | {"picked": picked}))
+            self.consume(order, name, "10")
+            self.plant.send("mes", f"orders/{order}/report-production", report="P", batch=f"{name}-P", quantity="10", unit="EA")
+            self.plant.send("mes", f"orders/{order}/report-production", report="X", batch=f"{name}-X", quantity="3", unit="EA",
+                            material="CHIPS", use="by_product")
+            self.plant.wait_for_postings(order, 3)
+            self.plant.send("mes", f"orders/{order}/confirm-operation", confirmation="C", operation="0010", final=True, **{"yield": "10"})
+            if name != "PLANNED":
+                letter, = eventually("it is refused", lambda: [one for one in self.plant.problems() if f"{name}-Y of CHIPS" in str(one)])
+                self.clerk.call("stock.move.line", "unlink", self.clerk.find("stock.move.line", move_id=move))
+                self.assertEqual(self.cluster.request("POST", f"/v1/deadletters/{letter['id']}/retry", {}).status, 200)
+            self.plant.wait_for_postings(order, 4)
 
     def test_final_confirmation_keeps_what_a_user_has_entered_on_the_order(self):
         for side, ends in (("move_raw_ids", ("STO", "PROD")), ("move_byproduct_ids", ("PROD", "STO"))):

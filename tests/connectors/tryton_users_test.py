@@ -471,6 +471,37 @@ class Routes(Steps, unittest.TestCase):
             step("ONLY")
             step("TWIN")
             self.assertEqual([self.erp.stock(lot, "HOLD") for lot in (only, first, second)], held)
+        for hold, quantity, held in (("SOME", "3", [0, 3]), ("MORE", "4", [3, 4])):
+            self.plant.send("qms", "batches/TWIN/place-hold", hold=hold, reason="test", quantity=quantity)
+            self.plant.wait_for(f"holds/{hold}", status="enforced")
+            self.assertEqual([self.erp.stock(lot, "HOLD") for lot in (first, second)], held)
+        self.plant.send("wms", "batches/TWIN/post-movement", posting="S", movement="551", quantity="1", unit="EA")
+        eventually("the hold moves to the other product", lambda: [self.erp.stock(lot, "HOLD") for lot in (first, second)] == [4, 3])
+
+    def test_report_of_a_by_product_replaces_its_plan_but_not_another_lot(self):
+        self.erp.add_product("CHIPS", "u")
+        bom = self.erp.admin.create("production.bom", name="With chips",
+                                    outputs=[["create", [self.erp.products[one] | {"quantity": 1} for one in ("PUMP", "CHIPS")]]])
+        for name in "NO-LOT", "PLANNED", "BEFORE", "AFTER":
+            _, _, production, order = self.production(name, 10)
+            lot = None if name == "NO-LOT" else self.new_lot(f"{name}-Y", "CHIPS")
+            line = {"outputs": [["create", [self.erp.line("CHIPS", lot, 3 if lot else 5, "PROD", "STO")]]]}
+            if name != "AFTER":
+                self.clerk.call("production.write", [production], line | ({"bom": bom} if name == "PLANNED" else {}))
+            Users.consume(self, order, name, "10")
+            self.plant.send("mes", f"orders/{order}/report-production", report="P", batch=f"{name}-P", quantity="10", unit="EA")
+            self.plant.send("mes", f"orders/{order}/report-production", report="X", batch=f"{name}-X", quantity="3", unit="EA",
+                            material="CHIPS", use="by_product")
+            self.plant.wait_for_postings(order, 3)
+            if name == "AFTER":
+                self.clerk.call("production.write", [production], line)
+            self.plant.send("mes", f"orders/{order}/confirm-operation", confirmation="C", operation="0010", final=True, **{"yield": "10"})
+            if name in ("BEFORE", "AFTER"):
+                letter, = eventually("it is refused", lambda: [one for one in self.plant.problems() if f"{name}-Y of CHIPS" in str(one)])
+                self.assertEqual(self.clerk.press("production", production, "assign_try", "run", "done"), "done")
+                self.assertEqual(self.erp.stock(lot, "STO"), 3)
+                self.assertEqual(self.cluster.request("POST", f"/v1/deadletters/{letter['id']}/retry", {}).status, 200)
+            self.plant.wait_for_postings(order, 4)
 
     def test_final_confirmation_keeps_what_a_user_has_added_to_the_production(self):
         for side, ends in (("inputs", ("STO", "PROD")), ("outputs", ("PROD", "STO"))):

@@ -49,6 +49,23 @@ std::optional<stock_transfer> next_transfer(const plant_lot& lot, decimal target
   return std::nullopt;
 }
 
+std::vector<decimal> shares_of(decimal quantity, const std::vector<product_stock>& products) {
+  std::vector<decimal> shares(products.size());
+  for (const bool only_blocked : {true, false})
+    for (std::size_t i = 0; i < products.size(); ++i) {
+      const auto& [stock, blocked] = products[i];
+      auto available = blocked.own;
+      for (const auto& [place, there] : stock.on_hand)
+        if (place.location != stock.hold) available += there;
+      if (only_blocked) available = std::min(available, blocked.own);
+      const auto more = std::clamp(available - shares[i], decimal(), quantity);
+      shares[i] += more;
+      quantity -= more;
+    }
+  for (auto& share : shares) share += quantity;
+  return shares;
+}
+
 block_reading read_hold_location(const std::string& erp_name, const plant_lot& lot,
                                  decimal blocked) {
   using finding = block_reading::finding;

@@ -4,6 +4,7 @@
 
 #include <map>
 #include <optional>
+#include <vector>
 
 #include "nodes/adapters/kit/plant_lot.hpp"
 
@@ -49,6 +50,16 @@ struct warehouse_stock {
 [[nodiscard]] std::optional<stock_transfer> next_transfer(const plant_lot& lot, decimal target,
                                                           const warehouse_stock& stock,
                                                           const blocked_stock& blocked);
+
+/// One of the products that share a code and have the same lot.
+struct product_stock {
+  warehouse_stock stock;
+  blocked_stock blocked;
+};
+/// How much of `quantity` each product blocks. Stock that is blocked stays so. What all of them
+/// together lack is asked of each, because it can arrive in any.
+[[nodiscard]] std::vector<decimal> shares_of(decimal quantity,
+                                             const std::vector<product_stock>& products);
 
 /// The reading of a lot of which the hold location has `blocked`.
 [[nodiscard]] block_reading read_hold_location(const std::string& erp_name, const plant_lot& lot,

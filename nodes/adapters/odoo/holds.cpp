@@ -128,18 +128,69 @@ struct alignment {
   std::string gap;  // why Odoo can still ship blocked stock
 };
 
+plant_lot with_share(plant_lot lot, decimal share) {
+  lot.blocked = share;
+  lot.uncovered = {};
+  return lot;
+}
+
+/// The lot in each of its products, with that product's share of a hold on a quantity.
+std::vector<linked_lot> parts_of(session& s, const linked_lot& lot) {
+  auto parts = lot.others;
+  parts.insert(parts.begin(), lot);
+  if (lot.others.empty() || lot.ours.held_whole || !lot.ours.any_blocked()) return parts;
+  std::vector<product_stock> products;
+  for (const auto& part : parts) {
+    const auto stock = read_lot_stock(s, part);
+    products.push_back({stock.places, stock.blocked});
+  }
+  const auto shares = shares_of(lot.ours.to_block(), products);
+  for (std::size_t i = 0; i < parts.size(); ++i) parts[i].ours = with_share(lot.ours, shares[i]);
+  return parts;
+}
+
 alignment align_lot(session& s, linked_lot& lot) {
   if (lot.ours.any_blocked()) ensure_lot(s, lot);  // stock that arrives later is refused at once
   if (!s.ok() || lot.id == 0) return {};
   const auto rules = read_hold_rules(s);
   const auto name = mark_field(s);
-  const auto mark = rules.has_mark_field
-                        ? s.first(lot_model, list(is("id", lot.id)), name).text(name)
-                        : mark_of(lot.ours);
-  if (!covers(mark, lot.ours)) write_mark(s, lot);
-  const auto blocked = align_locations(s, lot);
-  if (covers(mark, lot.ours) && mark != mark_of(lot.ours)) write_mark(s, lot);
+  decimal blocked;
+  for (const auto& part : parts_of(s, lot)) {
+    const auto mark = rules.has_mark_field
+                          ? s.first(lot_model, list(is("id", part.id)), name).text(name)
+                          : mark_of(part.ours);
+    if (!covers(mark, part.ours)) write_mark(s, part);
+    blocked += align_locations(s, part);
+    if (covers(mark, part.ours) && mark != mark_of(part.ours)) write_mark(s, part);
+  }
   return {blocked, lot.ours.any_blocked() ? rules.gap : ""};
+}
+
+decimal in_hold_location(session& s, const json_value& record) {
+  decimal sum;
+  for (const auto& quant : field(record, "quant_ids").items())
+    if (id_of(quant, "location_id") == s.site().hold) sum += s.quantity(quant);
+  return sum;
+}
+
+/// A mark that lets Odoo ship held stock. Each must cover what the other products do not block.
+std::optional<std::string> weak_mark(session& s, const plant_lot& lot,
+                                     const std::map<std::int64_t, json_value>& records) {
+  if (records.empty() && lot.any_blocked() && !lot.number.empty()) return "";
+  const auto name = mark_field(s);
+  for (const auto& [product, record] : records) {
+    auto rest = lot.to_block();
+    for (const auto& [other_product, other] : records) {
+      if (other_product == product) continue;
+      const auto there = in_hold_location(s, other);
+      if (const auto marked = decimal::parse(other.text(name)))
+        rest -= std::min(*marked, there);
+      else if (other.text(name) == whole_lot_mark)
+        rest -= there;
+    }
+    if (!covers(record.text(name), with_share(lot, rest))) return record.text(name);
+  }
+  return std::nullopt;
 }
 
 }  // namespace
@@ -185,27 +236,22 @@ std::vector<block_reading> read_blocks(session& s, std::span<const std::string> 
   const auto name = mark_field(s);
   const auto found =
       find_lots(s, lots, name + " product_id.tracking quant_ids.location_id quant_ids.quantity");
-  const auto is_untracked = [](const json_value& record) {
-    return field(record, "product_id.tracking").text() == "none";
-  };
   std::vector<block_reading> out;
   for (std::size_t i = 0; i < lots.size(); ++i) {
     decimal blocked;
-    json_value weakest;  // of the lot's records, one that does not block it if there is one
+    bool untracked = false;
     for (const auto& [product, record] : found[i]) {
-      for (const auto& quant : field(record, "quant_ids").items())
-        if (id_of(quant, "location_id") == s.site().hold) blocked += s.quantity(quant);
-      if (weakest.is_null() || is_untracked(record) || !covers(record.text(name), lots[i]))
-        weakest = record;
+      blocked += in_hold_location(s, record);
+      untracked |= field(record, "product_id.tracking").text() == "none";
     }
     auto& reading = out.emplace_back(read_hold_location(s.erp_name(), lots[i], blocked));
-    const auto mark = weakest.text(name);
-    if (is_untracked(weakest))
+    const auto mark = weak_mark(s, lots[i], found[i]);
+    if (untracked)
       reading = {finding::gone, "Odoo no longer tracks " + lots[i].material + " by lot."};
-    else if (!lots[i].number.empty() && !covers(mark, lots[i]) && reading.what != finding::gone)
-      reading = {mark.empty() ? finding::gone : finding::too_small,
+    else if (mark && reading.what != finding::gone)
+      reading = {mark->empty() ? finding::gone : finding::too_small,
                  "Odoo can ship lot " + lots[i].id + ", because its field " + name + " is " +
-                     (mark.empty() ? "empty" : mark) + '.'};
+                     (mark->empty() ? "empty" : *mark) + '.'};
   }
   return out;
 }

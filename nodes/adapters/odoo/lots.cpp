@@ -57,8 +57,7 @@ std::vector<std::map<std::int64_t, json_value>> find_lots(session& s,
   return out;
 }
 
-std::vector<linked_lot> link_lots(session& s, const std::string& material,
-                                  const std::string& batch) {
+linked_lot link_lot(session& s, const std::string& material, const std::string& batch) {
   const auto ours = s.need(read_plant_lot(*s.endpoint().reader, batch));
   const auto code = ours.material.empty() ? material : ours.material;
   const auto product_with = [&](const json_value& clause) {
@@ -69,7 +68,7 @@ std::vector<linked_lot> link_lots(session& s, const std::string& material,
                  "product with the internal reference " + code);
   };
   const auto active = product_with(is("default_code", code));
-  if (ours.number.empty()) return {{ours, active}};
+  if (ours.number.empty()) return {ours, active};
   auto wanted = ours;
   wanted.material = code;
   const auto found = find_lots(s, {&wanted, 1});
@@ -85,11 +84,9 @@ std::vector<linked_lot> link_lots(session& s, const std::string& material,
       s.fail(fault::rejected, "Odoo does not track " + code +
                                   " by lot, so it cannot book or block " + ours.number +
                                   ". Set the product's tracking to lots.");
-  return out;
-}
-
-linked_lot link_lot(session& s, const std::string& material, const std::string& batch) {
-  return link_lots(s, material, batch).front();
+  auto first = out.front();
+  first.others.assign(out.begin() + 1, out.end());
+  return first;
 }
 
 void ensure_lot(session& s, linked_lot& lot) {

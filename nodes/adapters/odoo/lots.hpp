@@ -10,7 +10,8 @@ namespace millrace::connectors::erp::odoo {
 struct linked_lot {
   plant_lot ours;
   json_value product;
-  std::int64_t id = 0;  // of the stock.lot; 0 = none
+  std::int64_t id = 0;                  // of the stock.lot; 0 = none
+  std::vector<linked_lot> others = {};  // the same lot in further products
 };
 
 /// For each lot, its stock.lot by the id of the product, with one request. An archived product and
@@ -18,10 +19,7 @@ struct linked_lot {
 /// renumbered a lot since the last poll, so Odoo's id comes before the number.
 [[nodiscard]] std::vector<std::map<std::int64_t, json_value>> find_lots(
     session& s, std::span<const plant_lot> lots, const std::string& more_fields = {});
-/// The lot in each product that has it, the active product first. Else only that product.
-[[nodiscard]] std::vector<linked_lot> link_lots(session& s, const std::string& material,
-                                                const std::string& batch);
-/// The first of those, which postings use.
+/// The lot in the active product, unless only other products have it.
 [[nodiscard]] linked_lot link_lot(session& s, const std::string& material,
                                   const std::string& batch);
 /// Creates the stock.lot unless it exists, or the stock has no lot.

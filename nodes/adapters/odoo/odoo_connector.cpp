@@ -44,10 +44,8 @@ class odoo_output final : public erp_output {
     return count_lots(session_, material);
   }
   block align(const std::string& material, const std::string& batch) override {
-    auto lots = link_lots(session_, material, batch);
-    decimal blocked;
-    for (auto& lot : lots) blocked += align_blocked_stock(session_, lot);
-    const auto& lot = lots.front();
+    auto lot = link_lot(session_, material, batch);
+    const auto blocked = align_blocked_stock(session_, lot);
     return {lot.ours, blocked, lot.id == 0 ? "no stock" : reference_to(lot_model, lot.id)};
   }
 

@@ -106,7 +106,8 @@ rows moves_of(session& s, const json_value& production, bool input) {
                "move_line_ids.quantity move_line_ids.lot_id.name");
 }
 
-/// Odoo itself reserves the lots of inputs, so only a picked one is a user's statement.
+/// Odoo itself reserves the lots of inputs, so only a picked one is a user's statement. Any lot of
+/// a by-product is one, unless it is not picked and the MES's reports have used up its plan.
 std::vector<open_line> open_lines_in(session& s, const rows& moves, bool input,
                                      const json_value& production) {
   std::set<std::int64_t> booked_products, booked_lots;
@@ -121,13 +122,14 @@ std::vector<open_line> open_lines_in(session& s, const rows& moves, bool input,
     const auto product = id_of(move, "product_id.id");
     const auto code = field(move, "product_id.default_code").text();
     if (!input && product == id_of(production, "product_id")) continue;
+    const bool is_booked = booked_products.contains(product);
+    const bool is_planned = s.quantity(move, "product_qty").is_positive();
     for (const auto& line : field(move, "move_line_ids").items())
       if (const auto lot = id_of(line, "lot_id.id");
           lot != 0 && !booked_lots.contains(lot) && s.quantity(line).is_positive() &&
-          (input ? field(line, "picked").truth() : !booked_products.contains(product)))
+          (field(line, "picked").truth() || (!input && (is_planned || !is_booked))))
         out.push_back({code, field(line, "lot_id.name").text(), input, true});
-    if (!booked_products.contains(product) && s.quantity(move, "product_qty").is_positive())
-      out.push_back({code, {}, input});
+    if (is_planned && !is_booked) out.push_back({code, {}, input});
   }
   return out;
 }

@@ -106,14 +106,14 @@ blocked_stock blocked_in(session& s, const lot_ledger& ledger) {
   return blocked;
 }
 
-/// Makes one transfer towards the target. False if none is needed or possible.
-bool transfer_once(session& s, const linked_lot& lot, const lot_ledger& ledger,
+/// Makes one transfer towards `share`. False if none is needed or possible.
+bool transfer_once(session& s, const linked_lot& lot, decimal share, const lot_ledger& ledger,
                    const blocked_stock& blocked) {
   warehouse_stock stock{s.site().hold, ledger.stock};
   for (const auto& move : ledger.assigned)
     stock.reserved[{id_of(move, "lot"), id_of(move, "from_location")}] +=
         s.quantity(move, "internal_quantity");
-  const auto target = rounded_up(lot.ours.to_block(), field(lot.product, "default_uom."));
+  const auto target = rounded_up(share, field(lot.product, "default_uom."));
   const auto next = next_transfer(lot.ours, target, stock, blocked);
   if (next) relocate(s, lot, ledger, next->from, next->to, next->quantity);
   return next.has_value();
@@ -147,8 +147,7 @@ struct alignment {
   std::optional<failure> gap;  // why Tryton can still ship blocked stock, or keeps refusing it
 };
 
-alignment align_lot(session& s, const linked_lot& lot) {
-  if (!s.ok() || lot.records.empty()) return {};
+alignment align_product(session& s, const linked_lot& lot, decimal share) {
   const auto date_rejected = align_dates(s, lot);
   delete_unfinished_transfers(s, lot);
   lot_ledger ledger;
@@ -156,12 +155,31 @@ alignment align_lot(session& s, const linked_lot& lot) {
   do {
     ledger = read_ledger(s, lot);
     blocked = blocked_in(s, ledger);
-  } while (s.ok() && transfer_once(s, lot, ledger, blocked));
+  } while (s.ok() && transfer_once(s, lot, share, ledger, blocked));
   const auto stuck = lot.ours.any_blocked() ? withdraw_assignments(s, ledger) : std::string();
   if (date_rejected) return {blocked.total, failure{fault::rejected, *date_rejected}};
   if (stuck.empty() || must_expire(s, lot.ours)) return {blocked.total, std::nullopt};
   return {blocked.total, failure{fault::not_yet, stuck + " can still ship lot " + lot.ours.number +
                                                      ". Cancel it in Tryton."}};
+}
+
+alignment align_lot(session& s, const linked_lot& lot) {
+  if (!s.ok() || lot.records.empty()) return {};
+  const auto parts = with_other_products(s, lot);
+  std::vector<product_stock> products(parts.size());
+  if (parts.size() > 1 && !lot.ours.held_whole)
+    std::ranges::transform(parts, products.begin(), [&](const linked_lot& part) {
+      const auto ledger = read_ledger(s, part);
+      return product_stock{{s.site().hold, ledger.stock}, blocked_in(s, ledger)};
+    });
+  const auto shares = shares_of(lot.ours.to_block(), products);
+  alignment all;
+  for (std::size_t i = 0; i < parts.size() && s.ok(); ++i) {
+    const auto one = align_product(s, parts[i], shares[i]);
+    all.blocked += one.blocked;
+    if (!all.gap) all.gap = one.gap;
+  }
+  return all;
 }
 
 }  // namespace

@@ -120,30 +120,25 @@ linked_lot link_in_active_product(session& s, const std::string& material,
   return lot;
 }
 
-std::vector<linked_lot> with_other_products(session& s, const linked_lot& active) {
-  if (active.ours.number.empty()) return {active};
-  const auto code = active.product.text("code");
+}  // namespace
+
+std::vector<linked_lot> with_other_products(session& s, const linked_lot& first) {
+  if (first.ours.number.empty()) return {first};
+  const auto code = first.product.text("code");
   std::set<std::int64_t> products;
   for (const auto& record : s.all("stock.lot",
-                                  list(is("number", active.ours.number), is("product.code", code),
-                                       list("product", "!=", id_of(active.product))),
+                                  list(is("number", first.ours.number), is("product.code", code),
+                                       list("product", "!=", id_of(first.product))),
                                   "product"))
     products.insert(id_of(record, "product"));
   std::vector<linked_lot> out;
-  if (products.empty() || !active.records.empty()) out.push_back(active);
+  if (products.empty() || !first.records.empty()) out.push_back(first);
   for (const auto product : products) {
-    auto& lot = out.emplace_back(active);
+    auto& lot = out.emplace_back(first);
     lot.product = find_product(s, code, is("id", product));
     lot.records = find_lot_records(s, lot);
   }
   return out;
-}
-
-}  // namespace
-
-std::vector<linked_lot> link_lots(session& s, const std::string& material,
-                                  const std::string& batch) {
-  return with_other_products(s, link_in_active_product(s, material, batch));
 }
 
 linked_lot link_lot(session& s, const std::string& material, const std::string& batch) {

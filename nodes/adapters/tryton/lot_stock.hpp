@@ -15,13 +15,12 @@ struct linked_lot {
   rows records;
 };
 
-/// The lot in each product that has it, the active product first. Else only that product. An
-/// inactive product and its replacement share a code, and both can have the lot.
-[[nodiscard]] std::vector<linked_lot> link_lots(session& s, const std::string& material,
-                                                const std::string& batch);
-/// The first of those, which postings use.
+/// The lot in the active product, unless only other products have it.
 [[nodiscard]] linked_lot link_lot(session& s, const std::string& material,
                                   const std::string& batch);
+/// The lot in each product that has it, that of `first` first. Else only `first`. An inactive
+/// product and its replacement share a code, and both can have the lot.
+[[nodiscard]] std::vector<linked_lot> with_other_products(session& s, const linked_lot& first);
 
 struct lot_ledger {
   stock_by_place stock;  // in the warehouse

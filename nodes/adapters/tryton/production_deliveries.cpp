@@ -55,13 +55,29 @@ void advance(session& s, const json_value& production, std::string_view goal) {
 
 json_value still_planned() { return list("state", "in", list("staging", "draft", "assigned")); }
 
+/// The planned moves that a report of `lot` replaces. Another lot of a by-product is a user's
+/// statement, unless it is on the line that comes from the BOM.
+rows plan_of(session& s, const json_value& production, const linked_lot& lot, bool input,
+             const json_value& same_line) {
+  auto moves =
+      s.all("stock.move", list(same_line, still_planned()), "state internal_quantity lot.number");
+  if (input || moves.empty() || id_of(lot.product) == id_of(production, "product")) return moves;
+  const auto in_bom =
+      list(is("id", id_of(production)), is("bom.outputs.product", id_of(lot.product)));
+  std::erase_if(moves, [&, first = id_of(moves.front())](const json_value& move) {
+    const auto number = field(move, "lot.number").text();
+    return !number.empty() && number != lot.ours.number &&
+           (id_of(move) != first || s.all("production", in_bom, "id").empty());
+  });
+  return moves;
+}
+
 /// Sets `link` on the booked move and takes `quantity` off the planned moves in one transaction.
 /// Otherwise finishing the production would post that quantity again.
 void attach(session& s, const json_value& move, const json_value& link, const json_value& product,
-            const json_value& same_line, decimal quantity) {
+            const rows& plan, decimal quantity) {
   auto changes = list(list(id_of(move)), link);
-  for (const auto& planned :
-       s.all("stock.move", list(same_line, still_planned()), "state internal_quantity")) {
+  for (const auto& planned : plan) {
     const auto before = s.quantity(planned, "internal_quantity");
     const auto taken = std::min(before, quantity);
     if (taken.is_zero()) continue;
@@ -141,17 +157,18 @@ std::string note_once(session& s, const json_value& production, const std::strin
   return reference_to("ir.note", id);
 }
 
-/// Of the products that have no done move on their side. An input's lot is only a plan in Tryton.
+/// Those without a done move of their product and side. An input's lot is only a plan in Tryton.
 std::vector<open_line> open_lines_in(session& s, const rows& moves, const json_value& production) {
   const auto is_input = [](const json_value& move) { return id_of(move, "production_input") != 0; };
   std::vector<open_line> out;
   for (const auto& move : moves) {
+    const auto lot = field(move, "lot.number").text();
     const auto replaces_it = [&](const json_value& one) {
       return one.text("state") == "done" && is_input(one) == is_input(move) &&
-             id_of(one, "product") == id_of(move, "product");
+             id_of(one, "product") == id_of(move, "product") &&
+             (is_input(move) || lot.empty() || field(one, "lot.number").text() == lot);
     };
     if (s.quantity(move).is_zero() || std::ranges::any_of(moves, replaces_it)) continue;
-    const auto lot = field(move, "lot.number").text();
     out.push_back({field(move, "product.code").text(), lot, is_input(move),
                    !is_input(move) && !lot.empty() &&
                        id_of(move, "product") != id_of(production, "product")});
@@ -217,7 +234,8 @@ std::string post_goods_movement(session& s, const delivery& d, const order_posti
   align_after(s, lot, move);
   if (field(move, reversal ? "origin" : side).is_null()) {
     const auto quantity = s.quantity(move, "internal_quantity");
-    attach(s, move, link, lot.product, same_line, reversal ? -quantity : quantity);
+    attach(s, move, link, lot.product, plan_of(s, production, lot, input, same_line),
+           reversal ? -quantity : quantity);
   }
   return reference_to("stock.move", id_of(move));
 }

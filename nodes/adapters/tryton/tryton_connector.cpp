@@ -43,10 +43,8 @@ class tryton_output final : public erp_output {
     return count_lots(session_, material);
   }
   block align(const std::string& material, const std::string& batch) override {
-    const auto lots = link_lots(session_, material, batch);
-    decimal blocked;
-    for (const auto& lot : lots) blocked += align_blocked_stock(session_, lot);
-    const auto& lot = lots.front();
+    const auto lot = link_lot(session_, material, batch);
+    const auto blocked = align_blocked_stock(session_, lot);
     return {lot.ours, blocked,
             lot.records.empty() ? "no stock" : reference_to("stock.lot", id_of(lot.records[0]))};
   }
