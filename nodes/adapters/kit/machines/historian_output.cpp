@@ -2,6 +2,7 @@
 #include "nodes/adapters/kit/machines/historian_output.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "nodes/adapters/kit/deliveries.hpp"
 #include "nodes/adapters/kit/machines/window_summary.hpp"
@@ -42,24 +43,28 @@ struct window_end {
 };
 
 /// A collector that is cut off stores nothing, and so does one whose value is steady. Only a later
-/// value tells them apart, unless the window ends before the next one was to be expected.
+/// measured value tells them apart, unless the window ends before the next one was to be expected.
 result<window_end> end_of(const history_query& query, timestamp to, std::int64_t silence_ms) {
   history_reader values(query, to.plus_ms(-silence_ms), to.plus_ms(silence_ms));
   timestamp last, later;
   std::int64_t shortest_step_us = 0;
+  bool is_measured = false;
   for (; !later.given(); values.pop()) {
     const auto next = values.peek();
     if (!next) return next.error();
     if (*next == nullptr) break;
     const auto at = (*next)->at;
-    const auto step_us = last.given() && at < to ? at.micros() - last.micros() : 0;
+    const bool follows_measured = std::exchange(is_measured, measured_value(**next).has_value());
+    const auto step_us =
+        follows_measured && is_measured && at < to ? at.micros() - last.micros() : 0;
     if (step_us > 0 && (shortest_step_us == 0 || step_us < shortest_step_us))
       shortest_step_us = step_us;
     (at < to ? last : later) = at;
   }
   if (!values.refusal().empty()) return window_end{false};
   const bool needs_later = last.given() && to.micros() - last.micros() > shortest_step_us;
-  if (later.given()) return window_end{!needs_later || later <= last.plus_ms(silence_ms)};
+  if (later.given())
+    return window_end{!needs_later || (is_measured && later <= last.plus_ms(silence_ms))};
   return window_end{!needs_later, needs_later ? last.plus_ms(silence_ms) : to};
 }
 

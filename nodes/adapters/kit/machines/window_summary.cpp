@@ -22,6 +22,11 @@ std::optional<decimal> measured_number(const json_value& value) {
 
 }  // namespace
 
+std::optional<decimal> measured_value(const reading& one) {
+  if (!one.substitution.empty() || one.quality != good_quality) return std::nullopt;
+  return measured_number(one.value);
+}
+
 window_summary::period& window_summary::period_list::add(period next) {
   if (latest && latest->to == next.from && latest->reason == next.reason) {
     latest->to = next.to;
@@ -46,14 +51,11 @@ json_value::array window_summary::period_list::to_json() const {
 
 void window_summary::add(const reading& next) {
   advance(next.at);
-  sample taken{next.at, std::nullopt, "bad quality"};
-  if (!next.status.empty()) taken.fault = next.status;
-  if (!next.substitution.empty()) {
+  sample taken{next.at, measured_value(next), next.status.empty() ? "bad quality" : next.status};
+  if (!next.substitution.empty())
     taken.fault = next.substitution;
-  } else if (next.quality == good_quality) {
-    taken.value = measured_number(next.value);
+  else if (next.quality == good_quality)
     taken.fault = "not a number";
-  }
   if (next.at >= limits_.from && next.at <= limits_.to) {
     const auto line =
         next.at.to_string() + ' ' + (taken.value ? taken.value->to_string() : "bad") + '\n';

@@ -18,6 +18,9 @@ struct window_limits {
   std::int64_t silence_ms_max = 0;  // a longer time between two values is a gap
 };
 
+/// The number that was measured; nothing if the value is bad, substituted or no number.
+[[nodiscard]] std::optional<decimal> measured_value(const reading& one);
+
 class window_summary {
  public:
   explicit window_summary(const window_limits& limits) : limits_(limits) {}
