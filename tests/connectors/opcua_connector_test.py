@@ -440,6 +440,13 @@ class Connector(OneNode, unittest.TestCase):
 
     def test_a_hold_on_an_order_is_placed_again_if_it_is_lifted_at_the_machine(self):
         self.add(mapping=MAPPING, held_lots=NAMESPACE + "Line.HeldLots", confirm_timeout_ms=500, verify_interval_s=1)
+        never = {"write": [{"node": NAMESPACE + "Line.HeldOrders", "item": "NEVER", "listed": True}]}
+        reading = {"mapping": self.deliveries(**{"production.order.hold.v1": never}), "held_lots": NAMESPACE + "Line.HeldLots",
+                   "confirm_timeout_ms": 100, "verify_interval_s": 1}
+        self.cluster.must("ops", self.plant, "endpoints", {"name": "reader", "system": "mes", "connector": "opcua", "direction": "in",
+                                                           "settings": self.connection | reading})
+        reader = f"/v1/plants/{self.plant}/endpoints/reader"
+        self.addCleanup(self.cluster.request, "DELETE", reader, {"reason": "test"})
         self.released("STOPPED")
         self.wait_for("orders/STOPPED", dispatch="dispatched")
         self.must("qms", "orders/STOPPED/place-hold", hold="H", type="quality", reason="test")
@@ -455,6 +462,7 @@ class Connector(OneNode, unittest.TestCase):
             self.line.ask("set", [["Line.HeldOrders", ["", ""]]])
             self.assertIn("It is sent again", self.expect_rejected("The hold on order STOPPED has lapsed")["reason"])
             eventually("the order is held again", is_held)
+        self.assertEqual(self.rejected("reader"), [])  # it sends no holds, so it verifies none
         self.must("qms", "orders/STOPPED/release-hold", hold="H", reason="test")
         eventually("the order is free", lambda: not is_held())
 
@@ -536,7 +544,10 @@ class Historian(OneNode, unittest.TestCase):
         database, start = self.keep(Postgres()), 1_700_000_000_000
         series = {"before": [-5], "cut": [-1, 1, 3], "late": [-1, 1, 3, 34], "steady": [-20, 10, 39], "regular": [-4, 2, 8, 14]}
         gaps = {"before": [(0, 20)], "cut": [(3, 20)], "late": [(3, 20)], "steady": [], "regular": []}
-        rows = ", ".join(f"('{tag}', '{utc(start + second * 1000)}', 75, 192)" for tag, seconds in series.items() for second in seconds)
+        series |= {"bad_after": [-1, 25], "bad_before": [-25, -1]}
+        gaps |= {"bad_after": [(0, 20)], "bad_before": [(0, 20)]}
+        rows = ", ".join(f"('{tag}', '{utc(start + second * 1000)}', 75, {0 if abs(second) == 25 else 192})"
+                         for tag, seconds in series.items() for second in seconds)
         database.run("CREATE TABLE samples (tag text, at timestamptz, value float8, quality int); GRANT SELECT ON samples TO millrace;"
                      f"INSERT INTO samples VALUES {rows}")
         connection = {name: database.settings[name] for name in ("host", "port", "tls", "database", "username")}

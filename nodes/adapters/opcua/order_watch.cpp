@@ -5,7 +5,9 @@
 
 #include <algorithm>
 #include <bit>
+#include <utility>
 
+#include "cluster/api/bindings.hpp"
 #include "cluster/base/sha256.hpp"
 #include "nodes/adapters/opcua/instructions.hpp"
 #include "nodes/common/wall_clock.hpp"
@@ -14,7 +16,7 @@
 namespace millrace::connectors::opcua {
 namespace {
 
-constexpr int orders_per_step = 50;
+constexpr int orders_per_step = 50, event_pages_per_step = 10;
 constexpr std::chrono::seconds pause_after_failed_check{5};
 
 bool is_held_at_machine(const json_value& order) {
@@ -68,8 +70,11 @@ result<void> order_watch::step(const session_source& server, std::vector<std::st
 /// because each report adds a delivery, which may wait behind a dead letter.
 result<void> order_watch::check_some(const session_source& server,
                                      std::vector<std::string>& lapses) {
-  if (due_.empty())
-    if (auto loaded = load_due_orders(); !loaded) return loaded;
+  const auto is_needed = sends_holds();
+  if (!is_needed) return is_needed.error();
+  if (!*is_needed) return {};
+  if (auto read = position_ ? watch_changed_orders() : watch_open_orders(); !read) return read;
+  if (due_.empty()) load_due_orders();
   for (int left = orders_per_step; left > 0 && !due_.empty(); --left, due_.pop_front()) {
     const auto& order = due_.front();
     const auto unmet = unmet_for(order, server);
@@ -86,30 +91,63 @@ result<void> order_watch::check_some(const session_source& server,
   return {};
 }
 
-result<void> order_watch::load_due_orders() {
+result<bool> order_watch::sends_holds() {
+  if (sends_holds_) return *sends_holds_;
+  const auto set = context_.reader->state(bindings::set_kind, bindings::set_id);
+  if (!set) return set.error();
+  const auto only_reads = [&](const json_value& endpoint) {
+    const auto* defined = endpoint.find("definition");
+    return defined != nullptr && defined->text("name") == context_.name &&
+           defined->text("direction") == "in";
+  };
+  const auto* all = set->find("endpoints");
+  return sends_holds_.emplace(all == nullptr || std::ranges::none_of(all->items(), only_reads));
+}
+
+/// No index lists the held orders. So the open ones are read once, and then only after a change.
+result<void> order_watch::watch_open_orders() {
+  const auto head = context_.reader->changes({});
+  if (!head) return head.error();
+  for (const auto* life : {"partially_released", "released"}) {
+    const auto found = context_.reader->find("order", "life", life);
+    if (!found) return found.error();
+    watched_.insert(found->begin(), found->end());
+  }
+  position_ = head->next;
+  return {};
+}
+
+result<void> order_watch::watch_changed_orders() {
+  for (int left = event_pages_per_step; left > 0; --left) {
+    const auto changed = context_.reader->changes(std::exchange(position_, std::nullopt));
+    if (!changed) return changed.error();  // the journal may no longer have the position
+    position_ = changed->next;
+    for (const auto& [kind, id] : changed->actors)
+      if (kind == "order") watched_.insert(id);
+    if (!changed->more) break;
+  }
+  return {};
+}
+
+void order_watch::load_due_orders() {
   const auto now = steady::now();
   if (now < next_pass_) {
     for (const auto& [order, count] : misses_)
       if (count == 1 && now >= next_second_reading_) due_.push_back(order);
-    return {};
+    return;
   }
-  std::set<std::string> open;
-  for (const auto* life : {"partially_released", "released"}) {
-    const auto found = context_.reader->find("order", "life", life);
-    if (!found) return found.error();
-    open.insert(found->begin(), found->end());
-  }
-  std::erase_if(misses_, [&](const auto& one) { return !open.contains(one.first); });
-  due_.assign(open.begin(), open.end());
+  due_.assign(watched_.begin(), watched_.end());
   next_pass_ = now + std::chrono::seconds(context_.settings.integer("verify_interval_s"));
-  return {};
 }
 
 result<std::string> order_watch::unmet_for(const std::string& order, const session_source& server) {
   const auto state = context_.reader->state("order", order);
   if (!state && state.error().code.starts_with("actor.")) return std::string();
   if (!state) return state.error();
-  if (!is_held_at_machine(*state)) return std::string();
+  if (!is_held_at_machine(*state)) {
+    watched_.erase(order);
+    return std::string();
+  }
   const auto delivery = hold_delivery(context_, order, *state);
   const auto request = delivery ? rules_->render(*delivery) : delivery.error();
   const auto steps = request ? read_instructions(request->body) : request.error();

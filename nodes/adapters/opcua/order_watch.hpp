@@ -5,6 +5,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <set>
 
 #include "nodes/adapters/kit/connector_support.hpp"
 #include "nodes/adapters/opcua/session.hpp"
@@ -26,13 +27,20 @@ class order_watch {
   using steady = std::chrono::steady_clock;
 
   result<void> check_some(const session_source& server, std::vector<std::string>& lapses);
-  result<void> load_due_orders();
+  /// Whether the endpoint has an output. With `direction=in`, the machine receives no holds.
+  result<bool> sends_holds();
+  result<void> watch_open_orders();
+  result<void> watch_changed_orders();
+  void load_due_orders();
   /// What the machine should show for the order and does not; else empty.
   result<std::string> unmet_for(const std::string& order, const session_source& server);
   std::string send_again(const std::string& order, const std::string& unmet);
 
   const endpoint_context context_;
   const std::shared_ptr<endpoint_mapping> rules_;
+  std::optional<bool> sends_holds_;
+  std::optional<journal_position> position_;
+  std::set<std::string> watched_;  // held, or changed since they were last read
   std::deque<std::string> due_;
   std::map<std::string, std::uint32_t> misses_;  // consecutive readings without the hold, by order
   steady::time_point next_pass_, next_second_reading_, next_attempt_;
