@@ -245,13 +245,29 @@ bool has_event(const made& d, std::initializer_list<br::Event> types) {
                              [&](const auto& e) { return std::ranges::count(types, e.type) > 0; });
 }
 
+/// Whether a release may have passed on the record as it was, and must not after this event. A gap
+/// and a rejection count even if the rules ignore open deviations.
+bool worsens_record(const br::StateT& state, const br::EventUnion& event) {
+  if (const auto* e = event.AsDeviationAssessed()) return !e->accepted;
+  if (const auto* e = event.AsDeviationFound();
+      e && e->deviation->deviation.starts_with(gap_prefix) && state.gaps_open == 0)
+    return true;
+  if (event.AsClosed())  // its product can now only be in the lots of its order
+    return state.outputs.empty() && (state.deviations_open > 0 || state.deviations_rejected > 0);
+  return state.deviations_open == 0 && (event.AsDeviationFound() || event.AsDeviationReported());
+}
+
+bool changes_verdict(const br::EventUnion& event) {
+  if (const auto* e = event.AsStateChanged()) return is_over(e->to);
+  return event.AsClosed() || event.AsReopened() || event.AsDeviationAssessed();
+}
+
 /// A closed record parks the fact, so the fact is judged by what it would do to an open one.
 bool casts_doubt(const made& d, const br::StateT& state, const br::schema::command& command,
                  context& ctx) {
   using br::Event;
   if (!state.closed)
-    return state.deviations_open == 0 &&
-           has_event(d, {Event::DeviationFound, Event::DeviationReported});
+    return std::ranges::any_of(d.events, [&](const auto& e) { return worsens_record(state, e); });
   if (d.outcome != engine::Outcome::parked || ctx.reposting()) return false;
   auto open = state;
   open.closed = false;
@@ -266,14 +282,18 @@ decision<batch_run::schema> batch_run::decide(const schema::state& state,
                                               const schema::command& command, context& ctx) {
   using namespace run_parts;
   auto d = decide_run(state, command, ctx);
-  if (casts_doubt(d, state, command, ctx) && in_force(ctx, feature::stock_facts))
+  if (!in_force(ctx, feature::stock_facts)) return d;
+  if (casts_doubt(d, state, command, ctx))
     warn_releases(d, state, ctx);
+  else if (state.outputs.empty() && std::ranges::any_of(d.events, changes_verdict))
+    request_lots_of_order(d, state, lots_to_tell);
   return d;
 }
 
 decision<batch_run::schema> batch_run::on_answer(const schema::state& state, const answer& a,
                                                  context& ctx) {
   using namespace run_parts;
+  if (a.tag == lots_to_tell || a.tag == lots_to_warn) return on_lots_of_order(state, a, ctx);
   const auto cut = a.tag.find('~');
   for (const auto movement : br::EnumValuesMovement())
     if (cut != std::string_view::npos && a.tag.substr(0, cut) == br::EnumNameMovement(movement))

@@ -97,6 +97,21 @@ bool doubt_starts_release(const std::string& lot, context& ctx) {
          rule_of(ctx, "batch_release.open_deviations") == "quarantine";
 }
 
+/// Whether the run is evidence for a lot of its order that it does not name.
+bool counts_for(const br::StateT& state, const std::string& lot,
+                const millrace::batch_release::StateT& release, context& ctx) {
+  auto runs = release.further_runs;
+  runs.push_back(release.run);
+  if (std::ranges::count(runs, ctx.id()) > 0) return true;
+  if (!state.outputs.empty()) return false;
+  return state.status == br::Status::complete || std::ranges::none_of(runs, [&](const auto& id) {
+           const bool is_run = !id.empty() && !id.starts_with("order/");
+           const auto* run = is_run ? ctx.look_up_state<br::schema>(id) : nullptr;
+           return run != nullptr && run->order == state.order &&
+                  std::ranges::count(run->outputs, lot, &br::LotT::batch) > 0;
+         });
+}
+
 /// The lot's release may await a signature on the evidence of an earlier run alone.
 void emit_noted(made& d, const br::StateT& state, br::MaterialNotedT event, context& ctx) {
   const auto is_its_lot = [&](const auto& one) { return one.batch == event.batch; };
@@ -228,6 +243,29 @@ void warn_releases(made& d, const br::StateT& state, context& ctx) {
   for (const auto& lot : state.outputs)
     if (!lot.batch.empty() && doubt_starts_release(lot.batch, ctx))
       start_release(d, lot.batch, ctx);
+  request_lots_of_order(d, state, lots_to_warn);
+}
+
+void request_lots_of_order(made& d, const br::StateT& state, std::string_view tag) {
+  po::MarkPostedT request;
+  request.report = tag;
+  d.tell<po::schema>(state.order, request, Lane::release);
+}
+
+made on_lots_of_order(const br::StateT& state, const answer& a, context& ctx) {
+  made d;
+  for (const auto id : a.found) {
+    const std::string lot(id);
+    if (std::ranges::count(state.outputs, lot, &br::LotT::batch) > 0) continue;
+    const auto* release = ctx.look_up_state<millrace::batch_release::schema>(lot);
+    if (release == nullptr || !doubt_starts_release(lot, ctx)) continue;
+    if (a.tag == lots_to_warn && counts_for(state, lot, *release, ctx))  // without naming the run
+      d.tell<millrace::batch_release::schema>(lot, millrace::batch_release::StartT(),
+                                              Lane::release);
+    else if (release->status != millrace::batch_release::Status::released)
+      recheck_release(d, lot, ctx);
+  }
+  return d;
 }
 
 }  // namespace millrace::actors::run_parts

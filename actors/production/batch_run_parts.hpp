@@ -91,5 +91,10 @@ void index_reported_times(const br::StateT& state, evolution& evo);
 void tell_releases(made& d, const br::StateT& state, context& ctx);
 /// After a fact that casts doubt on the run's outputs, even on those that are already released.
 void warn_releases(made& d, const br::StateT& state, context& ctx);
+/// A run can count for lots that it does not name, so it requests its order's output lots. Their
+/// releases then look again, or are warned. The tag says which.
+inline constexpr std::string_view lots_to_tell = "tell", lots_to_warn = "warn";
+void request_lots_of_order(made& d, const br::StateT& state, std::string_view tag);
+[[nodiscard]] made on_lots_of_order(const br::StateT& state, const answer& a, context& ctx);
 
 }  // namespace millrace::actors::run_parts

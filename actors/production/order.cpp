@@ -247,6 +247,8 @@ made decide_command(const po::StateT& state, const po::CommandUnion& command, co
 decision<order::schema> order::decide(const schema::state& state, const schema::command& command,
                                       context& ctx) {
   using namespace order_parts;
+  if (const auto* c = command.AsMarkPosted(); c && ctx.from().from.starts_with("batch_run/"))
+    return list_outputs(state, c->report + '/' + std::string(ctx.from().from), {}, ctx);
   return with_bounded_lists(decide_command(state, command, ctx), state, ctx);
 }
 
@@ -259,6 +261,7 @@ decision<order::schema> order::on_continue(const schema::state& state, const con
   if (task.starts_with("side_")) return continue_side_links(state, task, subject, c, ctx);
   if (task.starts_with("corrected_"))
     return with_bounded_lists(continue_corrected_outputs(state, c, ctx), state, ctx);
+  if (task == "outputs") return list_outputs(state, subject, c.cursor, ctx);
   if (task == "resume") return resume_movements(state, subject, c, ctx);
   if (task == "backflush")
     return with_bounded_lists(continue_backflush(state, subject, c, ctx), state, ctx);

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "actors/common/id_lists.hpp"
 #include "actors/common/paging.hpp"
 #include "actors/common/row_keys.hpp"
 #include "cluster/feature_level.hpp"
@@ -181,6 +182,22 @@ std::uint32_t put_input(po::StateT& state, po::InputLotT input, std::uint32_t po
   row.position = position;
   evo.put_row("more_inputs", key, row);
   return position;
+}
+
+made list_outputs(const po::StateT& state, std::string_view request, std::string_view cursor,
+                  context& ctx) {
+  made d;
+  std::vector<std::string> lots;
+  const auto add = [&](const po::OutputLotT& output) {
+    if (!output.removed) lots.push_back(output.batch);
+  };
+  if (cursor.empty()) std::ranges::for_each(state.outputs, add);
+  const auto page = next_rows<po::OutputRowT>(d, ctx, "outputs/" + std::string(request),
+                                              "more_outputs", {}, cursor, Lane::release);
+  for (const auto& [key, row] : page.rows) add(*row.output);
+  const auto [tag, run] = split_local(request);
+  if (!lots.empty()) send_ids(d, run, tag, std::move(lots), page.more);
+  return d;
 }
 
 void add_output(po::StateT& state, po::OutputLotT change, evolution& evo) {

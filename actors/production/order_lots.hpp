@@ -51,6 +51,11 @@ struct lot_page {
 [[nodiscard]] std::optional<po::OutputLotT> find_output(const po::StateT& state, context& ctx,
                                                         const std::string& lot_id);
 
+/// Sends the output lots to a batch run, which requests them with `MarkPosted` and names the tag of
+/// the response as its report. `request` is "TAG/batch_run/ID".
+[[nodiscard]] made list_outputs(const po::StateT& state, std::string_view request,
+                                std::string_view cursor, context& ctx);
+
 /// Replaces the input at `position`, or appends it if that is 0. Returns its position.
 std::uint32_t put_input(po::StateT& state, po::InputLotT input, std::uint32_t position,
                         evolution& evo);

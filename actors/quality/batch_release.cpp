@@ -7,6 +7,7 @@
 #include "actors/common/by_whom.hpp"
 #include "actors/inventory/batch.hpp"
 #include "actors/quality/batch_release_parts.hpp"
+#include "cluster/feature_level.hpp"
 
 namespace millrace::actors {
 
@@ -21,10 +22,19 @@ bool is_over(rel::Status status) {
 
 made recheck(const rel::StateT& state, const std::string& cause, context& ctx);
 
+void begin_review(step& work, const millrace::batch::StateT& lot, std::string run) {
+  rel::StartedT event;
+  event.material = lot.material;
+  event.order = lot.order;
+  event.run = std::move(run);
+  work.emit(std::move(event));
+  begin_round(work);
+}
+
 made start(const rel::StateT& state, const rel::StartT& c, context& ctx) {
   if (ctx.sequence() != 0 && !is_over(state.status)) {
     // A run starts its releases whenever its evidence has changed.
-    if (ctx.from().is_actor) return recheck(state, "batch_run/" + c.run, ctx);
+    if (ctx.from().is_actor) return recheck(state, std::string(ctx.from().from), ctx);
     return made::refuse(rel::Refusal::under_way, "The release of this batch is at work.");
   }
   const auto* known = ctx.look_up<batch>(ctx.id());
@@ -32,13 +42,25 @@ made start(const rel::StateT& state, const rel::StartT& c, context& ctx) {
     return made::refuse(rel::Refusal::batch_unknown,
                         "Batch " + std::string(ctx.id()) + " is not known here.");
   step work{ctx, state, {}};
-  rel::StartedT event;
-  event.material = known->material;
-  event.order = known->order;
-  event.run = c.run;
-  work.emit(std::move(event));
-  begin_round(work);
+  begin_review(work, *known, c.run);
   return work.done();
+}
+
+/// While a release is carried out, a command has the effect that it would have just afterwards: a
+/// recheck has none, and a run's start is noted and begins a new review.
+made recheck_unless_releasing(const rel::StateT& state, const std::string& cause, context& ctx) {
+  const bool is_releasing = state.status == rel::Status::acting && state.decision &&
+                            state.decision->decision == rel::Decision::release;
+  return is_releasing && in_force(ctx, feature::stock_facts) ? made() : recheck(state, cause, ctx);
+}
+
+void follow_noted_recheck(step& work) {
+  const auto& state = work.next;
+  if (!state.recheck || state.status == rel::Status::acting) return;
+  if (!is_over(state.status)) return begin_round(work);
+  if (state.status != rel::Status::released || !in_force(work.ctx, feature::stock_facts)) return;
+  if (const auto* lot = work.ctx.look_up<batch>(work.ctx.id()))
+    begin_review(work, *lot, state.run_named ? state.run : std::string());
 }
 
 made recheck(const rel::StateT& state, const std::string& cause, context& ctx) {
@@ -277,7 +299,7 @@ decision<batch_release::schema> batch_release::decide(const schema::state& state
     case Command::Start:
       return start(state, *command.AsStart(), ctx);
     case Command::Recheck:
-      return recheck(state, command.AsRecheck()->cause, ctx);
+      return recheck_unless_releasing(state, command.AsRecheck()->cause, ctx);
     case Command::Sign:
       return sign(state, *command.AsSign(), ctx);
     case Command::Reject:
@@ -299,8 +321,7 @@ decision<batch_release::schema> batch_release::on_answer(const schema::state& st
     on_found(work, what, a);
   } else {
     on_task(work, a);
-    if (work.next.recheck && work.next.status != rel::Status::acting && !is_over(work.next.status))
-      begin_round(work);
+    if (!is_over(state.status)) follow_noted_recheck(work);
   }
   return work.done();
 }
@@ -314,7 +335,7 @@ decision<batch_release::schema> batch_release::on_timer(const schema::state& sta
     return work.done();
   }
   if (name != recheck_timer) return {};
-  return recheck(state, "timer", ctx);
+  return recheck_unless_releasing(state, "timer", ctx);
 }
 
 result<void> batch_release::evolve(schema::state& state, const schema::event& event,

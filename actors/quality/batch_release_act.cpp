@@ -10,6 +10,7 @@
 #include "actors/quality/batch_release_parts.hpp"
 #include "actors/quality/inspection.hpp"
 #include "cluster/base/sha256.hpp"
+#include "cluster/feature_level.hpp"
 
 namespace millrace::actors::release_of_batch {
 
@@ -107,6 +108,10 @@ bool keeps_batch(rel::Decision decision) {
   return decision == rel::Decision::quarantine || decision == rel::Decision::reject;
 }
 
+bool lacks_signature(const rel::VerdictsT& decision) {
+  return decision.signature_needed && decision.signed_by.empty();
+}
+
 bool is_free(const lot::StateT& batch) {
   return batch.quality == lot::Quality::released ||
          batch.quality == lot::Quality::conditionally_released;
@@ -143,7 +148,15 @@ void send(step& work, const rel::TaskT& task) {
                                 retest_of(work, task.tag.substr(again.size())), Lane::release);
 }
 
-/// The tasks of the last decision. A batch that could otherwise be used or shipped is held.
+/// A batch that has to stay and could otherwise be used or shipped is held.
+void add_hold(rel::ActionBegunT& action, const step& work, const lot::StateT& batch) {
+  if (!keeps_batch(work.next.decision->decision) || !work.next.hold.empty() || !is_free(batch))
+    return;
+  action.hold = derived_id("release~", work.ctx.id(), "~", work.next.round);
+  action.tasks.push_back(lot_task(work, hold_task));
+}
+
+/// The tasks of the last decision.
 rel::ActionBegunT action_of(step& work, const lot::StateT& batch) {
   rel::ActionBegunT out;
   const auto decision = work.next.decision->decision;
@@ -159,10 +172,7 @@ rel::ActionBegunT action_of(step& work, const lot::StateT& batch) {
   }
   if (decision == rel::Decision::release && !work.next.hold.empty())
     out.tasks.push_back(lot_task(work, unhold_task));
-  if (keeps_batch(decision) && out.tasks.empty() && work.next.hold.empty() && is_free(batch)) {
-    out.hold = derived_id("release~", work.ctx.id(), "~", work.next.round);
-    out.tasks.push_back(lot_task(work, hold_task));
-  }
+  if (out.tasks.empty()) add_hold(out, work, batch);
   return out;
 }
 
@@ -215,6 +225,7 @@ void finish(step& work) {
       event.status = rel::Status::quarantined;
       break;
   }
+  if (lacks_signature(*work.next.decision)) event.status = rel::Status::awaiting_signature;
   const bool over = event.status == rel::Status::released || event.status == rel::Status::rejected;
   work.emit(std::move(event));
   if (over) work.d.cancel_timer(recheck_timer);
@@ -234,7 +245,8 @@ void hold_again(step& work) {
   event.tag = unhold_task;
   work.emit(std::move(event));
   const auto status = work.next.status;
-  if ((status == rel::Status::quarantined || status == rel::Status::rejected) &&
+  if ((status == rel::Status::quarantined || status == rel::Status::rejected ||
+       status == rel::Status::awaiting_signature) &&
       keeps_batch(work.next.decision->decision))
     act(work);
 }
@@ -242,9 +254,14 @@ void hold_again(step& work) {
 }  // namespace
 
 void act(step& work) {
-  const auto& decision = *work.next.decision;
-  if (decision.signature_needed && decision.signed_by.empty()) return;
   const auto* lot_state = work.ctx.look_up<batch>(work.ctx.id());
+  if (lacks_signature(*work.next.decision)) {
+    rel::ActionBegunT meanwhile;
+    if (lot_state != nullptr && in_force(work.ctx, feature::stock_facts))
+      add_hold(meanwhile, work, *lot_state);
+    if (!meanwhile.tasks.empty()) begin(work, std::move(meanwhile));
+    return;
+  }
   if (lot_state == nullptr) return finish(work);
   begin(work, action_of(work, *lot_state));
 }

@@ -11,6 +11,7 @@
 #include "actors/quality/batch_release_parts.hpp"
 #include "actors/quality/inspection.hpp"
 #include "actors/quality/nonconformance.hpp"
+#include "cluster/feature_level.hpp"
 #include "cluster/lookups.hpp"
 
 namespace millrace::actors::release_of_batch {
@@ -87,6 +88,14 @@ timestamp overruled_at(const millrace::nonconformance::StateT& state, std::strin
   return {};
 }
 
+/// Stock that arrives after the searches may come from an order that they have not seen. This note
+/// then changes, so the decision cannot be signed.
+std::string note_of_further_stock(const millrace::batch::StateT& lot, context& ctx) {
+  if (!in_force(ctx, feature::stock_facts)) return {};
+  const auto further = lot.arrived - lot.counted - made_by(lot.order, ctx);
+  return further.is_zero() ? "" : further.to_string() + " not from its first order";
+}
+
 /// A parked deviation or result is in no state yet, but it was reported.
 template <class Kind>
 void wait_for_parked(rel::VerdictsT& out, context& ctx, const std::string& id) {
@@ -124,6 +133,7 @@ rel::VerdictsT verdicts_now(const rel::StateT& state, context& ctx) {
     if (known != nullptr) e.overruled_at = std::max(e.overruled_at, overruled_at(*known, ctx.id()));
   }
   e.batch = look<batch>(out, ctx, e.batch_id);
+  if (e.batch != nullptr) out.evidence.back().note = note_of_further_stock(*e.batch, ctx);
   const auto policy = policy_of(out, ctx);
   if (e.batch == nullptr) {
     auto& gone = out.findings.emplace_back();

@@ -32,6 +32,8 @@ inline constexpr const char* further_searches = "further_searches";  // that a r
 inline constexpr std::string_view order_without_run = "order/";
 
 // batch_release_search.cpp
+/// How much of the batch the order has made.
+[[nodiscard]] decimal made_by(std::string_view order, context& ctx);
 /// Looks for what it cannot name, then concludes.
 void begin_round(step& work);
 /// The search of this round that has this tag; empty if none has.

@@ -88,18 +88,30 @@ void judge_parameters(const run_evidence& e, findings& out) {
         "Historian data is missing or bad, and quality has not assessed that.");
 }
 
-void judge_run(const run_evidence& e, bool is_only_run, const batch_release_policy& policy,
+/// An aborted run without output, if another run of its order can have made the batch.
+bool is_false_start(const run_evidence& e, const batch_evidence& all) {
+  const auto has_nothing = [](const br::StateT& run) {
+    return run.status == br::Status::aborted && run.outputs.empty();
+  };
+  return has_nothing(*e.run) && std::ranges::any_of(all.runs, [&](const auto& other) {
+           return other.run != nullptr && other.run->order == e.run->order &&
+                  !has_nothing(*other.run);
+         });
+}
+
+void judge_run(const run_evidence& e, const batch_evidence& all, const batch_release_policy& policy,
                findings& out) {
   const auto subject = "batch_run/" + e.id;
   if (e.run == nullptr) return add(out, "run", subject, Verdict::wait, unknown_run);
-  if (e.run->status != br::Status::complete)
+  const bool was_false_start = is_false_start(e, all);
+  if (e.run->status != br::Status::complete && !was_false_start)
     add(out, "run", subject, Verdict::wait,
         std::string("The run is ") + br::EnumNameStatus(e.run->status) + '.');
   else if (!e.run->closed)
     add(out, "run", subject, Verdict::wait, "The batch record is not closed.");
   else
     add(out, "run", subject);
-  if (e.run->deviations_rejected > 0 && e.run->outputs.empty() && !is_only_run)
+  if (e.run->deviations_rejected > 0 && e.run->outputs.empty() && all.runs.size() > 1)
     add(out, "deviation", subject, Verdict::wait,
         "Run " + e.id +
             " has a rejected deviation and names no output, so it may be in the batch.");
@@ -107,8 +119,10 @@ void judge_run(const run_evidence& e, bool is_only_run, const batch_release_poli
     add(out, "deviation", subject, Verdict::reject,
         std::to_string(e.run->deviations_rejected) + " deviations were not accepted.");
   if (e.run->deviations_open > 0)
-    add(out, "deviation", subject, policy.open_deviations_stop ? Verdict::wait : Verdict::pass,
+    add(out, "deviation", subject,
+        policy.open_deviations_stop || was_false_start ? Verdict::wait : Verdict::pass,
         std::to_string(e.run->deviations_open) + " deviations are not assessed.");
+  if (was_false_start) return;  // it may have ended before anything was measured
   judge_parameters(e, out);
   if (policy.historian_required && e.run->windows == 0)
     add(out, "historian", subject, Verdict::wait, "There are no historian windows.");
@@ -195,7 +209,7 @@ findings judge(const batch_evidence& evidence, const batch_release_policy& polic
   if (evidence.runs.empty())
     add(out, "run", "", policy.run_required ? Verdict::wait : Verdict::pass,
         policy.run_required ? unknown_run : "");
-  for (const auto& one : evidence.runs) judge_run(one, evidence.runs.size() == 1, policy, out);
+  for (const auto& one : evidence.runs) judge_run(one, evidence, policy, out);
   if (policy.run_required && !evidence.runs.empty())
     for (const auto& order : evidence.orders_without_run)
       add(out, "run", "order/" + order, Verdict::wait,

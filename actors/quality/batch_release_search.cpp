@@ -1,8 +1,8 @@
 // The searches of one round: the runs and nonconformances of the lot and of each order that made
-// it. A lot names only its first order, so the others are found among the orders of its material.
+// it. The lot's state names only its first order, so the lot is asked for the others.
 #include <algorithm>
-#include <set>
 
+#include "actors/common/id_lists.hpp"
 #include "actors/common/paging.hpp"
 #include "actors/common/row_keys.hpp"
 #include "actors/inventory/batch.hpp"
@@ -15,7 +15,7 @@ namespace millrace::actors::release_of_batch {
 namespace {
 
 constexpr std::int64_t search_again_ms = 10'000;
-constexpr std::string_view of_runs = "run", of_orders = "orders";
+constexpr std::string_view of_runs = "run";
 
 /// A search is named TOPIC, or TOPIC/KEY if it is not about the lot or its first order.
 struct search_name {
@@ -30,15 +30,16 @@ struct search_name {
 };
 
 void search(step& work, std::string_view what, std::uint32_t round, std::string_view after = {}) {
+  if (what == making_orders_tag) {
+    work.d.tell<batch::schema>(work.ctx.id(), millrace::batch::ReindexT(), Lane::release);
+    return;
+  }
   auto tag = std::string(what) + '/' + std::to_string(round);
   if (!after.empty()) tag += later_page;
   const search_name name(what);
   std::pair<std::string, std::string> filter("order", name.order(work.next));
   if (name.topic == lots_own) filter = {"batch", std::string(work.ctx.id())};
-  if (name.topic == of_orders) filter.first = "material";
-  const auto* kind = name.topic == of_runs     ? "batch_run"
-                     : name.topic == of_orders ? "order"
-                                               : "nonconformance";
+  const auto* kind = name.topic == of_runs ? "batch_run" : "nonconformance";
   const auto limit = in_force(work.ctx, feature::plant_data) ? page_size(work.ctx) : 1'000;
   work.d.find_page(kind, {filter}, tag, after, limit);
 }
@@ -54,12 +55,6 @@ void note_found(step& work, std::string_view what, std::vector<std::string> ids)
 void add_searches(step& work, std::vector<std::string> names) {
   for (const auto& what : names) search(work, what, work.next.round);
   note_found(work, further_searches, std::move(names));
-}
-
-decimal made_by(std::string_view order, context& ctx) {
-  const auto row = ctx.look_up_row<batch::schema, millrace::batch::MovementRowT>(
-      ctx.id(), "movements", key_of("output", order));
-  return row ? row->quantity : decimal();
 }
 
 /// Whether the round has found a run of that order so far.
@@ -108,24 +103,10 @@ std::vector<std::string> sort_runs(step& work, const search_name& name, const an
   return {std::move(first)};
 }
 
-/// The first run's material is searched too, because the lot may be a co-product.
-void search_further_orders(step& work) {
-  const auto* lot = work.ctx.look_up<batch>(work.ctx.id());
-  if (lot == nullptr || lot->arrived - lot->counted == made_by(work.next.order, work.ctx)) return;
-  std::set<std::string> materials{lot->material};
-  if (!work.next.run.empty())
-    if (const auto* run = work.ctx.look_up<batch_run>(work.next.run))
-      materials.insert(run->material);
-  std::vector<std::string> names;
-  for (const auto& material : materials)
-    if (!material.empty()) names.push_back(std::string(of_orders) + '/' + material);
-  add_searches(work, std::move(names));
-}
-
 void search_orders_that_made_it(step& work, const answer& a) {
   std::vector<std::string> names;
   for (const auto order : a.found)
-    if (order != work.next.order && made_by(order, work.ctx).is_positive())
+    if (order != work.next.order)
       for (const auto topic : {of_runs, std::string_view(orders_own)})
         names.push_back(std::string(topic) + '/' + std::string(order));
   add_searches(work, std::move(names));
@@ -136,10 +117,15 @@ void after_runs_of_order(step& work, const search_name& name) {
   if (rule_of(work.ctx, "batch_release.run_required") == "yes" &&
       made_by(order, work.ctx).is_positive() && !has_run_of(work.next, order, work.ctx))
     note_found(work, further_runs, {std::string(order_without_run) + order});
-  if (name.key.empty()) search_further_orders(work);
 }
 
 }  // namespace
+
+decimal made_by(std::string_view order, context& ctx) {
+  const auto row = ctx.look_up_row<batch::schema, millrace::batch::MovementRowT>(
+      ctx.id(), "movements", key_of("output", order));
+  return row ? row->quantity : decimal();
+}
 
 void begin_round(step& work) {
   const auto round = work.next.round + 1;
@@ -149,18 +135,19 @@ void begin_round(step& work) {
     event.searching.emplace_back(of_runs);
   event.searching.emplace_back(lots_own);
   if (has_order) event.searching.emplace_back(orders_own);
+  if (in_force(work.ctx, feature::stock_facts)) event.searching.emplace_back(making_orders_tag);
   for (const auto& what : event.searching) search(work, what, round);
   work.emit(std::move(event));
 }
 
 std::string_view searched(const rel::StateT& state, std::string_view tag) {
+  if (tag == making_orders_tag) return tag;
   if (tag.ends_with(later_page)) tag.remove_suffix(1);
   const auto round = '/' + std::to_string(state.round);
   if (!tag.ends_with(round)) return {};
   tag.remove_suffix(round.size());
   const auto topic = search_name(tag).topic;
-  const bool is_search =
-      topic == of_runs || topic == of_orders || topic == lots_own || topic == orders_own;
+  const bool is_search = topic == of_runs || topic == lots_own || topic == orders_own;
   return is_search ? tag : std::string_view();
 }
 
@@ -175,13 +162,13 @@ void on_found(step& work, std::string_view what, const answer& a) {
   event.what = what;
   if (name.topic == of_runs)
     event.ids = sort_runs(work, name, a);
-  else if (name.topic == of_orders)
+  else if (what == making_orders_tag)
     search_orders_that_made_it(work, a);
   else
     event.ids.assign(a.found.begin(), a.found.end());
   const bool more = a.truncated && (name.topic != of_runs || event.ids.empty() || is_thorough);
   event.more = more;
-  if (more) search(work, what, work.next.round, a.found.back());
+  if (more && what != making_orders_tag) search(work, what, work.next.round, a.found.back());
   work.emit(std::move(event));
   if (name.topic == of_runs && !more && is_thorough) after_runs_of_order(work, name);
   conclude(work);

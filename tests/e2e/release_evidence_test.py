@@ -1,5 +1,6 @@
 """A batch release sees the runs of every order that made the lot, and their late deviations. On a real node with pages of two."""
 
+import itertools
 import unittest
 
 from millrace_cluster import Cluster, eventually
@@ -68,6 +69,9 @@ class ReleaseEvidence(unittest.TestCase):
         except AssertionError:
             self.fail(found())
 
+    def expect_allocatable(self, quantity):
+        eventually(f"{quantity} can be allocated", lambda: self.state("batches/L").get("allocatable") == quantity)
+
     def review(self, status, *reasons, **start):
         self.must("qms", "batch-releases/L/start", **start)
         self.expect(status, *reasons)
@@ -113,9 +117,75 @@ class ReleaseEvidence(unittest.TestCase):
         self.begin("B", "O1", heat=99, lot=None)
         self.review("awaiting_signature")
         self.end("B")
+        self.expect("quarantined", DEVIATION)
         self.accept_deviation("B", accepted=False)
-        self.must("qms", "batch-releases/L/recheck")
         self.expect("quarantined", "Run B has a rejected deviation and names no output, so it may be in the batch.")
+
+    def test_a_run_without_output_warns_the_released_lots_of_its_order(self):
+        self.rules(signature="no")
+        self.execute("A", "O1")
+        self.execute("B", "O2", lot=None)
+        self.produce("orders/O2")
+        self.review("released")
+        self.measure("B", 99)
+        self.expect_allocatable("0")
+        self.accept_deviation("B")
+        self.expect("released")
+        self.expect_allocatable("2")
+
+    def test_a_run_reaches_every_lot_of_a_large_order(self):
+        self.rules(signature="no")
+        self.must("erp", "orders/BIG/create", material="M", quantity="1000", unit="EA")
+        self.must("erp", "orders/BIG/release")
+        self.execute("A", "BIG", lot=None)
+        for number in itertools.count():
+            if self.state("orders/BIG").get("more_outputs", 0) >= 4:
+                break
+            self.must("mes", "orders/BIG/report-production", report=str(number), batch=f"L{number}", **ONE)
+        self.produce("orders/BIG")
+        self.review("released")
+        self.measure("A", 99)
+        self.expect_allocatable("0")
+
+    def test_a_by_product_of_an_order_for_another_material_counts(self):
+        self.must("erp", "materials/X/define", revision="A", base_unit="EA")
+        self.must("erp", "orders/OX/create", material="X", quantity="10", unit="EA")
+        self.must("erp", "orders/OX/release")
+        for order in ("O1", "O2", "O3"):
+            self.produce(f"orders/{order}")
+        self.review("awaiting_signature")
+        self.execute("B", "OX", heat=99, lot=None)
+        self.must("mes", "orders/OX/report-production", report="side", material="M", use="by_product", batch="L", **ONE)
+        self.expect_allocatable("4")
+        signed = self.cluster.command("qms", self.plant, "batch-releases/L/sign", {"decision": "release", "reason": "test"} | SIGNED)
+        self.assertEqual(signed.json["code"], "batch_release.evidence_changed")
+        self.must("qms", "batch-releases/L/recheck")
+        self.expect("quarantined", DEVIATION)
+
+    def test_a_false_start_passes_once_it_is_closed_and_assessed(self):
+        self.rules(open_deviations="ignore")
+        self.begin("A", "O1", heat=99, lot=None)
+        for status in ("aborting", "aborted"):
+            self.must("mes", "batch-runs/A/report-state", report=status, status=status)
+        self.execute("B", "O1", lot=None)
+        self.produce("orders/O1")
+        self.review("quarantined", "The batch record is not closed.", DEVIATION)
+        self.must("mes", "batch-runs/A/close")
+        self.expect("quarantined", DEVIATION)
+        self.accept_deviation("A")
+        self.expect("awaiting_signature")
+
+    def test_a_rejected_deviation_holds_a_released_lot_until_the_signature(self):
+        self.rules(open_deviations="ignore", signature="no")
+        self.execute("A", "O1", heat=99)
+        self.review("released")
+        self.rules(open_deviations="ignore", signature="yes")
+        self.accept_deviation("A", accepted=False)
+        self.expect("awaiting_signature", "1 deviations were not accepted.")
+        self.expect_allocatable("0")
+        self.must("qms", "batch-releases/L/sign", decision="reject", reason="test", **SIGNED)
+        self.expect("rejected")
+        self.expect_allocatable("0")
 
     def test_each_order_needs_a_run_if_the_rule_says_so(self):
         self.execute("A", "O1")
@@ -132,7 +202,7 @@ class ReleaseEvidence(unittest.TestCase):
         self.assertEqual(self.measure("A", 76).status, 202)
         first = self.measure("A", 99)
         self.assertEqual(first.json["exception"]["code"], "batch_run.closed")
-        eventually("the lot is held", lambda: self.state("batches/L")["allocatable"] == "0")
+        self.expect_allocatable("0")
         self.accept_deviation("A")
         self.expect("released")
         self.assertEqual(self.state("batches/L")["allocatable"], "1")

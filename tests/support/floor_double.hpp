@@ -574,6 +574,8 @@ class floor_double {
       m.command = sent->command;
       m.body = sent->body;
       m.raw = *sent;
+      m.is_answer = sent->answer && !sent->continuation;
+      if (m.is_answer) m.tag = sent->ask;
       m.id = next_id();
       m.root = root;
       m.origin = root;

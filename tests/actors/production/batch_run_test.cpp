@@ -614,7 +614,7 @@ BOOST_AUTO_TEST_CASE(every_entry_is_hashed_with_the_one_before) {
   g.when_from("order/5000001", note(Movement::consumption, MaterialStatus::posted));
   g.when(become(Status::complete), System::mes);
   g.bound(System::qms).when(CloseT(), System::mes);
-  g.then_effects({"deliver qms batch-run/BR-1 record"});
+  g.then_effects({"deliver qms batch-run/BR-1 record", "tell order/5000001"});
   BOOST_CHECK_EQUAL(recomputed(g), g.state().record_hash);
   BatchRecordT sent;
   sent.run = "BR-1";

@@ -78,7 +78,7 @@ given<subject>& found(given<subject>& g, std::vector<std::string> runs = {"BR-1"
                       std::vector<std::string> about_the_lot = {},
                       std::vector<std::string> about_the_order = {}) {
   const auto round = '/' + std::to_string(g.state().round);
-  g.when_found("nonconformance" + round, std::move(about_the_lot));
+  g.when_found("orders", {}).when_found("nonconformance" + round, std::move(about_the_lot));
   g.when_found("order_nonconformance" + round, std::move(about_the_order));
   return g.when_found("run" + round, std::move(runs));
 }
@@ -111,7 +111,7 @@ BOOST_AUTO_TEST_CASE(it_looks_for_the_run_and_decides_with_evidence) {
   g.when(StartT(), System::qms)
       .then_event_names({"Started", "GatheringBegun"})
       .then_effects({"find batch_run run/1", "find nonconformance nonconformance/1",
-                     "find nonconformance order_nonconformance/1"});
+                     "find nonconformance order_nonconformance/1", "tell batch/SYR-1"});
   found(g).then_event_names({"Found", "Decided"});
   g.then_effects({"timer recheck"});
   const auto& d = *g.state().decision;
@@ -234,6 +234,7 @@ BOOST_AUTO_TEST_CASE(every_run_that_made_the_batch_counts) {
       start.run = named;
       g.when(start, System::qms);
       if (is_paged) {
+        g.when_found("orders", {});
         g.when_found("nonconformance/1", {}).when_found("order_nonconformance/1", {});
         g.when_found("run/1", {"BR-1", "BR-2"}, true).when_found("run/1+", {"BR-3"});
       } else {
@@ -278,6 +279,29 @@ BOOST_AUTO_TEST_CASE(a_batch_that_is_free_is_held_in_quarantine_and_let_go) {
   g.when_granted<actors::batch>("batch/SYR-1", "unhold");
   BOOST_CHECK(g.state().status == Status::released);
   BOOST_CHECK(g.state().hold.empty());
+}
+
+BOOST_AUTO_TEST_CASE(only_a_warning_that_arrives_during_the_release_begins_a_new_review) {
+  for (const std::string level : {"3", "4"})
+    for (const bool is_warning : {false, true}) {
+      auto g = ready();
+      g.rule("feature_level", level);
+      look(g).when(sign(Decision::release), System::qms);
+      g.when_from("inspection/IL-1", RecheckT()).when_timer("recheck");
+      if (is_warning) g.when_from("batch_run/BR-1", StartT());
+      g.when_granted<actors::inspection>("inspection/IL-1", "usage~IL-1");
+      BOOST_CHECK(g.state().status ==
+                  (is_warning && level == "4" ? Status::gathering : Status::released));
+    }
+}
+
+BOOST_AUTO_TEST_CASE(below_level_4_a_rejection_holds_nothing_before_its_signature) {
+  auto g = ready();
+  auto run = finished();
+  run.deviations_rejected = 1;
+  g.rule("feature_level", "3").reference<actors::batch_run>("BR-1", run);
+  g.reference<actors::batch>("SYR-1", syrup(lot::Quality::released));
+  look(g).then_event_names({"Found", "Decided"});
 }
 
 BOOST_AUTO_TEST_CASE(a_failed_test_is_rejected_and_tested_again_then_released) {
