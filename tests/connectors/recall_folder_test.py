@@ -23,6 +23,11 @@ class RecallFolder(unittest.TestCase):
         got = recall()
         self.assertEqual((got["complete"], got["inputs"][0]["current"]), (False, False))
         self.assertIn("has read its source only up to", got["incomplete"][0])
+        cluster.must("erp", PLANT, "materials/M/define", {"revision": "A", "base_unit": "EA"})
+        cluster.must("erp", PLANT, "batches/A/receive", {"material": "M", "quantity": "1", "unit": "EA"})
+        cluster.must("qms", PLANT, "batches/A/place-hold", {"hold": "H", "reason": "Wet"})
+        view = eventually("the hold has started", lambda: cluster.get("/v1/views/holds/H"))
+        self.assertEqual(view["incomplete"], [], "the view of a hold accepts an input that was current in the last minute")
 
 
 if __name__ == "__main__":

@@ -73,6 +73,7 @@ class WholeHold(World):
         second = self.cluster.get(f"/v1/views/holds/H?limit=1&cursor={first['next']}")
         self.assertEqual([one["batch"] for one in first["lots"] + second["lots"]], ["A", "B"])
         self.assertNotIn("next", second)
+        self.assertEqual((first["complete"], "complete" in second), (True, False))
 
         self.hold("lyon", "B", "OTHER")
         self.assertRegex(self.cli("hold preview-release H"), r"lyon +B +OTHER")
@@ -107,6 +108,8 @@ class WholeHold(World):
         eventually("the loss shows", lambda: reasons() == ["a count found 30 EA of lot hamburg/B missing"])
         self.assertRegex(self.cli("hold show H", 1), r"(?s)may not reach everything.*30 EA of lot hamburg/B missing")
         self.assertEqual(len(self.cluster.get("/v1/views/holds/H?limit=1")["incomplete"]), 1)
+        unchecked = self.view("enforced", "H?reasons=false")
+        self.assertEqual((unchecked["incomplete"], "complete" in unchecked), ([], False))
         self.cli("hold release H reason=Retested")
         self.assertEqual(self.view("released")["incomplete"], [])
 
@@ -117,6 +120,33 @@ class WholeHold(World):
         self.cli("hold place enterprise/H supplier_lot=L-17 reason=Porous")
         reason, = self.view("enforced")["incomplete"]
         self.assertIn("lot lyon/B was received as supplier lot l-17", reason)
+
+    def test_a_hold_on_a_supplier_lot_names_a_receipt_that_it_lacks(self):
+        self.commission("oslo")
+        for plant in "hamburg", "lyon", "oslo":
+            self.receive(plant, "A", supplier_lot="L-17")
+        for plant in "hamburg", "lyon":
+            self.cli(f"hold place {plant}/H supplier_lot=L-17 reason=Porous")
+        eventually("only oslo is named", lambda: self.view("enforced")["incomplete"] == [
+            "lot oslo/A has the held supplier lot, but not the hold; place the hold on that lot"])
+        self.hold("oslo", "A")
+        eventually("it is complete", lambda: self.view("enforced", "H?plant=hamburg")["complete"])
+        self.receive("hamburg", "B", supplier_lot="l-17")
+        self.cli("hold place oslo/H supplier_lot=L-18 reason=Porous")
+        self.receive("oslo", "C", supplier_lot="l-18")
+        eventually("both supplier lots are searched", lambda: ["hamburg/B", "oslo/C"] == [
+            reason.split()[1] for reason in self.view("enforced")["incomplete"]])
+
+    def test_a_hold_on_units_has_only_the_gaps_of_those_units(self):
+        self.cluster.must("erp", "hamburg", "materials/U/define", {"revision": "A", "base_unit": "EA", "serial_managed": True})
+        self.cluster.must("erp", "hamburg", "batches/A/receive", {"material": "U", **each(3), "serials": ["1", "2", "3"]})
+        self.cluster.must("wms", "hamburg", "batches/A/split", {"posting": "S", "batch": "B", **each(2), "serials": ["2", "3"]})
+        eventually("the units have arrived", lambda: self.cluster.state("hamburg", "batches/B").get("allocatable") == "2")
+        self.cluster.must("erp", "hamburg", "batches/B/adjust-stock", {"reason": "count", "document": "I", **each(-1)})
+        self.cluster.must("qms", "hamburg", "batches/A/place-hold", {"hold": "H", "reason": "Porous", "serials": ["1"]})
+        self.hold("hamburg", "A", "ALL")
+        self.assertIn("lot hamburg/B missing", self.view("enforced", "ALL")["incomplete"][0])
+        self.assertEqual(self.view("enforced")["incomplete"], [])
 
     def test_the_list_keeps_the_facts_of_each_plant_apart(self):
         mes = {"name": "mes", "system": "mes", "connector": "rest", "settings": {"url": self.erp.url}}
@@ -282,6 +312,10 @@ class UnavailablePlant(World):
             self.receive(plant, "A")
             self.hold(plant, "A")
         eventually("both plants enforce it", lambda: len(self.view("enforced")["parts"]) == 2)
+        self.receive("hamburg", "SENT")
+        self.cluster.must("wms", "hamburg", "batches/SENT/transfer-plant", {"posting": "T", "plant": "lyon", "batch": "B", **each(4)})
+        self.hold("hamburg", "SENT", "SPREAD")
+        eventually("it has spread", lambda: len(self.view("enforced", "SPREAD")["parts"]) == 2)
         moved = self.cluster.request("POST", "/v1/cluster/plants/lyon/move", {"voters": [3], "reason": "One replica"})
         self.assertEqual(moved.status, 200, moved.body)
         eventually("node 3 alone has lyon", lambda: any(
@@ -289,6 +323,7 @@ class UnavailablePlant(World):
             for one in self.cluster.get("/v1/cluster")["plants"]))
         self.cluster.nodes[2].kill()
         eventually("only lyon is missing", lambda: self.cluster.get("/v1/views/holds")["missing"] == ["lyon"])
+        self.assertEqual(self.cluster.get("/v1/views/holds/SPREAD")["incomplete"], ["plant lyon is unavailable"])
         self.assertIn("Plant lyon is unavailable", self.cli("hold release H reason=Retested", 1))
         self.assertEqual(self.view("unknown")["incomplete"], ["plant lyon is unavailable"])
         self.cluster.nodes[2].start()

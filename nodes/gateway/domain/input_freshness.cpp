@@ -13,6 +13,7 @@ namespace {
 // The first wait is for the whole request. Plants that the trace reaches later still get the
 // second.
 constexpr std::chrono::milliseconds catch_up_wait{5'000}, catch_up_wait_min{1'000};
+constexpr int unawaited_age_ms_max = 60'000;
 
 bool is_concerned(System sender, input_freshness::concern what) {
   if (sender == System::erp || sender == System::wms) return true;
@@ -67,7 +68,11 @@ void input_freshness::ask_leaders(const std::shared_ptr<round>& r) {
     ++r->unanswered;
     service->ask_leader(
         leaders_[site],
-        json_value::make_object({{"ask", "inputs"}, {"plant", site}, {"names", names}}), wait,
+        json_value::make_object({{"ask", "inputs"},
+                                 {"plant", site},
+                                 {"names", names},
+                                 {"age_max_ms", waits_ ? 0 : unawaited_age_ms_max}}),
+        waits_ ? wait : std::chrono::milliseconds(),
         on_thread_of<json_value>(call_, [self = shared_from_this(), r, name = site,
                                          names](const result<json_value>& answer) {
           self->take_answer(name, names, answer);

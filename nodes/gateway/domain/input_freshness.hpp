@@ -21,6 +21,9 @@ class input_freshness : public std::enable_shared_from_this<input_freshness> {
 
   input_freshness(core& g, call_ptr c, const std::vector<plant_status>& plants);
 
+  /// Reports the inputs as they are. One that has read its source in the last minute is current.
+  void do_not_wait() { waits_ = false; }
+
   /// Checks each input of these plants once. `reads` must be idle. Read the plants' actors in
   /// `then`, so that they show what the inputs have just read.
   void check(const std::shared_ptr<read_group>& reads, const std::set<std::string>& plants,
@@ -41,6 +44,7 @@ class input_freshness : public std::enable_shared_from_this<input_freshness> {
   std::map<std::string, std::uint64_t> leaders_;
   std::map<std::string, input_reading> readings_;  // by "plant/endpoint"
   std::set<std::string> gaps_;
+  bool waits_ = true;
 };
 
 }  // namespace millrace::gateway

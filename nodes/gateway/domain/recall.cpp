@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <span>
 #include <utility>
 
 #include "actors/inventory/made_from.hpp"
@@ -53,9 +54,15 @@ class recall : public std::enable_shared_from_this<recall> {
   recall(core& g, call_ptr c, trace_options options, recall_handler then)
       : g_(g), call_(std::move(c)), options_(options), then_(std::move(then)) {}
 
-  /// `lots` are further origins.
-  void start(const recall_origin& from, std::vector<actors::lot_id> lots = {}) {
-    received_ = std::move(lots);
+  /// The view of a hold is polled, so it waits neither for inputs nor for unavailable plants.
+  void start_at(hold_reach hold) {
+    received_ = std::move(hold.held);
+    skipped_ = std::move(hold.unavailable);
+    waits_for_inputs_ = false;
+    start(hold.receipts);
+  }
+
+  void start(const recall_origin& from) {
     g_.engine.plants(on_thread_of<std::vector<plant_status>>(
         call_, [self = shared_from_this(), from](const auto& plants) {
           plants ? self->catch_up(*plants, from) : self->call_->fail(plants.error());
@@ -64,8 +71,10 @@ class recall : public std::enable_shared_from_this<recall> {
 
  private:
   /// A receipt of the supplier lot may still be unread in any plant that is searched.
-  void catch_up(const std::vector<plant_status>& plants, const recall_origin& from) {
+  void catch_up(std::vector<plant_status> plants, const recall_origin& from) {
+    std::erase_if(plants, [this](const auto& site) { return skipped_.contains(site.plant); });
     inputs_ = std::make_shared<input_freshness>(g_, call_, plants);
+    if (!waits_for_inputs_) inputs_->do_not_wait();
     std::set<std::string> searched;
     for (const auto& site : plants)
       if (is_searched(from, site.plant)) searched.insert(site.plant);
@@ -134,12 +143,15 @@ class recall : public std::enable_shared_from_this<recall> {
     return std::make_shared<read_group>(g_, call_, &unavailable_);
   }
 
+  [[nodiscard]] bool can_read(const std::string& site) const {
+    return g_.engine.has_plant(site) && !skipped_.contains(site);
+  }
+
   template <class Lots>
   std::set<std::string> new_plants(const Lots& lots) {
     std::set<std::string> out;
     for (const auto& one : lots)
-      if (plants_read_.insert(one.plant).second && g_.engine.has_plant(one.plant))
-        out.insert(one.plant);
+      if (plants_read_.insert(one.plant).second && can_read(one.plant)) out.insert(one.plant);
     return out;
   }
 
@@ -195,7 +207,7 @@ class recall : public std::enable_shared_from_this<recall> {
   void read_input(read_group& reads, const actors::parked_flow& flow) {
     const auto input = input_of(flow);
     if (flow.exception.empty() || flow.input.empty() || flow.code == "actor.quarantined" ||
-        !plants_read_.contains(input.plant) || !g_.engine.has_plant(input.plant))
+        !plants_read_.contains(input.plant) || !can_read(input.plant))
       return;
     const auto [entry, is_new] = input_materials_.try_emplace(input);
     if (!is_new) return;
@@ -242,8 +254,10 @@ class recall : public std::enable_shared_from_this<recall> {
       self->index_.emplace(found.traced);
       self->read_accounts();
     };
-    std::make_shared<tracing>(g_, call_, new_walk(), actors::walk_direction::down, true)
-        ->run(false, take_trace, take_lot);
+    const auto walk =
+        std::make_shared<tracing>(g_, call_, new_walk(), actors::walk_direction::down, true);
+    walk->skip_plants(skipped_);
+    walk->run(false, take_trace, take_lot);
   }
 
   void read_accounts() {
@@ -394,7 +408,7 @@ class recall : public std::enable_shared_from_this<recall> {
     find_old_lot_numbers(*reads, flows_, *index_, gaps_);
     for (const auto& site : plants_read_) {
       auto& tolerances = tolerances_[site] = tolerances_of(g_, {});
-      if (!g_.engine.has_plant(site)) continue;
+      if (!can_read(site)) continue;
       reads->actor({site, "plant", site}, [this, &tolerances](const actor_view& v) {
         tolerances = tolerances_of(g_, unpack_table<plant::StateT>(v.state));
       });
@@ -440,6 +454,7 @@ class recall : public std::enable_shared_from_this<recall> {
     auto& traced = found_.traced;
     for (const auto& one : traced.missing) unavailable_.erase(one.plant);
     for (const auto& site : unavailable_) traced.missing.push_back({site, {}});
+    std::erase_if(traced.missing, [this](const auto& one) { return skipped_.contains(one.plant); });
     add_last_heard(g_, call_, std::move(traced), [self = shared_from_this()](auto& all) {
       self->found_.traced = std::move(all);
       self->finish();
@@ -472,7 +487,8 @@ class recall : public std::enable_shared_from_this<recall> {
   std::vector<actors::lot_id> received_;           // the origins, until the trace has them
   std::set<actors::lot_id> linked_;                // the trace before `reported_` extended it
   std::set<actors::lot_id> reported_;              // reached only through `flows_`
-  std::set<std::string> unavailable_, unlinked_unavailable_, plants_read_, gaps_;
+  std::set<std::string> unavailable_, unlinked_unavailable_, skipped_, plants_read_, gaps_;
+  bool waits_for_inputs_ = true;
   std::vector<std::pair<actors::lot_id, std::string>>
       parked_links_;  // input, and the report's plant
   std::vector<std::string> all_plants_;
@@ -514,10 +530,15 @@ void trace_recall(core& g, const call_ptr& c, const recall_origin& from, recall_
   });
 }
 
-void find_hold_gaps(core& g, const call_ptr& c, const recall_origin& receipts,
-                    std::vector<actors::lot_id> lots,
+void find_hold_gaps(core& g, const call_ptr& c, hold_reach hold,
                     std::function<void(std::vector<std::string>)> then) {
-  const auto take = [then = std::move(then)](recall_result found) {
+  const auto take = [reached = std::exchange(hold.reached, {}),
+                     then = std::move(then)](recall_result found) {
+    for (const auto& one : std::span(found.traced.nodes).first(found.origin_count))
+      if (!reached.contains({one.plant, one.batch}))
+        found.gaps.push_back(
+            "lot " + one.plant + '/' + one.batch +
+            " has the held supplier lot, but not the hold; place the hold on that lot");
     for (const auto& one : found.unlinked)
       found.gaps.push_back("lot " + one.plant + '/' + one.batch +
                            " may contain held material by a report that is not posted; resolve "
@@ -525,7 +546,7 @@ void find_hold_gaps(core& g, const call_ptr& c, const recall_origin& receipts,
     then(std::move(found.gaps));
   };
   std::make_shared<recall>(g, c, trace_options{0, {}, traced_lots_max(g)}, take)
-      ->start(receipts, std::move(lots));
+      ->start_at(std::move(hold));
 }
 
 recall_origin supplier_lot_in(const target& query) {

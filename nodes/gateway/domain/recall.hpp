@@ -30,6 +30,13 @@ struct recall_result {
   std::vector<input_reading> inputs = {};
 };
 
+struct hold_reach {
+  recall_origin receipts;             // its supplier lot, if it has one
+  std::vector<actors::lot_id> held;   // lots and units
+  std::set<actors::lot_id> reached;   // all its lots, also those that are released
+  std::set<std::string> unavailable;  // plants that are neither read nor named in a reason
+};
+
 using recall_handler = std::function<void(recall_result)>;
 
 /// Reads the parameters plant, supplier and supplier_lot.
@@ -42,10 +49,9 @@ void trace_recall(core& g, const call_ptr& c, const recall_origin& from, recall_
 /// The same without `origins` and `consumers`, which repeat the nodes and the ledger.
 void trace_compact_recall(core& g, const call_ptr& c, const recall_origin& from,
                           recall_handler then);
-/// Why a hold on `lots` may not reach all their material: the reasons of their recall, and the lots
-/// that only unposted reports lead to. `receipts` names the hold's supplier lot, if it has one.
-void find_hold_gaps(core& g, const call_ptr& c, const recall_origin& receipts,
-                    std::vector<actors::lot_id> lots,
+/// Why a hold may not reach all its material: the reasons of a recall that does not wait for
+/// inputs, the lots that only unposted reports lead to, and the receipts that it lacks.
+void find_hold_gaps(core& g, const call_ptr& c, hold_reach hold,
                     std::function<void(std::vector<std::string>)> then);
 void write_recall(json_object& o, const recall_origin& from, const recall_result& found);
 /// Writes `complete` and `incomplete`.

@@ -141,7 +141,8 @@ void tracing::pump() {
 }
 
 void tracing::read(std::shared_ptr<lot_read> lot) {
-  if (!c_->who.may_access(lot->id.plant) || !g_.engine.has_plant(lot->id.plant))
+  if (!c_->who.may_access(lot->id.plant) || !g_.engine.has_plant(lot->id.plant) ||
+      skipped_.contains(lot->id.plant))
     return walk_.give_missing(lot->id, {});
   ++reading_;
   const address where{lot->id.plant, "batch", lot->id.batch};

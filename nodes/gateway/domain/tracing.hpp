@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -44,6 +45,9 @@ class tracing : public std::enable_shared_from_this<tracing> {
   /// is called once, unless the call has failed.
   void run(bool root_must_be, then done, lot_visitor visit = {});
 
+  /// Call it before `run`. The lots of these plants count as missing, without a read.
+  void skip_plants(std::set<std::string> plants) { skipped_ = std::move(plants); }
+
  private:
   struct lot_read;
   void pump();
@@ -59,6 +63,7 @@ class tracing : public std::enable_shared_from_this<tracing> {
 
   core& g_;
   call_ptr c_;
+  std::set<std::string> skipped_;
   actors::genealogy_walk walk_;
   bool up_, down_, with_shipments_;
   bool root_must_be_ = false, first_ = true, failed_ = false, pumping_ = false;

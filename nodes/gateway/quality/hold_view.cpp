@@ -22,6 +22,7 @@ struct held_lot {
   bool from_other_plant = false;
   bool follows_supplier_lot = false;          // the release of the supplier lot frees it
   std::vector<std::string> other_holds = {};  // that stay after the release
+  std::vector<std::string> serials = {};      // the held units; empty = any
 
   /// `member.origin` ends with the release.
   [[nodiscard]] bool was_origin() const {
@@ -149,7 +150,7 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
   }
 
   void read_proofs(std::size_t next) {
-    if (next == whole_.parts.size()) return read_gaps();
+    if (next == whole_.parts.size()) return read_held_units();
     const auto& part = whole_.parts[next];
     if (part.covers != hold_part::role::lots || !part.in_force() || !may_read(part.plant) ||
         unavailable_.contains(part.plant))
@@ -167,26 +168,73 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
         });
   }
 
+  /// The recall costs as much as the whole hold, so later pages do without it.
+  [[nodiscard]] bool runs_recall() const {
+    return call_->target.get("cursor").empty() && call_->target.get("reasons") != "false";
+  }
+
+  /// Only a lot knows which of its units the hold covers.
+  void read_held_units() {
+    if (!runs_recall()) return respond();
+    const auto reads = new_reads();
+    for (auto& one : lots_) {
+      if (!is_traced(one)) continue;
+      const auto take = [this, &one](const batch::HoldEntryT& entry) {
+        if (entry.hold == id())
+          one.serials = entry.cleared_at.given() ? entry.cleared_units : entry.serials;
+      };
+      reads->actor({one.plant, "batch", one.member.batch}, [this, take, group = reads.get()](
+                                                               const actor_view& v) {
+        const auto state = unpack_table<batch::StateT>(v.state);
+        std::ranges::for_each(state.holds, take);
+        if (state.more_holds)
+          group->row(v.where, "more_holds", id(), [take](const row_view& r) {
+            if (const auto stored = unpack_table<batch::MoreHoldRowT>(r.row); stored.entry)
+              take(*stored.entry);
+          });
+      });
+    }
+    reads->run([self = shared_from_this()] { self->read_gaps(); });
+  }
+
+  [[nodiscard]] bool is_traced(const held_lot& one) const {
+    return (one.member.origin || !one.member.lifted) && may_read(one.plant) &&
+           !unavailable_.contains(one.plant);
+  }
+
   /// `enforced` speaks only of the lots that links lead to. A recall of them knows what else may
-  /// contain the material. It costs as much as the whole hold, so later pages do without.
+  /// contain the material.
   void read_gaps() {
-    recall_origin receipts;
     for (const auto& part : whole_.parts) {
       if (part.supplier_lot.empty() || !part.in_force() || !may_read(part.plant)) continue;
-      const bool everywhere =
-          part.plant == actors::enterprise_plant || !receipts.supplier_lot.empty();
-      receipts = {{everywhere ? "" : part.plant, {}},
-                  part.supplier == actors::any_supplier ? "" : part.supplier,
-                  part.supplier_lot};
+      const auto [entry, is_new] = supplier_lots_.try_emplace(
+          {part.supplier == actors::any_supplier ? "" : part.supplier, part.supplier_lot},
+          part.plant);
+      if (!is_new || part.plant == actors::enterprise_plant) entry->second.clear();
     }
-    std::vector<actors::lot_id> held;
-    for (const auto& one : lots_)
-      if ((one.member.origin || !one.member.lifted) && may_read(one.plant))
-        held.push_back({one.plant, one.member.batch});
-    if (!call_->target.get("cursor").empty() || (held.empty() && receipts.supplier_lot.empty()))
-      return respond({});
-    find_hold_gaps(g_, call_, receipts, std::move(held),
-                   [self = shared_from_this()](const auto& found) { self->respond(found); });
+    run_next_recall();
+  }
+
+  /// One for each supplier lot, because plants can hold different ones under one id.
+  void run_next_recall() {
+    hold_reach reach;
+    if (!supplier_lots_.empty()) {
+      const auto next = supplier_lots_.extract(supplier_lots_.begin());
+      reach.receipts = {{next.mapped(), {}}, next.key().first, next.key().second};
+    }
+    for (const auto& one : lots_) {
+      reach.reached.insert({one.plant, one.member.batch});
+      if (!is_traced(one)) continue;
+      if (one.serials.empty()) reach.held.push_back({one.plant, one.member.batch});
+      for (const auto& serial : one.serials)
+        reach.held.push_back({one.plant, one.member.batch, serial});
+    }
+    if (reach.held.empty() && reach.receipts.supplier_lot.empty()) return respond();
+    reach.unavailable = unavailable_;
+    find_hold_gaps(g_, call_, std::move(reach), [self = shared_from_this()](const auto& found) {
+      self->recall_gaps_.insert(found.begin(), found.end());
+      self->supplier_lots_.empty() ? self->respond() : self->run_next_recall();
+    });
   }
 
   json_value part_json(const hold_part& part) {
@@ -206,8 +254,8 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
     return out;
   }
 
-  [[nodiscard]] std::vector<std::string> gaps(const std::vector<std::string>& of_recall) const {
-    std::set<std::string> out(of_recall.begin(), of_recall.end());
+  [[nodiscard]] std::vector<std::string> gaps() const {
+    auto out = recall_gaps_;
     for (const auto& site : unavailable_) out.insert("plant " + site + " is unavailable");
     for (const auto& part : whole_.parts)
       if (!may_read(part.plant))
@@ -239,7 +287,7 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
     return EnumNameSystem(actors::hold_authority(whole_.first_for(call_->who)->type));
   }
 
-  void respond(const std::vector<std::string>& recall_gaps) {
+  void respond() {
     auto out = whole_.summary(call_->who, unavailable_);
     json_value::array parts, containments;
     std::ranges::stable_sort(whole_.parts, {}, &hold_part::plant);
@@ -250,8 +298,9 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
       set_text(one, "unit", units_[{one.text("plant"), one.text("batch")}]);
     out.set("containments", std::move(containments)).set("escaped", std::move(escaped_));
     add_lots(out);
-    const auto missing = gaps(recall_gaps);
-    out.set("unavailable", json_texts(unavailable_)).set("complete", missing.empty());
+    const auto missing = gaps();
+    out.set("unavailable", json_texts(unavailable_));
+    if (runs_recall() || !missing.empty()) out.set("complete", missing.empty());
     call_->json(200, out.set("incomplete", json_texts(missing)).dump());
   }
 
@@ -349,7 +398,9 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
   core& g_;
   call_ptr call_;
   whole_hold whole_;
-  std::set<std::string> unavailable_;
+  std::set<std::string> unavailable_, recall_gaps_;
+  /// The plant to search, or empty for all, by supplier and supplier lot.
+  std::map<std::pair<std::string, std::string>, std::string> supplier_lots_;
   std::vector<held_lot> lots_;
   json_value::array escaped_;
   std::map<std::pair<std::string, std::string>, std::string> units_;  // by plant and lot
@@ -397,13 +448,15 @@ void add_hold_view_routes(route_table& routes) {
              systems: {system, status, document?, reason?}[]}[] "One page, origins first",
       origins: {plant, batch}[],
       escaped: {plant, shipment, batch, quantity: DecimalString, unit?, customer?, at?: Time}[],
-      unavailable: string[], next?, complete: boolean,
-      incomplete: string[] "Why the hold may not reach everything; in full on the first page"})");
+      unavailable: string[], next?,
+      complete?: boolean "Never true on a later page, or with reasons=false",
+      incomplete: string[] "Why the hold may not reach everything"})");
   routes.add({.route = "GET /v1/views/holds/{id}",
               .summary = "Show one hold with all its plants, lots and systems",
               .needs = api::access::read,
               .plants = api::scope::filtered,
-              .query = R"(plant? "Selects among unrelated holds with this id", ...Paging)",
+              .query = R"(plant? "Selects among unrelated holds with this id",
+                reasons?: boolean "With false, the view does not search for gaps", ...Paging)",
               .response = "WholeHold",
               .tag = "quality",
               .label = "list"},

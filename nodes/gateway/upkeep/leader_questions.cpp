@@ -13,18 +13,20 @@ using question_time = std::chrono::steady_clock::time_point;
 leader_answer catch_up_inputs(endpoints::endpoint_service& service, const json_value& question,
                               question_time asked_at) {
   const auto& names = health::items(question, "names");
+  const std::chrono::milliseconds age_max(health::integer(question, "age_max_ms"));
+  const auto wanted = std::max(asked_at - age_max, question_time(std::chrono::milliseconds(1)));
   leader_answer out;
   service.for_each_poller(question.text("plant"), [&](const std::string& name, auto& poller) {
     if (std::ranges::count(names, json_value(name)) == 0) return;
-    if (poller.progress().want(asked_at)) poller.task().wake();
     const auto now = poller.progress().now();
-    auto entry = json_value::make_object({{"current", now.read_until >= asked_at}});
+    if (now.read_until < wanted && poller.progress().want(wanted)) poller.task().wake();
+    auto entry = json_value::make_object({{"current", now.read_until >= wanted}});
     if (now.read_until != question_time()) {
       const auto age = std::chrono::steady_clock::now() - now.read_until;
       entry.set("read_until",
                 wall_clock().plus_ms(-age / std::chrono::milliseconds(1)).to_string());
     }
-    out.is_final &= now.read_until >= asked_at || now.failing;
+    out.is_final &= now.read_until >= wanted || now.failing;
     out.body.set(name, std::move(entry));
   });
   if (out.body.members().size() < names.size()) {  // a new endpoint, or a new leader

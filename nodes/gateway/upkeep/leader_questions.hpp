@@ -1,6 +1,6 @@
 // Questions that only a plant's leader can answer, because its inputs keep the answer in memory.
 //
-//   {"ask":"inputs","plant","names":[…]}  ->  {NAME: {"current","read_until"?}}
+//   {"ask":"inputs","plant","names":[…],"age_max_ms"}  ->  {NAME: {"current","read_until"?}}
 //   {"ask":"hold","plant","hold","verify"}  ->  {"verified_at"?,"problem"?}
 #pragma once
 

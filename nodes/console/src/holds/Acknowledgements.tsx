@@ -47,7 +47,7 @@ const LotTable = ({ lots }: { lots: Lot[] }) => (
 export function Acknowledgements({ hold, plant, lots, next }: WholeHold) {
   if (!next) return <LotTable lots={lots} />;
   return (
-    <Paged<WholeHold> path="/v1/views/holds/{id}" params={{ id: hold, plant }}>
+    <Paged<WholeHold> path="/v1/views/holds/{id}" params={{ id: hold, plant, reasons: false }}>
       {(page) => <LotTable lots={page.lots} />}
     </Paged>
   );

@@ -3,7 +3,7 @@ import { ApiError } from "../api/client";
 import { Action } from "../forms/Action";
 import { count, label } from "../lib/format";
 import { dataHref, href } from "../lib/router";
-import { sum } from "../lib/util";
+import { sum, unique } from "../lib/util";
 import { Badge, Status } from "../ui/Badge";
 import { Card, Facts, Page } from "../ui/layout";
 import { Loaded, Notice } from "../ui/states";
@@ -11,7 +11,7 @@ import { Table } from "../ui/Table";
 import { ActorLink, Time } from "../ui/values";
 import { Acknowledgements } from "./Acknowledgements";
 import { closeRecallForm, releaseForm, verifyForm } from "./holdActions";
-import { HoldStatus, type WholeHold, holdHref, useHold } from "./wholeHold";
+import { HoldStatus, type WholeHold, holdHref, useHold, useReasons } from "./wholeHold";
 
 type Part = WholeHold["parts"][number];
 
@@ -44,7 +44,10 @@ export function HoldCard({ id, plant }: { id: string; plant?: string }) {
   );
 }
 
-function Obstacles({ status, parts, containments, waits_for, incomplete }: WholeHold) {
+function Obstacles({ hold, plant, status, parts, containments, waits_for, incomplete: known }: WholeHold) {
+  const { data, error } = useReasons(hold, plant);
+  const failure = error ? [`The search for gaps failed: ${error.message}`] : [];
+  const incomplete = unique([...known, ...(data?.incomplete ?? []), ...failure]);
   const stillHeld = [
     ...parts.filter(inForce).map(({ plant }) => `The lots in ${plant}`),
     ...containments.filter(inForce).map((one) => `Later receipts in ${scopeOf(one)}`),
@@ -58,7 +61,9 @@ function Obstacles({ status, parts, containments, waits_for, incomplete }: Whole
         <Notice
           tone="bad"
           title="This hold may not reach everything"
-          items={incomplete.map((text) => text.replace(/^./, (first) => first.toUpperCase()).replace("this client's", "your"))}
+          items={incomplete.map((text) =>
+            text.replace(/^./, (first) => first.toUpperCase()).replace("this client's", "your"),
+          )}
         />
       )}
       {waits_for.length > 0 && (

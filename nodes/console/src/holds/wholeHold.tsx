@@ -9,7 +9,10 @@ export type WholeHold = Get<"/v1/views/holds/{id}">;
 export type HoldSummary = Schemas["HoldSummary"];
 
 /** `plant` selects among unrelated holds with the same id. */
-export const useHold = (id: string, plant?: string) => useGet("/v1/views/holds/{id}", { id, plant, limit: 10 });
+export const useHold = (id: string, plant?: string) =>
+  useGet("/v1/views/holds/{id}", { id, plant, limit: 10, reasons: false });
+/** The reasons cost a recall, so the status does not wait for them. */
+export const useReasons = (id: string, plant: string) => useGet("/v1/views/holds/{id}", { id, plant, limit: 1 });
 export const holdHref = ({ plant, hold }: HoldSummary) => href("/holds/{plant}/{hold}", { plant, hold });
 
 export function HoldStatus({ status, problems, not_notified }: HoldSummary) {

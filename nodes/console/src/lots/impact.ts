@@ -25,7 +25,7 @@ type Trace = Awaited<ReturnType<typeof trace>>;
 
 /** Traces the hold's supplier lot, and then each of its origins that no trace has reached. */
 async function traceHold(id: string, plant?: string) {
-  const hold = await get("/v1/views/holds/{id}", { id, plant, limit: 1 });
+  const hold = await get("/v1/views/holds/{id}", { id, plant, limit: 1, reasons: false });
   const { supplier_lot, supplier, origins, incomplete, parts } = hold;
   // A preview knows today's endpoints, but a system may have been left out when the hold was placed.
   const skipped = parts.flatMap((part) =>
