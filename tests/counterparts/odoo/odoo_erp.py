@@ -95,8 +95,9 @@ class OdooErp(Erp):
         self.company.book(self.line(lot, quantity, Place.SUPPLIER, Place.STOCK), partner="ACME")
 
     def move(self, lot: str, quantity: int, source: Place, target: Place) -> None:
+        """If a hold takes the stock of a line that is not picked, Odoo reserves another lot, which the clerk would then book."""
         with refusals():
-            self.company.book(self.line(lot, quantity, source, target))
+            self.company.book(self.line(lot, quantity, source, target) | {"picked": True})
 
     def pick(self, lot: str, quantity: int, customer: str) -> int:
         """A picked line keeps its reservation when a hold moves the stock."""
@@ -133,7 +134,7 @@ class OdooErp(Erp):
     def consume(self, order: str, lot: str, quantity: int) -> None:
         """Odoo's own button books the inputs together with the output. The model needs them at once, so the clerk uses a transfer."""
         with refusals():
-            transfer = self.company.book(self.line(lot, quantity, Place.STOCK, Place.PRODUCTION))
+            transfer = self.company.book(self.line(lot, quantity, Place.STOCK, Place.PRODUCTION) | {"picked": True})
         move, = self.clerk.read("stock.picking", transfer, "move_ids")
         self.clerk.write("mrp.production", self.orders[order][1], move_raw_ids=[[4, move]])
 
