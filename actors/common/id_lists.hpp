@@ -11,7 +11,7 @@
 
 namespace millrace::actors {
 
-/// The tag of the orders that have made a lot. The lot's release requests them with `Reindex`.
+/// Starts the tag under which a lot's release requests the orders that have made the lot.
 inline constexpr std::string_view making_orders_tag = "orders";
 
 /// Sends one page to the actor `to` ("kind/id"). With `more`, the next page follows unrequested.

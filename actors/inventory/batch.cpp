@@ -127,14 +127,13 @@ void watch_concession(step& s) {
 
 namespace {
 
-made list_orders(step& s, std::string_view cursor) {
-  const auto page = next_rows<lot::MovementRowT>(s.d, s.ctx, making_orders_tag, "movements",
-                                                 "output\x1f", cursor, Lane::release);
+made list_orders(step& s, const std::string& tag, std::string_view cursor) {
+  const auto page = next_rows<lot::MovementRowT>(s.d, s.ctx, tag, "movements", "output\x1f", cursor,
+                                                 Lane::release);
   std::vector<std::string> orders;
   for (const auto& [key, row] : page.rows)
     if (row.quantity.is_positive()) orders.push_back(parts_of(key)[1]);
-  send_ids(s.d, "batch_release/" + std::string(s.ctx.id()), making_orders_tag, std::move(orders),
-           page.more);
+  send_ids(s.d, "batch_release/" + std::string(s.ctx.id()), tag, std::move(orders), page.more);
   return s.done();
 }
 
@@ -171,8 +170,8 @@ made dispatch_movements(step& s, const lot::CommandUnion& c) {
   if (const auto* m = c.AsRecognise()) return recognise(s, *m);
   if (const auto* m = c.AsAddInputs()) return add_inputs(s, *m);
   if (const auto* m = c.AsSetExpiry()) return set_expiry(s, *m);
-  if (c.AsReindex())
-    return s.ctx.from().from.starts_with("batch_release/") ? list_orders(s, {}) : reindex(s);
+  if (c.AsReindex()) return reindex(s);
+  if (const auto* m = c.AsListOrders()) return list_orders(s, m->tag, {});
   if (const auto* m = c.AsStartInspection()) return start_inspection(s, *m);
   if (const auto* m = c.AsCancelInspection()) return cancel_inspection(s, *m);
   if (const auto* m = c.AsDecideUsage()) return decide_usage(s, *m);
@@ -348,7 +347,8 @@ decision<batch::schema> batch::on_continue(const schema::state& state, const con
                                            context& ctx) {
   namespace task = batches::task;
   batches::step s(ctx, state);
-  if (c.task == making_orders_tag) return batches::list_orders(s, c.cursor);
+  if (c.task.starts_with(making_orders_tag))
+    return batches::list_orders(s, std::string(c.task), c.cursor);
   s.token_seed = c.cursor;
   const auto [position, order, report, reason] = batches::parts_of(c.cursor);
   const auto number = batches::number_in(position);

@@ -247,8 +247,8 @@ void warn_releases(made& d, const br::StateT& state, context& ctx) {
 }
 
 void request_lots_of_order(made& d, const br::StateT& state, std::string_view tag) {
-  po::MarkPostedT request;
-  request.report = tag;
+  po::ListOutputsT request;
+  request.tag = tag;
   d.tell<po::schema>(state.order, request, Lane::release);
 }
 

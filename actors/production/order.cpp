@@ -235,6 +235,9 @@ made decide_command(const po::StateT& state, const po::CommandUnion& command, co
       return release_hold(state, *command.AsReleaseHold(), ctx);
     case Command::ReturnConsumption:
       return return_consumption(state, *command.AsReturnConsumption(), ctx);
+    case Command::ListOutputs:
+      return list_outputs(state, command.AsListOutputs()->tag + '/' + std::string(ctx.from().from),
+                          {}, ctx);
     case Command::NONE:
       break;
   }
@@ -247,8 +250,6 @@ made decide_command(const po::StateT& state, const po::CommandUnion& command, co
 decision<order::schema> order::decide(const schema::state& state, const schema::command& command,
                                       context& ctx) {
   using namespace order_parts;
-  if (const auto* c = command.AsMarkPosted(); c && ctx.from().from.starts_with("batch_run/"))
-    return list_outputs(state, c->report + '/' + std::string(ctx.from().from), {}, ctx);
   return with_bounded_lists(decide_command(state, command, ctx), state, ctx);
 }
 

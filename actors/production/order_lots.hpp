@@ -51,8 +51,7 @@ struct lot_page {
 [[nodiscard]] std::optional<po::OutputLotT> find_output(const po::StateT& state, context& ctx,
                                                         const std::string& lot_id);
 
-/// Sends the output lots to a batch run, which requests them with `MarkPosted` and names the tag of
-/// the response as its report. `request` is "TAG/batch_run/ID".
+/// Sends the output lots to the actor that has requested them. `request` is "TAG/KIND/ID".
 [[nodiscard]] made list_outputs(const po::StateT& state, std::string_view request,
                                 std::string_view cursor, context& ctx);
 

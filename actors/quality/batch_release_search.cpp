@@ -30,11 +30,13 @@ struct search_name {
 };
 
 void search(step& work, std::string_view what, std::uint32_t round, std::string_view after = {}) {
+  auto tag = std::string(what) + '/' + std::to_string(round);
   if (what == making_orders_tag) {
-    work.d.tell<batch::schema>(work.ctx.id(), millrace::batch::ReindexT(), Lane::release);
+    millrace::batch::ListOrdersT request;
+    request.tag = std::move(tag);
+    work.d.tell<batch::schema>(work.ctx.id(), request, Lane::release);
     return;
   }
-  auto tag = std::string(what) + '/' + std::to_string(round);
   if (!after.empty()) tag += later_page;
   const search_name name(what);
   std::pair<std::string, std::string> filter("order", name.order(work.next));
@@ -141,13 +143,13 @@ void begin_round(step& work) {
 }
 
 std::string_view searched(const rel::StateT& state, std::string_view tag) {
-  if (tag == making_orders_tag) return tag;
   if (tag.ends_with(later_page)) tag.remove_suffix(1);
   const auto round = '/' + std::to_string(state.round);
   if (!tag.ends_with(round)) return {};
   tag.remove_suffix(round.size());
   const auto topic = search_name(tag).topic;
-  const bool is_search = topic == of_runs || topic == lots_own || topic == orders_own;
+  const bool is_search =
+      topic == of_runs || topic == lots_own || topic == orders_own || topic == making_orders_tag;
   return is_search ? tag : std::string_view();
 }
 

@@ -158,7 +158,8 @@ class ReleaseEvidence(unittest.TestCase):
         self.must("mes", "orders/OX/report-production", report="side", material="M", use="by_product", batch="L", **ONE)
         self.expect_allocatable("4")
         signed = self.cluster.command("qms", self.plant, "batch-releases/L/sign", {"decision": "release", "reason": "test"} | SIGNED)
-        self.assertEqual(signed.json["code"], "batch_release.evidence_changed")
+        # If the report overtakes the run's request for its order's lots, the run has already stopped the release.
+        self.assertIn(signed.json["code"], ("batch_release.evidence_changed", "batch_release.nothing_to_sign"))
         self.must("qms", "batch-releases/L/recheck")
         self.expect("quarantined", DEVIATION)
 
@@ -175,6 +176,18 @@ class ReleaseEvidence(unittest.TestCase):
         self.accept_deviation("A")
         self.expect("awaiting_signature")
 
+    def test_an_aborted_run_without_a_deviation_needs_an_assessment(self):
+        self.begin("A", "O1", lot=None)
+        for status in ("aborting", "aborted"):
+            self.must("mes", "batch-runs/A/report-state", report=status, status=status)
+        self.execute("B", "O1", lot=None)
+        self.produce("orders/O1")
+        self.review("quarantined", "Run A was aborted. Report that as a deviation, and assess it.")
+        self.must("mes", "batch-runs/A/report-deviation", report="abort", text="The batch was drained.")
+        self.must("qms", "batch-runs/A/assess-deviation", deviation="person~abort", accepted=True, reason="test")
+        self.must("mes", "batch-runs/A/close")
+        self.expect("awaiting_signature")
+
     def test_a_rejected_deviation_holds_a_released_lot_until_the_signature(self):
         self.rules(open_deviations="ignore", signature="no")
         self.execute("A", "O1", heat=99)
@@ -183,7 +196,8 @@ class ReleaseEvidence(unittest.TestCase):
         self.accept_deviation("A", accepted=False)
         self.expect("awaiting_signature", "1 deviations were not accepted.")
         self.expect_allocatable("0")
-        self.must("qms", "batch-releases/L/sign", decision="reject", reason="test", **SIGNED)
+        body = {"decision": "reject", "reason": "test"} | SIGNED
+        eventually("it is signed", lambda: self.cluster.command("qms", self.plant, "batch-releases/L/sign", body).status == 200)
         self.expect("rejected")
         self.expect_allocatable("0")
 

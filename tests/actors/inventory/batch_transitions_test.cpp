@@ -240,6 +240,7 @@ BOOST_AUTO_TEST_CASE(every_quality_by_every_command) {
        by_inspection(fill_with<OverruleRejectionT>([](auto& c) { c.usable = true; })),
        cells("= = = = released retest = =")},
       {Command::Reindex, by_order(ReindexT()), cells("=")},
+      {Command::ListOrders, by_order(fill<ListOrdersT>()), cells("=")},
       {Command::SetExpiry, by_qms(fill_with<SetExpiryT>([](auto& c) {
          c.expires = *timestamp::parse("2999-01-01T00:00:00Z");
        })),
