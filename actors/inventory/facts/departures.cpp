@@ -190,9 +190,10 @@ void record_departure(step& s, const lot::DepartT& c, decimal quantity) {
   event.other_units =
       s.next.places_units && !event.serials.empty() &&
       decimal::from_units(std::ranges::count_if(event.serials, is_there)) < quantity;
-  // The sender sees a held quantity as blocked, although the hold has moved nothing in the lot.
+  // The sender sees held stock as blocked. A named place or unit shows whether it means that stock.
   const bool named_held =
-      lacks_blocked_stock(c, event.taken) && unheld_stock_of(s.next).unplaced.is_positive();
+      lacks_blocked_stock(c, event.taken) &&
+      ((c.location.empty() && c.serials.empty()) || unheld_stock_of(s.next).unplaced.is_positive());
   const bool took_held = named_held || event.quantity < quantity ||
                          takes_held_stock(s, event.taken) ||
                          unit_at_held_place(s, s.next, event.serials);
