@@ -28,6 +28,7 @@ class RecallFolder(unittest.TestCase):
         cluster.must("qms", PLANT, "batches/A/place-hold", {"hold": "H", "reason": "Wet"})
         view = eventually("the hold has started", lambda: cluster.get("/v1/views/holds/H"))
         self.assertEqual(view["incomplete"], [], "the view of a hold accepts an input that was current in the last minute")
+        self.assertIn("has read its source only up to", cluster.get("/v1/views/holds/H?fresh=true")["incomplete"][0])
 
 
 if __name__ == "__main__":

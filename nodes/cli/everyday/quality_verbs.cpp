@@ -104,7 +104,7 @@ result<int> show_whole_hold(api_session& api, word_span words) {
   const auto target = whole_hold_target(api, words);
   if (!target) return target.error();
   if (words.size() > 1) return wrong_usage("show takes only the hold's id.");
-  auto view = api.get_pages(with_query(*target, {{"limit", "1000"}}), {"lots"});
+  auto view = api.get_pages(with_query(*target, {{"limit", "1000"}, {"fresh", "true"}}), {"lots"});
   if (!view) return view.error();
   view->set("complete", value_at(*view, "/incomplete").items().empty());  // the first page checked
   api.wants_json() ? terminal::json(*view) : print_whole_hold(*view);

@@ -54,11 +54,11 @@ class recall : public std::enable_shared_from_this<recall> {
   recall(core& g, call_ptr c, trace_options options, recall_handler then)
       : g_(g), call_(std::move(c)), options_(options), then_(std::move(then)) {}
 
-  /// The view of a hold is polled, so it waits neither for inputs nor for unavailable plants.
+  /// The view of a hold is polled, so it does not wait for unavailable plants.
   void start_at(hold_reach hold) {
     received_ = std::move(hold.held);
     skipped_ = std::move(hold.unavailable);
-    waits_for_inputs_ = false;
+    waits_for_inputs_ = hold.waits_for_inputs;
     start(hold.receipts);
   }
 

@@ -35,6 +35,7 @@ struct hold_reach {
   std::vector<actors::lot_id> held;   // lots and units
   std::set<actors::lot_id> reached;   // all its lots, also those that are released
   std::set<std::string> unavailable;  // plants that are neither read nor named in a reason
+  bool waits_for_inputs = false;
 };
 
 using recall_handler = std::function<void(recall_result)>;
@@ -49,8 +50,8 @@ void trace_recall(core& g, const call_ptr& c, const recall_origin& from, recall_
 /// The same without `origins` and `consumers`, which repeat the nodes and the ledger.
 void trace_compact_recall(core& g, const call_ptr& c, const recall_origin& from,
                           recall_handler then);
-/// Why a hold may not reach all its material: the reasons of a recall that does not wait for
-/// inputs, the lots that only unposted reports lead to, and the receipts that it lacks.
+/// Why a hold may not reach all its material: the reasons of a recall, the lots that only unposted
+/// reports lead to, and the receipts that it lacks.
 void find_hold_gaps(core& g, const call_ptr& c, hold_reach hold,
                     std::function<void(std::vector<std::string>)> then);
 void write_recall(json_object& o, const recall_origin& from, const recall_result& found);

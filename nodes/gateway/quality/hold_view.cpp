@@ -231,6 +231,7 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
     }
     if (reach.held.empty() && reach.receipts.supplier_lot.empty()) return respond();
     reach.unavailable = unavailable_;
+    reach.waits_for_inputs = call_->target.get("fresh") == "true";
     find_hold_gaps(g_, call_, std::move(reach), [self = shared_from_this()](const auto& found) {
       self->recall_gaps_.insert(found.begin(), found.end());
       self->supplier_lots_.empty() ? self->respond() : self->run_next_recall();
@@ -456,7 +457,8 @@ void add_hold_view_routes(route_table& routes) {
               .needs = api::access::read,
               .plants = api::scope::filtered,
               .query = R"(plant? "Selects among unrelated holds with this id",
-                reasons?: boolean "With false, the view does not search for gaps", ...Paging)",
+                reasons?: boolean "With false, the view does not search for gaps",
+                fresh?: boolean "With true, the inputs first catch up, as for a recall", ...Paging)",
               .response = "WholeHold",
               .tag = "quality",
               .label = "list"},
