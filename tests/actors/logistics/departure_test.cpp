@@ -134,7 +134,7 @@ BOOST_FIXTURE_TEST_CASE(a_departure_takes_the_stock_type_that_it_names, dock) {
   BOOST_TEST(blocked("A", "D-3").code == "batch.not_released");
   must("batches/A/place-hold", System::qms, R"({"hold":"H","reason":"cracks",)" + amount(5) + '}');
   BOOST_TEST(blocked("A", "D-2").code == "");
-  BOOST_TEST(escapes() == "C 4");
+  BOOST_TEST(escapes() == "C 4C 4");  // D-3 left before the hold
 }
 
 BOOST_FIXTURE_TEST_CASE(a_departure_that_overtakes_its_receipts_is_posted_in_full_once, dock) {

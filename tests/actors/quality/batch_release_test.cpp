@@ -78,7 +78,7 @@ given<subject>& found(given<subject>& g, std::vector<std::string> runs = {"BR-1"
                       std::vector<std::string> about_the_lot = {},
                       std::vector<std::string> about_the_order = {}) {
   const auto round = '/' + std::to_string(g.state().round);
-  g.when_found("orders", {}).when_found("nonconformance" + round, std::move(about_the_lot));
+  g.when_found("orders" + round, {}).when_found("nonconformance" + round, std::move(about_the_lot));
   g.when_found("order_nonconformance" + round, std::move(about_the_order));
   return g.when_found("run" + round, std::move(runs));
 }
@@ -234,7 +234,7 @@ BOOST_AUTO_TEST_CASE(every_run_that_made_the_batch_counts) {
       start.run = named;
       g.when(start, System::qms);
       if (is_paged) {
-        g.when_found("orders", {});
+        g.when_found("orders/1", {});
         g.when_found("nonconformance/1", {}).when_found("order_nonconformance/1", {});
         g.when_found("run/1", {"BR-1", "BR-2"}, true).when_found("run/1+", {"BR-3"});
       } else {
