@@ -115,6 +115,17 @@ class Users(Steps, unittest.TestCase):
         balance = self.recall("TWICE")["batches"][0]["balance"]
         self.assertEqual((balance["entered"], balance["consumed"]), ("20", "5"))
 
+    def test_report_beyond_the_rest_of_a_planners_move_is_left_to_a_person(self):
+        housings, _, production, order = self.production("REST", 5, stock=20)
+        self.clerk.press("production", production, "assign_try", "run")
+        self.consume(order, "REST", "4")
+        self.consume(order, "REST", "2", "R2")
+        self.plant.wait_for(f"orders/{order}", postings_refused=1)
+        self.assertEqual(self.erp.stock(housings, "STO"), 15)
+        self.plant.send("mes", f"orders/{order}/reverse-consumption", report="R2")
+        self.plant.send("erp", f"production-confirmations/{order}/cancel", kind="consumption", report="R2", reason="booked by hand")
+        self.plant.wait_for(f"orders/{order}", movements_open=0, postings_open=0, postings_refused=0)
+
     def test_consumption_that_may_be_a_further_one_is_left_to_a_person(self):
         housings, _, production, order = self.production("DOUBT", 8, stock=20)
         line = self.erp.line("HOUSING", housings, 3, "STO", "PROD")

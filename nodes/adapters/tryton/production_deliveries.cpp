@@ -227,7 +227,13 @@ std::string post_goods_movement(session& s, const delivery& d, const order_posti
     if (const auto adopted = input ? adopt_consumption(s, by_users, lot, posting) : json_value();
         !adopted.is_null())
       return reference_to("stock.move", id_of(adopted));
-    if (own_moves(s, by_users).size() < by_users.size()) reject_posted_by_hand(s);
+    const auto is_partly_adopted = [&](const json_value& one) {
+      const auto rest = not_adopted(s, one);
+      return rest.is_positive() && rest < s.quantity(one, "internal_quantity");
+    };
+    if (own_moves(s, by_users).size() < by_users.size() ||
+        std::ranges::any_of(by_users, is_partly_adopted))
+      reject_posted_by_hand(s);
   }
   const auto move = post_stock(s, lot, posting, id_of(production, "location"),
                                input ? s.site().storage : s.site().output);
