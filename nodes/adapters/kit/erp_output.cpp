@@ -282,15 +282,19 @@ bool repeats_booking(erp_session& s, const order_posting& posting, decimal quant
     if (component.text("material") == posting.material) planned += s.quantity(component, "planned");
   if (!planned.is_positive()) return false;
   const auto all = s.need(plant.rows("order", posting.order, "consumptions"));
-  std::optional<timestamp> received_at;
+  const auto time_of = [](const json_value& used) {
+    const auto at = timestamp::parse(used.text("received_at"));
+    return at ? *at : timestamp();
+  };
+  timestamp received_at;
   for (const auto& row : all)
     if (const auto& used = field(row, "movement"); used.text("report") == posting.report)
-      received_at = timestamp::parse(used.text("received_at"));
+      received_at = time_of(used);
   for (const auto& row : all) {
     const auto& used = field(row, "movement");
     if (used.text("material") != posting.material || used.text("status") != "posted") continue;
     // A later report is no evidence, because it may be the repeat itself.
-    if (timestamp::parse(used.text("received_at")) > received_at) continue;
+    if (time_of(used) > received_at) continue;
     const auto part = s.quantity(used, "planned_quantity");
     if (used.text("report") == posting.report)
       this_report = part;
