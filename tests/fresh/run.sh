@@ -44,7 +44,14 @@ if [ -n "${SHARED_CCACHE:-}" ]; then
   mount --bind "$SHARED_CCACHE" "$root/root/.cache/ccache"
 fi
 
-inside() { env -i HOME=/root PATH=/usr/sbin:/usr/bin:/sbin:/bin LANG=C.UTF-8 chroot "$root" bash -c "cd $workdir && $1"; }
+# Behind a TLS proxy, npm in the root needs the certificates that it has on this machine.
+trust=()
+if [ -n "${NODE_EXTRA_CA_CERTS:-}" ]; then
+  cp "$NODE_EXTRA_CA_CERTS" "$root/etc/npm-ca.crt"
+  trust=(NODE_EXTRA_CA_CERTS=/etc/npm-ca.crt)
+fi
+
+inside() { env -i HOME=/root PATH=/usr/sbin:/usr/bin:/sbin:/bin LANG=C.UTF-8 "${trust[@]}" chroot "$root" bash -c "cd $workdir && $1"; }
 workdir=/root
 if [ "$check" = package ]; then
   cp "${MILLRACE_PACKAGES:-$here/build/packages}"/millrace*.deb "$here/tests/fresh/packages.sh" "$root/tmp/"
