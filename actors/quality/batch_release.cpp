@@ -42,7 +42,9 @@ made start(const rel::StateT& state, const rel::StartT& c, context& ctx) {
     return made::refuse(rel::Refusal::batch_unknown,
                         "Batch " + std::string(ctx.id()) + " is not known here.");
   step work{ctx, state, {}};
-  const bool keeps_run = c.run.empty() && state.run_named && ctx.from().is_actor &&
+  // The search finds a run that warns, but not always the one that quality has named.
+  const bool keeps_run = (c.run.empty() || state.status == rel::Status::released) &&
+                         state.run_named && ctx.from().is_actor &&
                          in_force(ctx, feature::stock_facts);
   begin_review(work, *known, keeps_run ? state.run : c.run);
   return work.done();

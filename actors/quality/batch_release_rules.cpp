@@ -109,7 +109,9 @@ void judge_run(const run_evidence& e, const batch_evidence& all, const batch_rel
         std::string("The run is ") + br::EnumNameStatus(e.run->status) + '.');
   else if (was_false_start && e.run->deviations == 0)  // its product may be in the batch after all
     add(out, "run", subject, Verdict::wait,
-        "Run " + e.id + " was aborted. Report that as a deviation, and assess it.");
+        "Run " + e.id + " was aborted. " +
+            (e.run->closed ? "Reopen its record, report" : "Report") +
+            " that as a deviation, and assess it.");
   else if (!e.run->closed)
     add(out, "run", subject, Verdict::wait, "The batch record is not closed.");
   else
