@@ -223,11 +223,11 @@ class LifeCycle:
         self.assertEqual(self.site.stock(self.lot), 5)
 
     def test_an_earlier_report_is_not_taken_for_the_consumption_that_a_planner_and_the_mes_both_report(self):
-        order = self.released_order(8)
+        order = self.released_order(5)
         with self.disconnected():
-            self.h.mes_consumes(order, self.lot, 2)
-            self.h.planner_consumes(order, self.lot, 6)
-            self.h.mes_consumes(order, self.lot, 6, booked_by_planner=self.h.erp.adopts_consumption)
+            self.h.mes_consumes(order, self.lot, 1)
+            self.h.planner_consumes(order, self.lot, 4)
+            self.h.mes_consumes(order, self.lot, 4, booked_by_planner=self.h.erp.adopts_consumption)
         self.judge(routine=False)
 
     def test_lot_that_a_planner_reworks_is_linked_to_the_other_inputs(self):
