@@ -31,7 +31,8 @@ def units(build: pathlib.Path, wanted: set[pathlib.Path]) -> list[tuple[str, lis
     for path in sorted(wanted):
         _, *options, _, output, _, _ = shlex.split(commands.get(path) or neighbours[path.parent])  # COMPILER OPTIONS -o OUTPUT -c FILE
         target = output.partition(".dir/")[0] if path in commands else str(path)  # this build may have an alternative instead
-        alike["" if path.stem.endswith("_test") else target, tuple(options)].append(path)
+        is_suite = path.stem.endswith("_test") and unity.ROOT.resolve() / "tests" in path.parent.parents  # as in tests/CMakeLists.txt
+        alike["" if is_suite else target, tuple(options)].append(path)
     return [(unity.unit_text(group, not target), list(options))
             for (target, options), paths in alike.items()
             for groups in unity.grouped(paths, not target).values() for group in groups]
