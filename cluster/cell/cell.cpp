@@ -339,14 +339,21 @@ std::optional<bytes> cell::row(std::string_view table, std::string_view key) {
   return found ? std::move(*found) : std::nullopt;
 }
 
-std::vector<actor_image::child_row> cell::overlay(std::string_view table) const {
+std::vector<actor_image::child_row> cell::overlay(std::string_view table, std::string_view after,
+                                                  std::size_t limit) const {
   std::vector<actor_image::child_row> out;
   if (!extras_) return out;
-  const auto prefix = overlay_key(table, {});
+  const auto prefix = overlay_key(table, {}), start = overlay_key(table, after);
+  std::vector<const overlay_row*> found;
   for (const auto& changed : extras_->rows)
-    if (changed.name.starts_with(prefix))
-      out.push_back({std::string(table), changed.name.substr(prefix.size()), changed.row});
-  std::sort(out.begin(), out.end(), [](const auto& a, const auto& b) { return a.key < b.key; });
+    if (changed.name.starts_with(prefix) && (after.empty() || changed.name > start))
+      found.push_back(&changed);
+  const auto erased = std::ranges::count_if(found, [](const auto* one) { return !one->row; });
+  const auto end = found.begin() + erased +
+                   std::min<std::size_t>(limit, found.size() - static_cast<std::size_t>(erased));
+  std::ranges::partial_sort(found.begin(), end, found.end(), {}, &overlay_row::name);
+  for (auto one = found.begin(); one != end; ++one)
+    out.push_back({std::string(table), (*one)->name.substr(prefix.size()), (*one)->row});
   return out;
 }
 

@@ -278,7 +278,10 @@ class cell {
   /// flight.
   [[nodiscard]] std::optional<bytes> row(std::string_view table, std::string_view key);
   /// Child rows of `table` that are not stored yet, by key; a null row is an erased one.
-  [[nodiscard]] std::vector<actor_image::child_row> overlay(std::string_view table) const;
+  /// Starts behind the key `after`, and has at least the first `limit` rows that are not erased.
+  [[nodiscard]] std::vector<actor_image::child_row> overlay(std::string_view table,
+                                                            std::string_view after = {},
+                                                            std::size_t limit = SIZE_MAX) const;
 
   /// An input on which the kind failed. At the second time it is refused for good.
   struct fault {

@@ -108,7 +108,9 @@ void plant_shell::rows(std::string local, std::string table, std::string after, 
     };
     const auto slot = s.core().resident(local);
     if (slot && s.entities().alive(*slot)) {
-      auto look = [merge = std::move(merge), table](cell& c) { merge(c.overlay(table)); };
+      auto look = [merge = std::move(merge), table, after, limit](cell& c) {
+        merge(c.overlay(table, after, limit));
+      };
       return s.entities().visit(*slot, std::move(look));
     }
     const auto upto = slot ? s.core().last_index(*slot) : 0;

@@ -250,7 +250,7 @@ class QuietInputContract(InputContract):
 
         def stays_quiet():
             before = head()
-            time.sleep(1.2)  # an input reads its cursor twice a second
+            time.sleep(3)  # longer than two polls
             return head() == before
 
         eventually("the journal stops growing", stays_quiet)

@@ -9,7 +9,7 @@ import time
 import unittest
 
 import counterparts  # noqa: F401
-from connector_contract import FaultProxy, InputContract, OutputContract
+from connector_contract import FaultProxy, OutputContract, QuietInputContract
 from erp_catch_up import CatchUp
 from erp_life_cycle import LifeCycle
 from erp_plant import PLANT
@@ -879,7 +879,7 @@ class ReplayingProxy(FaultProxy):
         return 200, body, response[2]
 
 
-class Contract(OutputContract, InputContract, unittest.TestCase):
+class Contract(OutputContract, QuietInputContract, unittest.TestCase):
     env = SECRETS
 
     @classmethod

@@ -6,7 +6,7 @@ import unittest
 from decimal import Decimal
 
 from plant_steps import PlantSteps
-from connector_contract import FaultProxy, InputContract, OutputContract
+from connector_contract import FaultProxy, OutputContract, QuietInputContract
 from millrace_cluster import eventually
 from odata_server import PASSWORD, USER, odata_time
 from s4_erp import BLOCKED, FREE, INSPECTION, HEADERS, ITEMS, ORDERS, S4
@@ -34,7 +34,7 @@ class Connected(PlantSteps):
         self.must("mes", f"orders/{name}/confirm-operation", **{"confirmation": "C", "operation": "0010", "yield": "1.125"} | fields)
 
 
-class SapContract(Connected, OutputContract, InputContract, unittest.TestCase):
+class SapContract(Connected, OutputContract, QuietInputContract, unittest.TestCase):
     prepare, deliver = Connected.order, Connected.confirm
 
     def acknowledged(self, name):

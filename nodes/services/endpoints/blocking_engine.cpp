@@ -4,6 +4,7 @@
 
 #include <future>
 
+#include "cluster/api/bindings.hpp"
 #include "cluster/api/each_reply.hpp"
 #include "cluster/api/unreadable_item.hpp"
 #include "nodes/services/endpoints/further_sources.hpp"
@@ -108,9 +109,12 @@ class engine_plant_reader final : public connectors::plant_reader {
     }
   }
 
+  /// Reads the row, because the ledger's LookUp command adds a journal entry in each poll.
   result<std::string> last_version(const std::string& endpoint,
                                    const std::string& subject) override {
-    return input_ledger(engine_, plant_, endpoint).last_version(short_digest(subject));
+    const auto found = row(bindings::input_kind, endpoint, "subjects", short_digest(subject));
+    if (!found) return found.error();
+    return found->text("version");
   }
 
   result<json_value> row(const std::string& kind, const std::string& id, const std::string& table,
@@ -130,9 +134,9 @@ class engine_plant_reader final : public connectors::plant_reader {
   }
 
   result<bool> has_committed(const std::string& endpoint, const std::string& record_key) override {
-    const auto found = input_ledger(engine_, plant_, endpoint).record(id_of_record_key(record_key));
+    const auto found = row(bindings::input_kind, endpoint, "records", id_of_record_key(record_key));
     if (!found) return found.error();
-    return found->record && found->record->status == endpoint_input::Status::committed;
+    return found->text("status") == "committed";
   }
 
  private:
