@@ -94,7 +94,11 @@ class sap_input final : public input {
     const auto overlap_ms = session_.endpoint().settings.integer("overlap_s") * 1000;
     const auto found = session_.page(
         source.set, options(source, stored ? stored->plus_ms(-overlap_ms) : timestamp()));
-    if (at_.feed_number == 0 && at_.last.is_null()) sweep_started_ = session_.server_time();
+    if (at_.feed_number == 0 && at_.last.is_null()) {
+      sweep_started_ = session_.server_time();
+      is_idle_ = true;
+    }
+    is_idle_ &= found.entities.empty();
     input_page page{{}, cursor, true};
     on_page_.clear();
     if (source.name == "movements" && at_.last.is_null()) check_anchor(session_, page.records);
@@ -113,7 +117,8 @@ class sap_input final : public input {
     page.more = full || next_.feed_number != 0;
     // Each move of the cursor is a journal entry. It waits for pending blocks, which a new leader
     // learns of only by reading their movements again.
-    if (!page.more && touched_.empty() && (!stored || stored->plus_ms(overlap_ms) < sweep_started_))
+    if (!page.more && touched_.empty() &&
+        (!stored || (!is_idle_ && stored->plus_ms(overlap_ms) < sweep_started_)))
       page.cursor = sweep_started_.to_string();
     return page;
   }
@@ -421,6 +426,7 @@ class sap_input final : public input {
   std::vector<feed> feeds_;
   sweep_position at_, next_;  // `next_` applies once the page is committed
   timestamp sweep_started_;
+  bool is_idle_ = true;                      // the sweep has found nothing so far
   std::set<std::string> handled_, on_page_;  // spares the ledger what the overlap repeats
   std::set<std::pair<std::string, std::string>> touched_;  // material and batch
   disturbed_lots disturbed_;
