@@ -8,7 +8,6 @@
 
 #include "nodes/common/json_text.hpp"
 #include "nodes/common/path.hpp"
-#include "nodes/common/position_text.hpp"
 
 namespace millrace::gateway {
 namespace {
@@ -20,13 +19,9 @@ std::string zero_padded(std::uint64_t value, std::size_t width) {
 
 }  // namespace
 
-std::string position::text() const {
-  return std::to_string(generation) + '.' + std::to_string(index) + '.' + std::to_string(ordinal);
-}
-
 result<position> parse_position(std::string_view text) {
   if (text.empty() || text == "0") return position();
-  if (const auto p = read_position(text)) return position{p->generation, p->index, p->ordinal};
+  if (const auto p = read_position(text)) return *p;
   return error{"cursor.invalid",
                "The cursor is invalid. Use one from an earlier response, or 0 to start over."};
 }

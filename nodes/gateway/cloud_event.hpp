@@ -8,18 +8,10 @@
 #include <vector>
 
 #include "cluster/api/engine.hpp"
+#include "nodes/common/position_text.hpp"
 #include "schemas/model.hpp"
 
 namespace millrace::gateway {
-
-/// A place in one plant's journal: everything up to and with it has been seen. 0.0 = the start.
-struct position {
-  std::uint32_t generation = 1;
-  std::uint64_t index = 0;
-  std::uint32_t ordinal = 0;
-  [[nodiscard]] std::string text() const;  // "1.42.3"
-  auto operator<=>(const position&) const = default;
-};
 
 /// "", "0" and "g.index.ordinal". Error: cursor.invalid.
 [[nodiscard]] result<position> parse_position(std::string_view text);
