@@ -227,8 +227,7 @@ finding not_used_already(const question& q) {
   const bool is_disposal = !s.authorising_holds.empty() &&
                            (!wanted.to_other_lot || wanted.from_own_hold == wanted.quantity);
   if (is_disposal || (wanted.serials.empty() && !any_hold(state))) return std::nullopt;
-  const auto unmade = quantity_in(unmade_stock(s));
-  if (unmade.is_zero() && !has_unposted_use(s)) return std::nullopt;
+  if (quantity_in(unmade_stock(s)).is_zero() && !has_unposted_use(s)) return std::nullopt;
   const auto unheld = unheld_stock_of(state);
   if (wanted.serials.empty() && !unheld.unplaced.is_positive()) return std::nullopt;
   const serial_set named(wanted.serials.begin(), wanted.serials.end());
@@ -238,7 +237,7 @@ finding not_used_already(const question& q) {
         return obstacle{Refusal::serials_mismatch,
                         "Order " + report.order + " has reported " + unit + " as used."};
   }
-  const auto used = unposted_use(s) + unmade;
+  const auto used = absent_quantity(s);
   const auto others = wanted.what == purpose::ship ? decimal() : allocated_total(state);
   const auto quantity = wanted.partial ? std::min(wanted.quantity, state.allocatable)
                                        : wanted.quantity - wanted.from_own_hold;

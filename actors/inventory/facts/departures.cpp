@@ -44,8 +44,7 @@ departed_lines stock_that_left(const lot::StateT& state, const std::string& loca
 bool takes_held_stock(step& s, const departed_lines& taken) {
   const auto& state = s.next;
   const auto unheld = unheld_stock_of(state);
-  const auto used =
-      unheld.unplaced.is_positive() ? unposted_use(s) + quantity_in(unmade_stock(s)) : decimal();
+  const auto used = unheld.unplaced.is_positive() ? absent_quantity(s) : decimal();
   decimal unrestricted;
   for (const auto& line : taken) {
     if (line.quantity > quantity_at(unheld.lines, line.location, line.type)) return true;
@@ -59,6 +58,13 @@ bool takes_held_stock(step& s, const departed_lines& taken) {
 bool lacks_blocked_stock(const lot::DepartT& c, const departed_lines& taken) {
   return c.stock == lot::StockType::blocked &&
          std::ranges::any_of(taken, [&](const auto& line) { return line.type != c.stock; });
+}
+
+/// Whether a hold can be the reason why the sender calls the goods blocked. A hold on another
+/// location cannot.
+bool is_explained_by_a_hold(const lot::StateT& state, const lot::DepartT& c) {
+  return any_hold(state) &&
+         (c.location.empty() || held_at(state, c.location) || held_quantity(state).is_positive());
 }
 
 void report_escape(step& s, const lot::HoldEntryT& hold, const lot::ShippedRowT& row,
@@ -266,7 +272,7 @@ made depart(step& s, const lot::DepartT& c) {
   }
   row = row_after(s, std::move(row));
   if (!why) why = broken_rule(s, row);
-  if (!why && lacks_blocked_stock(c, row.taken) && !any_hold(s.next))
+  if (!why && lacks_blocked_stock(c, row.taken) && !is_explained_by_a_hold(s.next, c))
     why = obstacle{lot::Refusal::not_released,
                    "Shipment " + c.shipment +
                        " is recorded, but its sender calls the goods blocked. Hold the lot, or "

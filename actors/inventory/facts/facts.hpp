@@ -83,6 +83,8 @@ void note_use(step& s, const std::string& order, const std::string& report, time
 [[nodiscard]] decimal unposted_use(step& s);
 /// The stock of productions whose reversal is parked. The lot lists it, but it was never made.
 [[nodiscard]] std::vector<lot::StockLineT> unmade_stock(step& s);
+/// What the lot lists but does not have: its unposted use and its unmade stock.
+[[nodiscard]] decimal absent_quantity(step& s);
 using stock_choice = std::function<std::optional<std::vector<lot::StockLineT>>(const lot::StateT&)>;
 /// What `choose` takes from the stock that no parked report has used or reversed at its location,
 /// else from all stock. `location` is the one that the request names.

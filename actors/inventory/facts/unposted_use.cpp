@@ -57,6 +57,8 @@ decimal unposted_use(step& s) {
   return sum;
 }
 
+decimal absent_quantity(step& s) { return unposted_use(s) + quantity_in(unmade_stock(s)); }
+
 std::vector<lot::StockLineT> unmade_stock(step& s) {
   std::vector<lot::StockLineT> out;
   if (s.ctx.parked_count<lot::schema, lot::ReverseProduceT>() == 0) return out;

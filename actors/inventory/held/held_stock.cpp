@@ -107,7 +107,7 @@ std::optional<obstacle> name_units(step& s, const lot::HoldEntryT& hold, decimal
 bool uncovers_a_quantity(step& s, const lot::StateT& left, const stock_lines& leaving) {
   auto unheld = unheld_stock_of(left);
   if (!unheld.unplaced.is_positive()) return false;
-  const auto gone = unposted_use(s) + quantity_in(unmade_stock(s));
+  const auto gone = absent_quantity(s);
   if (unheld.unplaced > quantity_in(unheld.lines) - gone) return true;
   if (std::ranges::none_of(leaving, covers_unplaced_holds)) return false;
   std::erase_if(unheld.lines, [](const auto& line) { return !covers_unplaced_holds(line); });

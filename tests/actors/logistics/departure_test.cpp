@@ -137,6 +137,20 @@ BOOST_FIXTURE_TEST_CASE(a_departure_takes_the_stock_type_that_it_names, dock) {
   BOOST_TEST(escapes() == "C 4C 4");  // D-3 left before the hold
 }
 
+BOOST_FIXTURE_TEST_CASE(a_hold_on_another_location_does_not_explain_blocked_goods, dock) {
+  const auto blocked_at = [&](const std::string& location) {
+    return report(System::wms, R"({"report":"D-)" + location +
+                                   R"(","customer":"C","lines":[{"batch":"B","location":")" +
+                                   location + R"(","stock":"blocked",)" + amount(4) + "}]}");
+  };
+  receive("B", 10, R"(,"location":"L1")");
+  receive("B", 10, R"(,"location":"L2","receipt":"2")");
+  must("batches/B/place-hold", System::qms, R"({"hold":"H","reason":"leak","location":"L1"})");
+  BOOST_TEST(blocked_at("L1").code == "");
+  BOOST_TEST(escapes() == "C 4");
+  BOOST_TEST(blocked_at("L2").code == "batch.not_released");
+}
+
 BOOST_FIXTURE_TEST_CASE(a_departure_that_overtakes_its_receipts_is_posted_in_full_once, dock) {
   BOOST_TEST(report(System::wms, departure("LATE", 10)).code == "batch.unknown");
   for (const int quantity : {3, 3, 5}) receive("LATE", quantity);
