@@ -2,7 +2,10 @@
 // Nobody reads above the applied index. The platform's own events are derived from the same records
 // as the kinds' events.
 #include <algorithm>
+#include <set>
 
+#include "cluster/api/urgent_messages.hpp"
+#include "cluster/base/traced_correlation.hpp"
 #include "cluster/host/host.hpp"
 #include "cluster/host/journal_events.hpp"
 
@@ -14,9 +17,27 @@ constexpr std::size_t hops_entries_max = 2'000;  // entries of one transaction
 constexpr std::size_t history_entries_max =
     10'000;  // entries walked back for one page of an actor's events
 
+/// A message is done in the entry that files its successors, so a chain of them has no gap.
+id_page first_urgent_recipient(plant_tables& tables, std::string_view plant, const list_query& q) {
+  id_page page;
+  if (tables.streams().waiting(plant, Lane::hold) == 0) return page;
+  std::set<std::string_view> correlations;
+  for (const auto& filter : q.filters) correlations.insert(filter.second);
+  const auto& sent = tables.streams().out(plant, Lane::hold);
+  const auto& received = tables.own_stream(Lane::hold);
+  for (auto number = sent.acked() + 1; number < sent.next() && page.next.empty(); ++number)
+    if (const auto* one = sent.find(number);
+        one != nullptr && !received.is_done(number) &&
+        correlations.contains(correlation_id_of(one->message->correlation)))
+      page.next = one->message->to;
+  return page;
+}
+
 }  // namespace
 
 result<id_page> plant_host::list(const list_query& q) const {
+  if (q.kind == urgent_messages_kind)  // reads only, but streams have no const access
+    return first_urgent_recipient(const_cast<plant_tables&>(tables_), options_.plant, q);
   const auto* k = kinds_->find(q.kind);
   if (k == nullptr) return error{"route.unknown", "no kind " + q.kind};
   std::vector<std::pair<std::uint16_t, std::string>> filters;

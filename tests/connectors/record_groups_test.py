@@ -4,14 +4,19 @@ import concurrent.futures
 import contextlib
 import itertools
 import os
+import pathlib
 import pty
 import random
+import select
+import signal
 import subprocess
+import tempfile
+import threading
 import unittest
 
 from document_builders import response, tag
 from document_fixture import DocumentCase, document
-from millrace_cluster import PROGRAM, Cluster, Stub, eventually
+from millrace_cluster import PATIENCE_S, PROGRAM, Cluster, Stub, eventually
 
 MATERIAL = ("<MATMAS05><IDOC><EDI_DC40><MESTYP>MATMAS</MESTYP></EDI_DC40>"
             "<E1MARAM><MATNR>{}</MATNR><MEINS>{}</MEINS><XCHPF>X</XCHPF></E1MARAM></IDOC></MATMAS05>\n")
@@ -35,6 +40,10 @@ COMMANDS = {
     "order": [command("order", "create", "quantity", material="P", unit="EA")
               | {"fall_back_on": ["order.exists"], "fallback": [command("order", "change", "quantity")]}, command("order", "release", "")],
     "confirm": [command("order", "confirm-operation", "confirmation yield", operation="0010")],
+    "free": [command("batch", "release-hold", "hold", reason="test")],
+    "scrap": [command("batch", "post-movement", "posting", movement="551", quantity="1", unit="EA")],
+    "decide": [command("inspection", "decide-usage", "decision")],
+    "result": [command("inspection", "record-result", "result value", characteristic="t")],
     "take": [command("order", "report-consumption", "report material quantity", unit="EA")],
     "consume": [command("order", "report-consumption", "report material batch quantity", unit="EA")],
 }
@@ -126,9 +135,125 @@ class GroupCase(DocumentCase):
 
     def add_mapped_endpoints(self, plant):
         self.cluster.must("erp", plant, "materials/P/define", {"revision": "A", "base_unit": "EA", "routing": [{"operation": "0010"}]})
-        for system in ("erp", "mes"):
+        for system in ("erp", "mes", "qms"):
             endpoint = {"name": system, "system": system, "connector": "rest", "settings": {"mapping": MAPPING}}
             self.cluster.must("ops", plant, "endpoints", endpoint)
+
+    def make_chain(self):
+        """Each of the lots L1 to L20 is made from the one before, by the order with the number of that input."""
+        self.add_mapped_endpoints(self.plant)
+        stock = {"material": "P", "quantity": "9", "unit": "EA"}
+        for lot in ("L0", "X"):
+            self.must("erp", f"batches/{lot}/receive", stock)
+        for n in range(21):
+            self.must("erp", f"orders/O{n}/create", stock)
+            self.must("erp", f"orders/O{n}/release")
+        for n in range(20):
+            self.must("mes", f"orders/O{n}/report-consumption", stock | {"report": "G", "batch": f"L{n}", "quantity": "1"})
+            self.must("mes", f"orders/O{n}/report-production", stock | {"report": "P", "batch": f"L{n + 1}"})
+            self.wait_for(f"batches/L{n + 1}", allocatable="9")
+
+    def codes(self, node, system, *records):
+        got = node.request("POST", f"/v1/plants/{self.plant}/endpoints/{system}/records", [{"id": str(one)} | one for one in records])
+        self.assertEqual(got.status, 200, got.body)
+        return [one["code"] for one in got.json["records"]]
+
+
+class DistantDescendants(GroupCase):
+    """A hold takes a commit for each link, and the next record would take only two."""
+
+    USE = {"type": "consume", "to": "O20", "report": "U", "material": "P", "batch": "L20", "quantity": "1"}
+    SCRAP = {"type": "scrap", "to": "L20", "posting": "S"}
+
+    def setUp(self):
+        super().setUp()
+        self.make_chain()
+        self.node = self.cluster.live
+
+    def inspect(self):
+        self.must("qms", "inspections/I/create", {"batch": "L0", "characteristics": [{"name": "t", "upper": "5"}]})
+
+    def test_a_hold_and_its_release_reach_them_before_the_next_record(self):
+        records = [{"type": "hold", "to": "L0", "hold": "H"}, self.SCRAP, {"type": "free", "to": "L0", "hold": "H"},
+                   self.SCRAP | {"posting": "T"}]
+        self.assertEqual(self.codes(self.node, "qms", *records), ["", "batch.held", "", ""])
+
+    def test_a_hold_reaches_them_before_the_next_message(self):
+        self.codes(self.node, "mes", {"type": "hold", "to": "L0", "hold": "H"})
+        self.assertEqual(len(self.state("batches/L20").get("holds", [])), 1)
+
+    def test_a_further_or_repeated_hold_does_not_end_the_wait_for_the_first(self):
+        holds = [{"type": "hold", "to": lot, "hold": lot} for lot in ("L0", "X", "L0")]
+        self.assertEqual(self.codes(self.node, "mes", *holds, self.USE), ["", "", "", "batch.held"])
+
+    def test_a_rejection_reaches_them(self):
+        self.inspect()
+        self.assertEqual(self.codes(self.node, "qms", {"type": "decide", "to": "I", "decision": "reject"}, self.SCRAP), ["", "batch.held"])
+
+    def test_a_failed_result_after_the_decision_reaches_them(self):
+        self.inspect()
+        self.must("qms", "inspections/I/record-result", {"result": "1", "characteristic": "t", "value": "1"})
+        self.must("qms", "inspections/I/decide-usage", {"decision": "accept"})
+        failed = {"type": "result", "to": "I", "result": "2", "value": "9"}
+        self.assertEqual(self.codes(self.node, "mes", failed, self.USE)[1], "batch.held")
+
+    def test_the_use_of_a_held_lot_reaches_them(self):
+        self.must("qms", "batches/X/place-hold", {"hold": "H", "type": "quality", "reason": "test"})
+        self.assertEqual(self.codes(self.node, "mes", self.USE | {"to": "O0", "batch": "X"}, self.USE), ["batch.held"] * 2)
+
+
+class IngestCommand(unittest.TestCase):
+    """Against a stub node, which answers the first file and lets the second wait."""
+
+    def setUp(self):
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.waiting, self.answers, self.second, self.posts = threading.Event(), threading.Event(), None, itertools.count()
+        self.node = self.enterContext(Stub(self.respond))
+        self.addCleanup(self.answers.set)
+
+    def respond(self, request):
+        if request.method == "GET":
+            return 200, {"state": {"received": 1250 if self.waiting.is_set() else 1000}}
+        if next(self.posts):
+            self.waiting.set()
+            self.answers.wait(PATIENCE_S)
+            return self.second
+        return 200, {"records": [{"status": "committed", "source": "a.csv, line 2"}]}
+
+    def start(self, stderr=subprocess.PIPE):
+        files = [self.folder / f"{name}.csv" for name in "abc"]
+        for file in files:
+            file.write_text("Lot\nL\n")
+        arguments = [PROGRAM, "ingest", *files, "--plant", "p", "--endpoint", "e", "--url", self.node.url]
+        process = self.enterContext(subprocess.Popen(arguments, stdout=subprocess.PIPE, stderr=stderr, text=True))
+        self.addCleanup(process.kill)
+        self.assertTrue(self.waiting.wait(PATIENCE_S))
+        return process
+
+    def test_progress_of_a_table_is_the_growth_of_the_endpoints_count(self):
+        screen, terminal = pty.openpty()
+        self.addCleanup(os.close, screen)
+        self.start(terminal)
+        os.close(terminal)
+        shown = b""
+        while b"file 2 of 3: 250 records done" not in shown:
+            self.assertTrue(select.select([screen], [], [], PATIENCE_S)[0], shown)
+            shown += os.read(screen, 4096)
+
+    def test_an_interruption_keeps_the_outcomes_and_says_what_to_do(self):
+        process = self.start()
+        process.terminate()
+        out, notes = process.communicate()
+        self.assertEqual((process.returncode, out), (-signal.SIGTERM, "committed  a.csv, line 2\n"))
+        self.assertIn("The node still applies the request", notes)
+
+    def test_totals_after_a_failure_are_called_partial(self):
+        process = self.start()
+        self.second = 403, {"code": "auth.forbidden", "detail": "No."}
+        self.answers.set()
+        out, notes = process.communicate()
+        self.assertIn("1 committed", out)
+        self.assertIn("Stopped in file 2 of 3", notes)
 
 
 class OneNode(GroupCase):
@@ -308,6 +433,11 @@ class ThreeNodes(GroupCase):
         self.assert_same_states(reference, document_actors(40))
         eventually("nothing waits", lambda: not self.ledger(self.plant, "documents")["waiting"])
         self.assertEqual(self.ledger(self.plant, "documents")["rejected"], self.ledger(reference, "documents")["rejected"])
+
+    def test_a_page_that_a_follower_takes_waits_for_its_hold_to_spread(self):
+        self.make_chain()
+        follower = next(node for node in self.cluster.nodes if node is not self.cluster.leader(self.plant))
+        self.assertEqual(self.codes(follower, "mes", {"type": "hold", "to": "L0", "hold": "H"}, DistantDescendants.USE), ["", "batch.held"])
 
     def test_a_single_use_delta_token_survives_a_failed_poll_and_an_idle_input_is_quiet(self):
         poll = {"path": "/changes?token={/cursor}", "response_cursor": "/token", "start": "0"}

@@ -7,6 +7,7 @@
 #include "nodes/services/endpoints/record_schedule.hpp"
 #include "nodes/services/endpoints/recurring_holds.hpp"
 #include "nodes/services/endpoints/repeat_check.hpp"
+#include "nodes/services/endpoints/spreading_holds.hpp"
 #include "nodes/services/messages/message_sources.hpp"
 
 namespace millrace::endpoints {
@@ -88,6 +89,13 @@ bool changes_plant(std::span<const connectors::input_command> commands) {
   });
 }
 
+/// False if the record cannot be mapped now.
+bool only_stops(connectors::input& source, const input_record& record,
+                const connectors::setting_values& settings) {
+  const auto mapped = map_or_reject(source, record, settings);
+  return mapped && std::ranges::all_of(mapped->commands, &connectors::input_command::is_stop);
+}
+
 std::string note_of(const record_report& report) {
   std::string note;
   for (const auto& part : {report.source, report.key, report.summary, report.reason})
@@ -131,6 +139,7 @@ struct record_processor::work {
   record_report report = {};
   bool has_reused_key = false;  // `id` is then derived from the key and the content
   bool needs_person = false;    // a retry would apply it, so it must not be automatic
+  bool is_fence = false;        // by its commands, before its links are known
   bool is_settled = false;
 };
 
@@ -298,8 +307,14 @@ result<record_reports> record_processor::take_all(std::span<const input_record> 
   record_schedule schedule(records, options_.mode == run_mode::normal ? group_records_max : 1);
   std::size_t last_committed = 0;
   early_mappings early;
+  spreading_holds holds(shared_.engine, resolved_.context.plant);
   while (!schedule.is_finished()) {
-    const auto positions = schedule.due();
+    auto positions = schedule.due();
+    const auto is_urgent = [&] {
+      return only_stops(*input_, records[positions.front()], resolved_.context.settings);
+    };
+    if (const auto spread = holds.wait_unless(is_urgent); !spread) return spread.error();
+    if (holds.is_watching()) positions.resize(1);  // no other record may join the urgent one
     std::vector<work> due;
     due.reserve(positions.size());
     for (const auto at : positions)
@@ -313,6 +328,7 @@ result<record_reports> record_processor::take_all(std::span<const input_record> 
     for (auto& item : *group) {
       if (item.mapped && changes_plant(item.mapped->commands)) early.clear();
       if (!item.is_settled) continue;
+      if (item.is_fence || group->size() == 1) holds.watch(item.report);
       log(item.record, item.report);
       if (item.report.status == Status::committed)
         last_committed = std::max(last_committed, item.position);
@@ -320,6 +336,7 @@ result<record_reports> record_processor::take_all(std::span<const input_record> 
     }
     if (!committed) return committed.error();
   }
+  if (const auto spread = holds.wait(); !spread) return spread.error();
   // Master data may follow its order in the same message.
   for (std::size_t i = 0; i < last_committed; ++i) {
     if (reports[i].status != Status::waiting || reports[i].code == "command.deadline") continue;
@@ -359,6 +376,7 @@ result<std::vector<record_processor::work>> record_processor::next_group(record_
                          ? footprint_of(item.mapped ? &*item.mapped : nullptr,
                                         tracking.take_reads(), ids, input_->maps_without_state())
                          : record_footprint{.is_fence = true};
+    item.is_fence = footprint.is_fence;
     if (!schedule.plan(item.position, std::move(footprint))) break;
   }
   link_reader links(shared_.engine, resolved_.context.plant);
@@ -387,11 +405,15 @@ result<record_report> record_processor::take_and_log(work item, command_runner& 
 }
 
 result<record_report> record_processor::take(work item, command_runner& runner) {
-  const std::lock_guard lock(shared_.record_mutex(resolved_.context.plant, resolved_.context.name));
+  std::unique_lock lock(shared_.record_mutex(resolved_.context.plant, resolved_.context.name));
   if (const auto found = look_up({&item, 1}); !found) return found.error();
   if (const auto prepared = prepare(item); !prepared) return prepared.error();
   if (item.is_settled) return std::move(item.report);
   if (const auto committed = commit({&item, 1}, runner); !committed) return committed.error();
+  lock.unlock();
+  spreading_holds holds(shared_.engine, resolved_.context.plant);
+  holds.watch(item.report);
+  (void)holds.wait();  // the record is settled, so a failure here must not hide its outcome
   return std::move(item.report);
 }
 
