@@ -4,7 +4,9 @@
 
 #include <unistd.h>
 
+#include <csignal>
 #include <cstdio>
+#include <future>
 
 #include "nodes/adapters/documents/documents_connector.hpp"
 #include "nodes/adapters/kit/files/folders.hpp"
@@ -19,6 +21,7 @@ namespace {
 constexpr std::size_t documents_per_request = 200;
 constexpr std::size_t ingest_request_bytes = 4U << 20U;
 constexpr long ingest_attempt_ms = 120'000;
+constexpr std::chrono::milliseconds ingest_progress_interval{500};
 constexpr const char* ingest_statuses[] = {"committed", "duplicate", "filtered", "waiting",
                                            "rejected"};
 
@@ -51,6 +54,26 @@ void print_document(const json_value& record, bool dry_run) {
   }
 }
 
+/// Installed for one signal, so that raising it again ends the process.
+void explain_interrupted_ingest(int signal) {
+  constexpr std::string_view note =
+      "\nInterrupted. The node still applies the request that it has received. Run the same "
+      "command again to send the rest and see every outcome.\n";
+  [[maybe_unused]] const auto written = ::write(STDERR_FILENO, note.data(), note.size());
+  std::raise(signal);
+}
+
+/// A signal that the caller ignores, as a shell does for a background job, stays ignored.
+void explain_interruptions() {
+  for (const int signal : {SIGINT, SIGTERM}) {
+    struct sigaction action = {};
+    if (::sigaction(signal, nullptr, &action) != 0 || action.sa_handler == SIG_IGN) continue;
+    action.sa_handler = explain_interrupted_ingest;
+    action.sa_flags = static_cast<int>(SA_RESETHAND);
+    ::sigaction(signal, &action, nullptr);
+  }
+}
+
 /// Uses the token that was given last, whichever system it is for.
 session_options ingest_session(const ingest_options& o) {
   auto out = session_of(o, retry_policy::few_rounds);
@@ -65,15 +88,26 @@ class ingest_run {
 
   int run() {
     int exit_code = exit_fine;
+    bool has_stopped = false;
+    if (!options_.dry_run) explain_interruptions();
     for (const auto& file : options_.files) {
       ++file_number_;
       const auto sent = send_file(file);
       if (sent) continue;
       const auto& code = sent.error().code;
       exit_code = say({code, file + ": " + sent.error().detail, sent.error().findings});
-      if (!code.starts_with("file.") && code != "request.too_large") break;  // affects all files
+      has_stopped = !code.starts_with("file.") && code != "request.too_large";  // affects all files
+      if (has_stopped) break;
     }
+    const bool is_partial = has_stopped && !counts_.empty();
     print_totals();
+    std::fflush(stdout);
+    if (is_partial)
+      std::fprintf(
+          stderr,
+          "Stopped in file %zu of %zu. The totals omit the rest of that file and all later "
+          "files. Run the same command again.\n",
+          file_number_, options_.files.size());
     if (exit_code != exit_fine) return exit_code;
     return counts_["rejected"] > 0 ? exit_failed : exit_fine;
   }
@@ -96,17 +130,44 @@ class ingest_run {
   /// Stays on the terminal while a request is under way. It is short, because a line that wraps
   /// could not be erased. `documents` is 0 if only the node can count them.
   void show_progress(std::size_t done, std::size_t documents) const {
+    std::fflush(stdout);  // an interruption must not lose the outcomes so far
     if (!shows_progress_) return;
-    std::fflush(stdout);
     std::fprintf(stderr, "Sending file %zu of %zu", file_number_, options_.files.size());
     if (documents > 1) std::fprintf(stderr, ": %zu of %zu documents done", done, documents);
   }
 
-  result<json_value::array> post(const std::string& file, std::string body) {
+  /// The endpoint's count of records from all senders, if it can be read.
+  [[nodiscard]] std::optional<std::uint64_t> records_received(api_session& session) const {
+    const auto ledger =
+        session.get("/v1/plants/" + percent_encode(options_.plant) + "/endpoint-inputs/" +
+                    percent_encode(options_.endpoint.empty() ? "documents" : options_.endpoint));
+    if (!ledger) return ledger.error().code == "actor.unknown" ? std::optional(0U) : std::nullopt;
+    const auto* state = ledger->find("state");
+    if (state == nullptr) return std::nullopt;
+    return std::strtoull(state->text("received").c_str(), nullptr, 10);
+  }
+
+  /// For a file that only the node can split, and whose outcomes therefore come all at once.
+  result<http_answer> exchange_and_count(const api_call& upload) {
+    api_session watcher(ingest_session(options_));
+    const auto before = records_received(watcher);
+    auto response = std::async(std::launch::async, [&] { return api_.exchange(upload); });
+    while (before && response.wait_for(ingest_progress_interval) != std::future_status::ready) {
+      const auto now = records_received(watcher);
+      if (!now || *now < *before) continue;
+      std::fputs("\r\033[K", stderr);
+      show_progress(0, 0);
+      std::fprintf(stderr, ": %s records done", std::to_string(*now - *before).c_str());
+    }
+    return response.get();
+  }
+
+  result<json_value::array> post(const std::string& file, std::string body, bool is_split) {
     api_call upload{
         "POST", url_for(file), std::move(body), {{"Content-Type", "application/octet-stream"}}};
     upload.attempt_ms = ingest_attempt_ms;
-    const auto response = document_of(api_.exchange(upload));
+    const bool counts = shows_progress_ && !is_split && !options_.dry_run;
+    const auto response = document_of(counts ? exchange_and_count(upload) : api_.exchange(upload));
     if (shows_progress_) std::fputs("\r\033[K", stderr);
     if (!response) return response.error();
     if (!response->has("records"))
@@ -136,7 +197,7 @@ class ingest_run {
         (fragments.size() > 1 && content->size() > ingest_request_bytes))
       return send_in_parts(file, fragments);
     show_progress(0, fragments.size());
-    auto records = post(file, std::move(*content));
+    auto records = post(file, std::move(*content), !fragments.empty());
     if (!records) return records.error();
     for (const auto& record : *records) report(record);
     return {};
@@ -150,7 +211,7 @@ class ingest_run {
       const auto end = std::min(fragments.size(), next + documents_per_request);
       while (next < end && body.size() < ingest_request_bytes)
         body += fragments[next++].with_position();
-      const auto records = post(file, std::move(body));
+      const auto records = post(file, std::move(body), true);
       if (!records) return records.error();
       for (const auto& record : *records) report(record);
     }
