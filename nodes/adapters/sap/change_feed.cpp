@@ -94,17 +94,14 @@ class sap_input final : public input {
     const auto overlap_ms = session_.endpoint().settings.integer("overlap_s") * 1000;
     const auto found = session_.page(
         source.set, options(source, stored ? stored->plus_ms(-overlap_ms) : timestamp()));
-    if (at_.feed_number == 0 && at_.last.is_null()) {
-      sweep_started_ = session_.server_time();
-      is_idle_ = true;
-    }
-    is_idle_ &= found.entities.empty();
+    if (at_.feed_number == 0 && at_.last.is_null()) sweep_started_ = session_.server_time();
     input_page page{{}, cursor, true};
     on_page_.clear();
     if (source.name == "movements" && at_.last.is_null()) check_anchor(session_, page.records);
     for (const auto& entity : found.entities)
       if (auto digest = documents::fingerprint(entity.dump()); !handled_.contains(digest)) {
         on_page_.insert(std::move(digest));
+        last_change_ = sweep_started_;
         add_records(source, entity, page);
       }
     if (!session_.ok()) return failure(source.set);
@@ -116,9 +113,11 @@ class sap_input final : public input {
                  : sweep_position{(at_.feed_number + 1) % feeds_.size()};
     page.more = full || next_.feed_number != 0;
     // Each move of the cursor is a journal entry. It waits for pending blocks, which a new leader
-    // learns of only by reading their movements again.
+    // learns of only by reading their movements again. It rests once the last change has left the
+    // overlap, even if an entity that is dated ahead of SAP's clock is found again.
+    const bool is_idle = stored && last_change_ < stored->plus_ms(-overlap_ms);
     if (!page.more && touched_.empty() &&
-        (!stored || (!is_idle_ && stored->plus_ms(overlap_ms) < sweep_started_)))
+        (!stored || (!is_idle && stored->plus_ms(overlap_ms) < sweep_started_)))
       page.cursor = sweep_started_.to_string();
     return page;
   }
@@ -426,7 +425,7 @@ class sap_input final : public input {
   std::vector<feed> feeds_;
   sweep_position at_, next_;  // `next_` applies once the page is committed
   timestamp sweep_started_;
-  bool is_idle_ = true;                      // the sweep has found nothing so far
+  timestamp last_change_;                    // the start of the last sweep that found something new
   std::set<std::string> handled_, on_page_;  // spares the ledger what the overlap repeats
   std::set<std::pair<std::string, std::string>> touched_;  // material and batch
   disturbed_lots disturbed_;
