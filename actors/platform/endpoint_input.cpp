@@ -32,6 +32,12 @@ ledger_decision settle_record(epi::SettleT c, context& ctx) {
   if (!c.received && !stays_open(before.status))
     return ledger_decision::refuse(epi::Refusal::not_open,
                                    "The record has been resolved or discarded.");
+  // Another node has discarded the kept record while this repeat of it was being processed.
+  if (before.status == epi::Status::discarded && stays_open(c.outcome->status) &&
+      c.rejection->number != 0 && c.outcome->digest == before.digest) {
+    c.outcome->status = epi::Status::filtered;
+    c.rejection.reset();
+  }
   epi::SettledT event;
   event.record = std::move(c.record);
   event.outcome = std::move(c.outcome);
