@@ -8,6 +8,7 @@
 #include "nodes/adapters/custom_connectors.hpp"
 #include "nodes/adapters/documents/documents_connector.hpp"
 #include "nodes/adapters/epcis/epcis_connector.hpp"
+#include "nodes/adapters/exception_guard.hpp"
 #include "nodes/adapters/file/file_connector.hpp"
 #include "nodes/adapters/idoc/idoc_connector.hpp"
 #include "nodes/adapters/kafka/kafka_connector.hpp"
@@ -27,7 +28,7 @@ namespace {
 std::vector<connector> with_custom_connectors(std::vector<connector> table) {
   for (auto& custom : custom_connectors()) {
     std::erase_if(table, [&](const connector& one) { return one.name == custom.name; });
-    table.push_back(std::move(custom));
+    table.push_back(with_exception_guard(std::move(custom)));
   }
   return table;
 }

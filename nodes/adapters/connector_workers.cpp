@@ -8,6 +8,7 @@
 #include <mutex>
 #include <thread>
 
+#include "nodes/adapters/exception_guard.hpp"
 #include "nodes/adapters/kit/deliveries.hpp"
 #include "nodes/adapters/transcript.hpp"
 
@@ -121,7 +122,7 @@ class worker_output final : public output {
     return queue_.end();
   }
 
-  attempt_result run(output_connection& connection, const job& taken) const {
+  attempt_result run(output_connection& connection, const job& taken) const try {
     if (taken.scope.empty()) return connection.deliver(taken.delivery);
     const scope_lock alone(taken.delivery.plant, taken.scope);
     // A late start could cross a retry, by the outbox after its time limit or by a new leader.
@@ -129,6 +130,8 @@ class worker_output final : public output {
         clock::now() - taken.queued_at > std::chrono::milliseconds(taken.delivery.timeout_ms / 2))
       return not_started("Earlier deliveries took too long, so this one is queued again.");
     return connection.deliver(taken.delivery);
+  } catch (...) {
+    return attempt_threw();
   }
 
   void work() {

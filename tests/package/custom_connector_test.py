@@ -1,12 +1,15 @@
 """Installs this build, then builds and runs a node with custom connectors as docs/guides/write-a-connector.md describes."""
 
 import re
+import shutil
 import unittest
 
 from millrace_cluster import PATIENCE_S, PROGRAM, ROOT, Cluster, eventually, run
 from workspace import Workspace, configure, must
 
 GUIDE = (ROOT / "docs/guides/write-a-connector.md").read_text()
+PIN = "pin-4711-0815"
+FAULTY = "/v1/plants/hamburg/endpoints/faulty"
 
 
 class Installed(Workspace):
@@ -20,8 +23,10 @@ class Installed(Workspace):
         assert len(headers) > 10, headers
         (cls.project / path).parent.mkdir()
         (cls.project / path).write_text("".join(f'#include "{header}"\n' for header in headers) + text)
+        shutil.copy(ROOT / "tests/package/faulty_connector.cpp", cls.project / "connectors/scale")
         configure(cls.project, f"-DCMAKE_PREFIX_PATH={cls.prefix}")
-        must("cmake", "--build", "build", "-j1", cwd=cls.project)
+        output = must("cmake", "--build", "build", "-j1", cwd=cls.project)
+        assert "missing-field-initializers" not in output, output
         cls.custom = str(cls.project / "build/millrace")
 
     def add_scale(self, cluster):
@@ -70,7 +75,85 @@ class Installed(Workspace):
             last.program = PROGRAM
             last.start()
             self.assertEqual(last.process.wait(PATIENCE_S), 3)
-            self.assertIn("connector that the cluster uses: connector:acme, connector:scale", last.log.read_text())
+            self.assertIn("connector that the cluster uses: connector:acme, connector:faulty, connector:scale", last.log.read_text())
+
+    def start_faulty(self, nodes=1):
+        self.cluster = self.enterContext(Cluster(nodes=nodes, program=self.custom, env={"MILLRACE_SECRET_PIN": PIN}))
+        self.switch = self.cluster.directory / "switch"
+        self.cluster.commission("hamburg")
+        settings = {"switch": str(self.switch), "pin": "pin", "site": "north"}
+        body = {"name": "faulty", "system": "wms", "connector": "faulty", "settings": settings}
+        self.assertLess(self.cluster.request("POST", "/v1/plants/hamburg/endpoints", body).status, 300)
+        self.cluster.must("erp", "hamburg", "materials/M/define", {"revision": "1", "base_unit": "EA"})
+        self.cluster.must("erp", "hamburg", "batches/L/receive", {"material": "M", "quantity": "1", "unit": "EA"})
+
+    def place_hold(self, name):
+        self.cluster.must("qms", "hamburg", "batches/L/place-hold", {"hold": name, "type": "quality", "reason": "test"})
+
+    def await_finding(self, code, text):
+        def found():
+            return any(one["code"] == code and text in one["detail"] for one in self.cluster.get("/v1/cluster/doctor")["findings"])
+
+        eventually(f"the doctor reports {text}", found)
+
+    def await_health(self):
+        eventually("the doctor finds nothing", lambda: self.cluster.get("/v1/cluster/doctor")["healthy"])
+
+    def restart(self, node):
+        node.kill()
+        node.start()
+        node.wait_ready()
+
+    def test_an_input_that_throws_spins_or_hangs_fails_until_it_works_again(self):
+        self.start_faulty()
+        thrown = {name: f"{name}: no login with [secret]" for name in ("poll", "acknowledge", "open_input")}
+        for fault, text in (thrown | {"spin": "keeps setting `more`", "hang": "has not returned"}).items():
+            self.switch.write_text(fault)
+            if fault == "open_input":
+                self.restart(self.cluster.live)
+            self.await_finding("input_failing", text)
+            self.switch.write_text("")
+            self.await_health()
+        self.assertNotIn(PIN, self.cluster.live.log.read_text())
+
+    def test_a_delivery_that_throws_is_repeated_as_unknown(self):
+        self.start_faulty()
+        for fault in ("deliver", "open_output"):
+            self.switch.write_text(fault)
+            if fault == "open_output":
+                self.restart(self.cluster.live)
+            self.place_hold(fault)
+            self.await_finding("deliveries_failing", "no login with [secret]")
+            self.switch.write_text("")
+            eventually("it is enforced", lambda: self.cluster.state("hamburg", f"holds/{fault}")["status"] == "enforced")
+        self.assertIn("looked-up", str(self.cluster.state("hamburg", "holds/deliver")))
+        self.assertNotIn(PIN, self.cluster.live.log.read_text())
+
+    def test_an_exception_in_a_request_is_named_and_the_record_is_kept(self):
+        self.start_faulty()
+        self.assertIn(b"exception in check", self.cluster.request("POST", f"{FAULTY}/test", {}).body)
+        delivery = {"type": "quality.hold.place.v1", "data": {"hold": "H", "batch": "L"}}
+        self.assertIn(b"exception in preview", self.cluster.request("POST", "/v1/endpoints/hamburg/wms/preview", delivery).body)
+        for fault, reason in (("", "failed on this record"), ("split", "exception in split")):
+            self.switch.write_text(fault)
+            self.cluster.request("POST", f"{FAULTY}/records", {"fault": fault}, "wms")
+            self.assertIn(reason, str(self.cluster.get(f"{FAULTY}/rejected")))
+
+    def test_a_refusal_in_another_encoding_stays_readable(self):
+        self.start_faulty()
+        self.switch.write_text("latin1")
+        self.place_hold("H")
+        self.await_finding("hold_unenforced", "gest?rt")
+        self.assertIn("gest?rt", str(self.cluster.get("/v1/deadletters?plant=hamburg")))
+
+    def test_a_follower_with_a_renamed_setting_is_reported_until_it_is_unset(self):
+        self.start_faulty(nodes=3)
+        follower = next(node for node in self.cluster.nodes if node is not self.cluster.leader("hamburg"))
+        follower.env = follower.env | {"FAULTY_RENAMED": "1"}
+        self.restart(follower)
+        self.await_finding("endpoint_misconfigured", f"node {follower.number} lacks the connector faulty or rejects its settings")
+        must(PROGRAM, "endpoint", "update", "faulty", "--plant", "hamburg", "--unset", "site", "--url", follower.url)
+        self.await_health()
 
 
 class Scaffold(Workspace):

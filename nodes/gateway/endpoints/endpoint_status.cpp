@@ -39,6 +39,12 @@ json_value definition_json(const std::string& plant, const endpoint_set::Endpoin
       if (declared.type == connectors::setting_type::file)
         files.set(declared.name, file_summary(values.front()));
     }
+  // Those that this binary's connector does not declare, so that they can be seen and unset.
+  for (const auto& [name, values] : given.values)
+    if (!shown.has(name) && !values.empty())
+      shown.set(name, values.size() == 1
+                          ? json_value(values.front())
+                          : json_value(json_value::array(values.begin(), values.end())));
   auto out = json_value::make_object({{"plant", plant}, {"name", d.name}});
   if (d.system != System::none) out.set("system", EnumNameSystem(d.system));
   out.set("connector", d.connector)
@@ -95,6 +101,7 @@ class plant_endpoints {
       if (stored.version != 0)
         if (auto added = add_last_test(stored.revision); !added) return added;
       check_secrets(d);
+      check_settings(stored);
       if (auto warnings = mapping_warnings(d); !warnings.items().empty())
         item_.set("warnings", std::move(warnings));
       if (auto ignored = ignored_postings(d); !ignored.empty())
@@ -235,6 +242,16 @@ class plant_endpoints {
         if (std::ranges::count(report.missing_secrets, endpoints::missing_file_entry(path)) > 0)
           problems_.push("node " + std::to_string(report.node) + " cannot read the file " + path +
                          ". Copy it to that node, readable for the node's user");
+  }
+
+  void check_settings(const endpoint_set::EndpointT& stored) {
+    const auto entry = endpoints::rejected_settings_entry(*stored.definition, stored.revision);
+    for (const auto& report : host_reports())
+      if (std::ranges::count(report.missing_secrets, entry) > 0)
+        problems_.push("the binary of node " + std::to_string(report.node) +
+                       " lacks the connector " + stored.definition->connector +
+                       " or rejects its settings. Install a binary that accepts them, or run " +
+                       command("update"));
   }
 
   void compare_files(System system) {

@@ -11,6 +11,7 @@
 #include "nodes/adapters/kit/redaction.hpp"
 #include "nodes/audit/drill_file.hpp"
 #include "nodes/common/path.hpp"
+#include "nodes/common/utf8_repair.hpp"
 #include "nodes/services/endpoints/command_runner.hpp"
 #include "nodes/services/endpoints/credentials.hpp"
 #include "nodes/services/secrets/secret_store.hpp"
@@ -76,6 +77,11 @@ void redact_outcome(attempt_result& outcome, std::span<const std::string> secret
   outcome.detail = connectors::redact_secrets(std::move(outcome.detail), secrets);
   outcome.document = connectors::redact_secrets(std::move(outcome.document), secrets,
                                                 connectors::redacted_in_data_bytes_min);
+  // Both are journaled and shown as JSON, and a system may respond in another encoding.
+  for (auto* text : {&outcome.detail, &outcome.document}) {
+    std::string_view rest = *text;
+    if (!is_utf8(rest)) *text = gateway::take_as_utf8(rest, "?");
+  }
 }
 
 result<std::unique_ptr<connectors::input>> resolved_endpoint::open_input() const {

@@ -6,6 +6,7 @@
 #include <spdlog/spdlog.h>
 
 #include "nodes/adapters/transcript.hpp"
+#include "nodes/services/endpoints/stall_watch.hpp"
 
 namespace millrace::endpoints {
 namespace {
@@ -59,7 +60,12 @@ input_poller::input_poller(input_environment& shared, std::string plant,
   if (hold_verifier::applies_to(*endpoint_.definition))
     verifier_ = std::make_unique<hold_verifier>(shared.engine, plant_, endpoint_.definition->system,
                                                 std::move(on_lapse));
-  task_.start([this] { return step(); });
+  auto watch =
+      std::make_shared<stall_watch>(shared.engine, plant_, *endpoint_.definition, leading_);
+  task_.start([this, watch = std::move(watch)] {
+    watch->beat();
+    return step();
+  });
 }
 
 milliseconds input_poller::step() {

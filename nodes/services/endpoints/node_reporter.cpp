@@ -101,6 +101,8 @@ endpoint_set::NodeReportT node_reporter::report_for(const std::string& plant,
     for (auto& name : factory_.missing_secrets(*one.definition)) missing.insert(std::move(name));
     for (const auto& path : local_files(*one.definition))
       if (::access(path.c_str(), R_OK) != 0) missing.insert(missing_file_entry(path));
+    if (!accepts_settings(*one.definition))
+      missing.insert(rejected_settings_entry(*one.definition, one.revision));
   }
   out.missing_secrets.assign(missing.begin(), missing.end());
   return out;

@@ -2,6 +2,7 @@
 // repeats at most that group, and its commands replay under their idempotency keys.
 #include "nodes/services/endpoints/record_processor.hpp"
 
+#include "nodes/adapters/exception_guard.hpp"
 #include "nodes/adapters/kit/stops.hpp"
 #include "nodes/adapters/kit/unread_parts.hpp"
 #include "nodes/services/endpoints/record_schedule.hpp"
@@ -44,10 +45,11 @@ result<mapped_record> map_or_reject(connectors::input& source, const input_recor
     auto mapped = source.map(record);
     if (mapped) connectors::report_unread(*mapped, settings);
     return mapped;
-  } catch (const std::exception& failure) {
-    return mapped_record{mapped_record::action::reject,
-                         {},
-                         std::string("The connector failed on this record: ") + failure.what()};
+  } catch (...) {
+    return mapped_record{
+        mapped_record::action::reject,
+        {},
+        "The connector failed on this record: " + connectors::current_exception_text()};
   }
 }
 
