@@ -7,6 +7,7 @@
 #include "cluster/api/bindings.hpp"
 #include "cluster/api/each_reply.hpp"
 #include "cluster/api/unreadable_item.hpp"
+#include "nodes/adapters/thread_progress.hpp"
 #include "nodes/services/endpoints/further_sources.hpp"
 #include "nodes/services/endpoints/input_ledger.hpp"
 #include "schemas/json.hpp"
@@ -169,6 +170,7 @@ result<void> blocking_engine::wait(
     if (std::chrono::steady_clock::now() > deadline)
       return error{"node.not_ready", "The plant did not respond in time."};
   }
+  connectors::note_thread_progress();
   return {};
 }
 

@@ -62,10 +62,7 @@ input_poller::input_poller(input_environment& shared, std::string plant,
                                                 std::move(on_lapse));
   auto watch =
       std::make_shared<stall_watch>(shared.engine, plant_, *endpoint_.definition, leading_);
-  task_.start([this, watch = std::move(watch)] {
-    watch->beat();
-    return step();
-  });
+  task_.start([this, watch = std::move(watch)] { return watch->run([this] { return step(); }); });
 }
 
 milliseconds input_poller::step() {

@@ -4,6 +4,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include "nodes/adapters/thread_progress.hpp"
 #include "nodes/services/endpoints/endpoint_factory.hpp"
 #include "nodes/services/endpoints/input_ledger.hpp"
 #include "nodes/services/endpoints/repeating_task.hpp"
@@ -25,13 +26,19 @@ class stall_watch {
     });
   }
 
-  /// The poller calls this before each step.
-  void beat() { beaten_ = true; }
+  /// Runs one step of the poller. Each request that ends during it counts as progress.
+  std::chrono::milliseconds run(const std::function<std::chrono::milliseconds()>& step) {
+    has_progressed_ = true;
+    connectors::progress_flag = &has_progressed_;
+    const auto pause = step();
+    connectors::progress_flag = nullptr;
+    return pause;
+  }
 
  private:
   using steady = std::chrono::steady_clock;
 
-  /// A poll can take several requests.
+  /// A connector with a client of its own may make several requests that nobody sees.
   static std::chrono::milliseconds limit_for(const definition& endpoint) {
     std::int64_t timeout_ms = 30'000;
     if (const auto* protocol = connectors::find_connector(endpoint.connector))
@@ -44,14 +51,13 @@ class stall_watch {
 
   void check() {
     const auto now = steady::now();
-    if (beaten_.exchange(false) || !leading_()) {
+    if (has_progressed_.exchange(false) || !leading_()) {
       alive_at_ = now;
       return;
     }
-    const auto state = ledger_.state(consistency::local);
-    // A large page takes long, but its records keep arriving.
-    if (!state || std::exchange(received_, state->received) != state->received) alive_at_ = now;
     if (now - alive_at_ < limit_) return;
+    const auto state = ledger_.state(consistency::local);
+    if (!state) return;
     const auto failure = "client.timeout: The connector has not returned for more than " +
                          std::to_string(limit_.count() / 1'000) +
                          " s. If it does not, restart the node that leads the plant.";
@@ -63,9 +69,8 @@ class stall_watch {
   input_ledger ledger_;
   std::function<bool()> leading_;
   std::chrono::milliseconds limit_;
-  std::atomic<bool> beaten_{true};
+  std::atomic<bool> has_progressed_{true};
   steady::time_point alive_at_;
-  std::uint64_t received_ = 0;
   repeating_task task_;
 };
 
