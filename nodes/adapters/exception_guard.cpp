@@ -25,6 +25,24 @@ struct call_guard {
   }
 };
 
+/// Runs a call that cannot return an error.
+template <class T, class Call>
+T or_else(T safe_value, Call call) {
+  try {
+    return call();
+  } catch (...) {
+    return safe_value;
+  }
+}
+
+template <class T>
+void guard_property(std::function<T(const setting_values&)>& property, T safe_value) {
+  if (!property) return;
+  property = [inner = property, safe_value](const setting_values& settings) {
+    return or_else(safe_value, [&] { return inner(settings); });
+  };
+}
+
 class guarded_input final : public input {
  public:
   guarded_input(std::unique_ptr<input> inner, call_guard guard, const endpoint_context& context)
@@ -33,11 +51,14 @@ class guarded_input final : public input {
         is_subscription_(!context.settings.has("poll_interval_ms")) {}
 
   result<input_page> poll(const std::string& cursor) override {
-    auto page = guard_("poll", [&] { return inner_->poll(cursor); });
-    if (!page || is_subscription_) return page;
-    const bool stuck = page->more && page->records.empty() && page->cursor == cursor;
-    pages_without_progress_ = stuck ? pages_without_progress_ + 1 : 0;
-    if (pages_without_progress_ < pages_without_progress_max) return page;
+    // A connector may keep its position in memory, so empty pages are acknowledged as usual.
+    for (unsigned pages = 0; pages < pages_without_progress_max; ++pages) {
+      auto page = guard_("poll", [&] { return inner_->poll(cursor); });
+      if (!page || is_subscription_ || !page->more || !page->records.empty() ||
+          page->cursor != cursor)
+        return page;
+      if (const auto done = acknowledge(*page, {}); !done) return done.error();
+    }
     return error{"kind.fault",
                  "The connector keeps setting `more` without records or a new cursor."};
   }
@@ -52,23 +73,20 @@ class guarded_input final : public input {
     return guard_("split", [&] { return inner_->split(message); });
   }
   result<mapped_record> map(const input_record& record) override { return inner_->map(record); }
-  bool maps_without_state() const override { return inner_->maps_without_state(); }
+  bool maps_without_state() const override {
+    return or_else(false, [&] { return inner_->maps_without_state(); });
+  }
   result<std::vector<block_reading>> read_blocks(std::span<const std::string> lots) override {
     return guard_("read_blocks", [&] { return inner_->read_blocks(lots); });
   }
   disturbed_lots take_disturbed() override {
-    try {
-      return inner_->take_disturbed();
-    } catch (...) {
-      return {.all = true};
-    }
+    return or_else(disturbed_lots{.all = true}, [&] { return inner_->take_disturbed(); });
   }
 
  private:
   std::unique_ptr<input> inner_;
   call_guard guard_;
   bool is_subscription_;  // it waits for records within `poll`, and always has more
-  unsigned pages_without_progress_ = 0;
 };
 
 class guarded_output final : public output {
@@ -93,11 +111,8 @@ class guarded_output final : public output {
     return guard_("preview", [&] { return inner_->preview(a); });
   }
   delivery_limits limits(std::string_view plant, System system) const override {
-    try {
-      return inner_->limits(plant, system);
-    } catch (...) {
-      return {.concurrency = 1};
-    }
+    return or_else(delivery_limits{.concurrency = 1},
+                   [&] { return inner_->limits(plant, system); });
   }
 
  private:
@@ -139,6 +154,8 @@ connector with_exception_guard(connector unguarded) {
   auto out = std::move(unguarded);
   guard_side<guarded_input>(out.open_input, "open_input", out.settings);
   guard_side<guarded_output>(out.open_output, "open_output", out.settings);
+  guard_property(out.enabled, directions{false, false});
+  guard_property(out.is_live_input, false);
   if (out.check)
     out.check = [inner = out.check, declared = out.settings](const endpoint_context& context) {
       const auto checks = call_guard{secret_values(declared, context.settings)}(
