@@ -100,8 +100,6 @@ function(millrace_add_connectors target)
   add_library(${target} OBJECT ${arg_SOURCES} "${table}")
   target_include_directories(${target} PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
   target_link_libraries(${target} PUBLIC Millrace::nodes)
-  # A connector's descriptor leaves out the name, which comes from the file.
-  set_source_files_properties(${arg_SOURCES} PROPERTIES COMPILE_OPTIONS -Wno-missing-field-initializers)
 endfunction()
 
 # millrace_add_node(TARGET [KINDS kinds] [CONNECTORS connectors])

@@ -96,6 +96,7 @@ struct endpoint_context {
   /// Submits one command under an idempotency key, e.g. the response to a stock query. Blocks. A
   /// refusal is returned as an error.
   std::function<result<void>(const input_command&, std::string_view key)> submit = {};
+  bool is_input_only = false;  // the endpoint has `direction=in`
 };
 
 /// Sends deliveries. `attempt_delivery` and `preview` are thread-safe and must not block. The
@@ -287,7 +288,7 @@ struct directions {
 };
 
 struct connector {
-  std::string name;
+  std::string name = {};
   std::string summary;  // one sentence
   std::vector<setting> settings = {};
   /// The sides that these settings turn on. Null = every side that the connector has.

@@ -7,7 +7,6 @@
 #include <bit>
 #include <utility>
 
-#include "cluster/api/bindings.hpp"
 #include "cluster/base/sha256.hpp"
 #include "nodes/adapters/opcua/instructions.hpp"
 #include "nodes/common/wall_clock.hpp"
@@ -70,9 +69,7 @@ result<void> order_watch::step(const session_source& server, std::vector<std::st
 /// because each report adds a delivery, which may wait behind a dead letter.
 result<void> order_watch::check_some(const session_source& server,
                                      std::vector<std::string>& lapses) {
-  const auto is_needed = sends_holds();
-  if (!is_needed) return is_needed.error();
-  if (!*is_needed) return {};
+  if (context_.is_input_only) return {};  // the machine receives no holds
   if (auto read = position_ ? watch_changed_orders() : watch_open_orders(); !read) return read;
   if (due_.empty()) load_due_orders();
   for (int left = orders_per_step; left > 0 && !due_.empty(); --left, due_.pop_front()) {
@@ -89,19 +86,6 @@ result<void> order_watch::check_some(const session_source& server,
       lapses.push_back(send_again(order, *unmet));
   }
   return {};
-}
-
-result<bool> order_watch::sends_holds() {
-  if (sends_holds_) return *sends_holds_;
-  const auto set = context_.reader->state(bindings::set_kind, bindings::set_id);
-  if (!set) return set.error();
-  const auto only_reads = [&](const json_value& endpoint) {
-    const auto* defined = endpoint.find("definition");
-    return defined != nullptr && defined->text("name") == context_.name &&
-           defined->text("direction") == "in";
-  };
-  const auto* all = set->find("endpoints");
-  return sends_holds_.emplace(all == nullptr || std::ranges::none_of(all->items(), only_reads));
 }
 
 /// No index lists the held orders. So the open ones are read once, and then only after a change.

@@ -27,8 +27,6 @@ class order_watch {
   using steady = std::chrono::steady_clock;
 
   result<void> check_some(const session_source& server, std::vector<std::string>& lapses);
-  /// Whether the endpoint has an output. With `direction=in`, the machine receives no holds.
-  result<bool> sends_holds();
   result<void> watch_open_orders();
   result<void> watch_changed_orders();
   void load_due_orders();
@@ -38,7 +36,6 @@ class order_watch {
 
   const endpoint_context context_;
   const std::shared_ptr<endpoint_mapping> rules_;
-  std::optional<bool> sends_holds_;
   std::optional<journal_position> position_;
   std::set<std::string> watched_;  // held, or changed since they were last read
   std::deque<std::string> due_;

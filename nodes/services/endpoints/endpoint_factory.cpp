@@ -167,6 +167,7 @@ result<resolved_endpoint> endpoint_factory::resolve(const std::string& plant,
   out.context.settings = std::move(*checked);
   out.context.reader = engine_.reader(plant);
   out.context.allow_loopback = allow_loopback_;
+  out.context.is_input_only = endpoint.direction == "in";
   out.context.submit = [&source = engine_,
                         from = command_origin{plant, endpoint.name, endpoint.system}](
                            const connectors::input_command& command, std::string_view key) {
