@@ -36,8 +36,9 @@ foreach(template IN LISTS templates)
 endforeach()
 file(GENERATE OUTPUT "${PROJECT_BINARY_DIR}/gen/nodes/kind_templates.inc" CONTENT "${built_in}")
 include("${PROJECT_SOURCE_DIR}/cmake/console.cmake")
-string(JOIN "|" cold_paths adapters/odoo/ adapters/opcua/ adapters/sap/ adapters/tryton/ assembly/ audit/ backup/ cli/ client/ config/ console/ demo/
-       fallback/ gateway/access/ gateway/admin/ gateway/lookup/ joining/ onboarding/ setup/ simulators/)
+string(JOIN "|" cold_paths adapters/authoring/ adapters/odoo/ adapters/opcua/ adapters/sap/ adapters/tryton/ assembly/ audit/ backup/ cli/ client/ config/ console/ demo/
+       fallback/ gateway/access/ gateway/admin/ gateway/lookup/ gateway/upkeep/ health/ joining/ onboarding/ services/secrets/
+       setup/ simulators/)
 millrace_layer(millrace_nodes SOURCES ${SOURCES} COLD "^gen/|^nodes/(${cold_paths})"
                PRECOMPILE ../cluster/api/engine.hpp common/json_value.hpp <spdlog/spdlog.h>
                APART "${CONSOLE_ASSETS}"
