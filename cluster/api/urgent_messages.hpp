@@ -1,5 +1,5 @@
-// Asks a plant whether transactions are still at work in the priority class of holds, as they are
-// while a hold spreads from lot to lot.
+// Asks a plant whether transactions still have messages waiting in the priority class of holds, as
+// they do while a hold spreads from lot to lot.
 #pragma once
 
 #include <string_view>

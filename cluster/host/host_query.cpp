@@ -17,7 +17,7 @@ constexpr std::size_t hops_entries_max = 2'000;  // entries of one transaction
 constexpr std::size_t history_entries_max =
     10'000;  // entries walked back for one page of an actor's events
 
-/// A message is done in the entry that files its successors, so a chain of them has no gap.
+/// A message is done in the entry that enqueues its successors, so a chain of them has no gap.
 id_page first_urgent_recipient(plant_tables& tables, std::string_view plant, const list_query& q) {
   id_page page;
   if (tables.streams().waiting(plant, Lane::hold) == 0) return page;

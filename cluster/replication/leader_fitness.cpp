@@ -87,7 +87,8 @@ std::string unfitness::detail() const {
     case unfit_reason::secret_missing: {
       std::string names;
       for (const auto& name : secrets) names += (names.empty() ? "" : ", ") + name;
-      return "The node lacks secrets of the plant's endpoints: " + names + ". Provide them.";
+      return "The node lacks secrets, files or settings of the plant's endpoints: " + names +
+             ". `millrace cluster doctor` gives the remedy.";
     }
     case unfit_reason::restarting:
       return "The replica is restarting after a failure.";

@@ -2,6 +2,8 @@
 // descendant, so the next record would overtake it unless it waited.
 #pragma once
 
+#include <spdlog/spdlog.h>
+
 #include <thread>
 
 #include "cluster/api/urgent_messages.hpp"
@@ -37,7 +39,12 @@ class spreading_holds {
           engine_.call<list_page>([&](engine_api& api, auto cb) { api.list(query_, cb); });
       // A leader of an earlier version does not know the query.
       if (!page && page.error().code != "route.unknown") return page.error();
-      if (!page || page->next.empty() || std::chrono::steady_clock::now() > deadline) break;
+      if (!page || page->next.empty()) break;
+      if (std::chrono::steady_clock::now() > deadline) {
+        spdlog::warn("plant={} an input continues although a hold has not reached {} within {} s",
+                     query_.plant, page->next, wait_max.count());
+        break;
+      }
       if (pause == pause_min && query_.filters.size() < watched_max && is_urgent()) return {};
       std::this_thread::sleep_for(pause);
     }
