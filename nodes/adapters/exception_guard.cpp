@@ -4,6 +4,7 @@
 
 #include "nodes/adapters/kit/connector_support.hpp"
 #include "nodes/adapters/kit/redaction.hpp"
+#include "nodes/adapters/thread_progress.hpp"
 
 namespace millrace::connectors {
 namespace {
@@ -58,6 +59,7 @@ class guarded_input final : public input {
           page->cursor != cursor)
         return page;
       if (const auto done = acknowledge(*page, {}); !done) return done.error();
+      note_thread_progress();
     }
     return error{"kind.fault",
                  "The connector keeps setting `more` without records or a new cursor."};

@@ -8,7 +8,7 @@ namespace millrace::connectors {
 /// Null on a thread that nobody watches.
 inline thread_local std::atomic<bool>* progress_flag = nullptr;
 
-/// Call it when a request to the other system or to the plant has ended.
+/// Call it when the other system or the plant has responded to a request.
 inline void note_thread_progress() {
   if (progress_flag != nullptr) *progress_flag = true;
 }

@@ -47,7 +47,6 @@ void note_envelope(const json_value& rest) {
 std::vector<std::string> take_envelopes() { return std::exchange(noted_envelopes, {}); }
 
 void transcript::note(wire_exchange exchange) {
-  note_thread_progress();
   if (open_transcript == nullptr) return;
   for (auto* body : {&exchange.request, &exchange.response})
     if (body->size() > exchange_body_bytes_max + 3)
@@ -64,7 +63,7 @@ void transcript::note(wire_exchange exchange) {
 
 void transcript::note_http(const http_request& request, const http_answer& response,
                            const std::string& failure) {
-  note_thread_progress();
+  if (response.status != 0) note_thread_progress();
   if (open_transcript == nullptr) return;
   wire_exchange out{request.method, request.url.substr(url_origin(request.url).size())};
   out.request = kept_part(request.body, exchange_body_bytes_max, out.is_cut);

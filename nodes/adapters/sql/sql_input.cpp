@@ -5,6 +5,7 @@
 #include "cluster/base/sha256.hpp"
 #include "nodes/adapters/sql/database.hpp"
 #include "nodes/adapters/sql/sql_connector.hpp"
+#include "nodes/adapters/thread_progress.hpp"
 #include "schemas/text.hpp"
 
 namespace millrace::connectors::sql {
@@ -67,6 +68,12 @@ class table_input : public input {
   }
 
  protected:
+  query_result run(const statement& s) {
+    auto out = database_->run(s);
+    note_thread_progress();
+    return out;
+  }
+
   /// Reads one page, and leaves each row's values of the columns `order` in `positions_`.
   result<input_page> read(const std::string& condition, json_value::array parameters,
                           const std::vector<std::string>& order) {
@@ -76,9 +83,9 @@ class table_input : public input {
     const auto rest = " FROM " + table_ + " t WHERE t." + id_ + " IS NOT NULL AND " + condition +
                       " ORDER BY " + columns;
     const auto all_columns = "SELECT " + columns + ", t.*";
-    auto found = database_->run({all_columns + rest, parameters, size});
+    auto found = run({all_columns + rest, parameters, size});
     const bool one_by_one = found.is_row_fault();  // to find the row that cannot be read
-    if (one_by_one) found = database_->run({"SELECT " + columns + rest, parameters, size});
+    if (one_by_one) found = run({"SELECT " + columns + rest, parameters, size});
     if (!found.ok()) return found.failure();
     input_page page{{}, {}, found.has_more || found.rows.size() == size};
     positions_.clear();
@@ -91,7 +98,7 @@ class table_input : public input {
       for (std::size_t i = 0; i < order.size(); ++i) position.push_back(line.members()[i].value);
       query_result single;
       if (one_by_one)
-        single = database_->run(
+        single = run(
             {all_columns + " FROM " + table_ + " t WHERE t." + id_ + " = ?", {position.back()}});
       if (!single.ok() && !single.is_row_fault()) return single.failure();
       page_bytes += single.size;
@@ -111,9 +118,9 @@ class table_input : public input {
   /// once by each leader.
   result<void> add_rows_without_id(const std::string& condition, json_value::array parameters,
                                    input_page& page) {
-    const auto found = database_->run(
-        {"SELECT t.* FROM " + table_ + " t WHERE t." + id_ + " IS NULL AND " + condition,
-         std::move(parameters), rows_without_id_max + 1});
+    const auto found =
+        run({"SELECT t.* FROM " + table_ + " t WHERE t." + id_ + " IS NULL AND " + condition,
+             std::move(parameters), rows_without_id_max + 1});
     if (!found.ok() && !found.is_row_fault()) return found.failure();
     offered_.clear();
     const auto source = table_ + ", " + id_ + " NULL";
@@ -228,7 +235,7 @@ class status_column_input final : public table_input {
     }
     update.text += " WHERE " + id_ + " IN (" + placeholders(ids.size()) + ')';
     update.parameters.insert(update.parameters.end(), ids.begin(), ids.end());
-    return database_->run(update);
+    return run(update);
   }
 
   const std::string status_ = settings_.text("status_column");
@@ -261,7 +268,7 @@ class transaction_input final : public table_input {
 
  private:
   result<void> check_idle(const std::string& unread, const json_value::array& after) {
-    const auto found = database_->run(
+    const auto found = run(
         {"SELECT pg_snapshot_xmin(s) AS oldest, pg_snapshot_xmax(s) AS next, EXISTS (SELECT FROM " +
              table_ + " WHERE " + unread + ") AS waiting FROM pg_current_snapshot() s",
          after});

@@ -41,8 +41,10 @@ class spreading_holds {
       if (!page && page.error().code != "route.unknown") return page.error();
       if (!page || page->next.empty()) break;
       if (std::chrono::steady_clock::now() > deadline) {
-        spdlog::warn("plant={} an input continues although a hold has not reached {} within {} s",
-                     query_.plant, page->next, wait_max.count());
+        spdlog::warn(
+            "plant={} an input continues although a hold has not reached {} within {} s. Run "
+            "`millrace cluster doctor`",
+            query_.plant, page->next, wait_max.count());
         break;
       }
       if (pause == pause_min && query_.filters.size() < watched_max && is_urgent()) return {};

@@ -3,6 +3,7 @@
 
 #include "nodes/adapters/connector.hpp"
 #include "nodes/adapters/opcua/stack/library.hpp"
+#include "nodes/adapters/thread_progress.hpp"
 
 namespace millrace::connectors::opcua {
 
@@ -30,6 +31,7 @@ class channel {
                    ua_type(Response::type));
     const auto code = response->responseHeader.serviceResult;
     if (!is_open() || ends_session(code)) return failure(code);
+    note_thread_progress();
     return response;
   }
   /// The same, but a bad service result is a failure too.
