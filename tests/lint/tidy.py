@@ -27,9 +27,11 @@ def units(build: pathlib.Path, wanted: set[pathlib.Path]) -> list[tuple[str, lis
     commands = {pathlib.Path(entry["file"]): entry["command"]
                 for entry in json.loads((build / "compile_commands.json").read_text(encoding="utf-8"))}
     neighbours = {path.parent: command for path, command in commands.items()}
+    kit = neighbours[unity.ROOT.resolve() / "nodes/adapters/kit"]  # for sources that tests build against the installed package
     alike = collections.defaultdict(list)
     for path in sorted(wanted):
-        _, *options, _, output, _, _ = shlex.split(commands.get(path) or neighbours[path.parent])  # COMPILER OPTIONS -o OUTPUT -c FILE
+        command = commands.get(path) or neighbours.get(path.parent, kit)
+        _, *options, _, output, _, _ = shlex.split(command)  # COMPILER OPTIONS -o OUTPUT -c FILE
         target = output.partition(".dir/")[0] if path in commands else str(path)  # this build may have an alternative instead
         is_suite = path.stem.endswith("_test") and unity.ROOT.resolve() / "tests" in path.parent.parents  # as in tests/CMakeLists.txt
         alike["" if is_suite else target, tuple(options)].append(path)
