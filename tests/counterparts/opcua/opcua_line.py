@@ -36,7 +36,9 @@ class Line:
         self.start()
 
     def start(self) -> None:
-        command = tied("node", str(pathlib.Path(__file__).with_name("line_server.mjs")), json.dumps(self.options))
+        # Debian 12's Node.js 18 needs this flag, and the `hexy` override in package.json because it cannot require an ES module.
+        node = ("node", "--experimental-global-webcrypto")
+        command = tied(*node, str(pathlib.Path(__file__).with_name("line_server.mjs")), json.dumps(self.options))
         self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         self.response()
 
