@@ -116,6 +116,12 @@ class Installed(Workspace):
             self.await_health()
         self.assertNotIn(PIN, self.cluster.live.log.read_text())
 
+    def test_an_input_with_many_slow_pages_does_not_fail(self):
+        self.start_faulty()
+        self.switch.write_text("slow")
+        eventually("the last page is read", lambda: self.switch.read_text() == "done")
+        self.assertNotIn("input fails", self.cluster.live.log.read_text())
+
     def test_a_delivery_that_throws_is_repeated_as_unknown(self):
         self.start_faulty()
         for fault in ("deliver", "open_output"):

@@ -29,6 +29,11 @@ class faulty_input final : public input {
   result<input_page> poll(const std::string& cursor) override {
     faults_.throw_in("poll");
     while (faults_.on("hang")) std::this_thread::sleep_for(std::chrono::milliseconds(100));
+    if (faults_.on("slow")) {  // 35 empty pages take longer than a poll may be silent
+      std::this_thread::sleep_for(std::chrono::seconds(1));
+      if (++slow_pages_ < 35) return input_page{{}, cursor, true};
+      std::ofstream(faults_.settings.text("switch")) << "done";
+    }
     return input_page{{}, cursor, faults_.on("spin")};
   }
   result<void> acknowledge(const input_page&, std::span<const record_outcome>) override {
@@ -43,6 +48,7 @@ class faulty_input final : public input {
 
  private:
   faults faults_;
+  int slow_pages_ = 0;
 };
 
 class faulty_output final : public blocking_output {
