@@ -215,7 +215,7 @@ class Users(Steps, unittest.TestCase):
         move = self.erp.admin.create("stock.move", **self.erp.line("PUMP", lot, 2, "CUS", "STO"))
         with self.assertRaises(Warned) as warning:
             self.erp.admin.press("stock.move", move, "do")
-        self.erp.admin.create("res.user.warning", user=self.erp.admin.id, name=warning.exception.args[0], always=True)
+        self.erp.admin.confirm(warning.exception)
         self.erp.admin.press("stock.move", move, "do")
         eventually("the return is blocked", lambda: self.erp.stock(lot, "HOLD") == 7)
         self.erp.move("PUMP", self.new_lot("STRAY"), 1, "CUS", "STO")
@@ -474,7 +474,12 @@ class Routes(Steps, unittest.TestCase):
     def test_lots_of_a_product_that_was_replaced_under_its_code_are_held(self):
         self.erp.add_product("VALVE", "u")
         only, first = self.stocked("ONLY", product="VALVE"), self.stocked("TWIN", product="VALVE")
-        self.erp.admin.call("product.product.write", [self.erp.products["VALVE"]["product"]], {"active": False})
+        deactivation = ("product.product.write", [self.erp.products["VALVE"]["product"]], {"active": False})
+        try:
+            self.erp.admin.call(*deactivation)
+        except Warned as about_its_stock:  # only Tryton 7 asks
+            self.erp.admin.confirm(about_its_stock)
+            self.erp.admin.call(*deactivation)
         self.erp.add_product("VALVE", "u")
         second, = self.erp.receive(("VALVE", "TWIN", 4))
         self.plant.wait_for("batches/TWIN", arrived="14")
@@ -615,7 +620,7 @@ class Routes(Steps, unittest.TestCase):
         move = self.clerk.create("stock.move", effective_date=days_from_now(3), **line)
         with self.assertRaises(Warned) as warning:
             self.clerk.press("stock.move", move, "do")
-        self.clerk.create("res.user.warning", user=self.clerk.id, name=warning.exception.args[0])
+        self.clerk.confirm(warning.exception)
         self.clerk.press("stock.move", move, "do")
         self.discard("is done, but dated")
         self.assertEqual(self.complete_recall("SOON"), (["SOON"], [("SOON", "4")]))

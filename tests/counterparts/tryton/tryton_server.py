@@ -132,6 +132,13 @@ class User:
     def create(self, model: str, **values: Any) -> int:
         return int(self.call(f"{model}.create", [values])[0])
 
+    def confirm(self, warning: Warned) -> None:
+        """Accept a warning for good, as the user's dialogue does."""
+        try:
+            self.create("res.user.warning", user=self.id, name=warning.args[0], always=True)
+        except Refused:  # Tryton 7 reserves the table for administrators
+            self.call("res.user.warning.skip", warning.args[0], True)
+
     def search(self, model: str, domain: list[Any], fields: str = "id", **context: Any) -> list[dict[str, Any]]:
         return list(self.call(f"{model}.search_read", domain, 0, None, [["id", "ASC"]], fields.split(), **context))
 
