@@ -19,7 +19,8 @@ TIME = re.compile(r"\b20[2-7]\d-\d\d-\d\d \d\d:\d\d:\d\d")  # later years are ex
 TRANSFER = re.compile(r"MR/hamburg/[0-9a-f]{16}")
 ALIAS = re.compile(r"MR/hamburg/#(\d+)")
 # These differ between runs, and Odoo does not interpret them.
-MASKS = ((TIME, "TIME"), (re.compile(r"millrace_[0-9a-f]{32}"), "millrace_HASH"), (re.compile(r"msg_hamburg_\w+"), "msg_ID"))
+MASKS = ((TIME, "TIME"), (re.compile(r"millrace_[0-9a-f]{32}"), "millrace_HASH"), (re.compile(r"msg_hamburg_\w+"), "msg_ID"),
+         (re.compile(r"posting_date: \d{4}-\d\d-\d\d"), "posting_date: DATE"))
 
 
 class Tape:
