@@ -36,7 +36,8 @@ class connection_limit {
   std::size_t most_, value_, successes_ = 0;
 };
 
-/// One worker's view of a thread-safe output, whose deliveries are all independent.
+/// One worker's view of a thread-safe output. Only the deliveries of one outbox key depend on each
+/// other: a call that has outlasted its time limit must end before its retry starts.
 class shared_connection final : public output_connection {
  public:
   explicit shared_connection(std::shared_ptr<blocking_output> all) : all_(std::move(all)) {}
@@ -44,7 +45,9 @@ class shared_connection final : public output_connection {
   attempt_result deliver(const attempt& a) override { return all_->deliver(a); }
   result<mapped_request> preview(const attempt& a) const override { return all_->preview(a); }
   delivery_limits limits() const override { return all_->limits(); }
-  delivery_scope scope_of(const attempt&) const override { return {}; }
+  delivery_scope scope_of(const attempt& a) const override {
+    return {{a.key.empty() ? a.id : a.key}};
+  }
   bool take_conflict() override { return false; }
 
  private:
@@ -60,8 +63,12 @@ attempt_result not_started(std::string why) {
 
 class worker_output final : public output {
  public:
-  explicit worker_output(std::vector<std::unique_ptr<output_connection>> connections)
+  /// An ERP's output shares the plant's locks with its input. Other outputs have their own.
+  enum class locks : std::uint8_t { of_plant, of_system };
+
+  worker_output(std::vector<std::unique_ptr<output_connection>> connections, locks used)
       : connections_(std::move(connections)),
+        locks_(used),
         running_(connections_.size()),
         limit_(connections_.size()) {
     for (std::size_t i = 0; i < connections_.size(); ++i) threads_.emplace_back([this] { work(); });
@@ -100,6 +107,8 @@ class worker_output final : public output {
 
  private:
   using clock = std::chrono::steady_clock;
+  /// A thread's own delay must not decide a check that uses a timeout of a few milliseconds.
+  static constexpr std::chrono::seconds start_limit_min{1};
   struct job {
     attempt delivery;
     std::function<void(attempt_result)> finish;
@@ -124,10 +133,20 @@ class worker_output final : public output {
 
   attempt_result run(output_connection& connection, const job& taken) const try {
     if (taken.scope.empty()) return connection.deliver(taken.delivery);
-    const scope_lock alone(taken.delivery.plant, taken.scope);
+    auto owner = taken.delivery.plant;
+    if (locks_ == locks::of_system)
+      owner += std::string("/") + EnumNameSystem(taken.delivery.system);
     // A late start could cross a retry, by the outbox after its time limit or by a new leader.
-    if (connections_.size() > 1 &&
-        clock::now() - taken.queued_at > std::chrono::milliseconds(taken.delivery.timeout_ms / 2))
+    // The outbox waits for twice the timeout. Parallel ERP postings keep a margin for their calls.
+    const std::chrono::milliseconds timeout(taken.delivery.timeout_ms);
+    const bool is_parallel_erp = locks_ == locks::of_plant && connections_.size() > 1;
+    const auto last_start =
+        taken.queued_at + (is_parallel_erp
+                               ? timeout / 2
+                               : std::max<std::chrono::milliseconds>(2 * timeout, start_limit_min));
+    // The worker gives up on a blocked call of another output, to serve the other lots.
+    const scope_lock alone(owner, taken.scope, std::min(last_start, clock::now() + timeout / 2));
+    if (!alone.is_granted() || clock::now() > last_start)
       return not_started("Earlier deliveries took too long, so this one is queued again.");
     return connection.deliver(taken.delivery);
   } catch (...) {
@@ -164,6 +183,7 @@ class worker_output final : public output {
   }
 
   const std::vector<std::unique_ptr<output_connection>> connections_;
+  const locks locks_;
   mutable std::mutex mutex_;  // guards the members below
   std::condition_variable changed_;
   std::deque<job> queue_;            // holds first
@@ -182,7 +202,7 @@ delivery_scope output_connection::scope_of(const attempt& a) const {
 
 std::unique_ptr<output> run_on_connections(
     std::vector<std::unique_ptr<output_connection>> connections) {
-  return std::make_unique<worker_output>(std::move(connections));
+  return std::make_unique<worker_output>(std::move(connections), worker_output::locks::of_plant);
 }
 
 std::unique_ptr<output> run_on_workers(std::unique_ptr<blocking_output> blocking,
@@ -190,7 +210,7 @@ std::unique_ptr<output> run_on_workers(std::unique_ptr<blocking_output> blocking
   const std::shared_ptr<blocking_output> all = std::move(blocking);
   std::vector<std::unique_ptr<output_connection>> connections(std::max<std::size_t>(workers, 1));
   for (auto& one : connections) one = std::make_unique<shared_connection>(all);
-  return run_on_connections(std::move(connections));
+  return std::make_unique<worker_output>(std::move(connections), worker_output::locks::of_system);
 }
 
 setting concurrency_setting(int default_value) {

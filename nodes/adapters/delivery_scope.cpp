@@ -42,13 +42,19 @@ scope_lock::plant_locks& scope_lock::locks_of(const std::string& plant) {
   return by_plant[plant];
 }
 
-scope_lock::scope_lock(const std::string& plant, delivery_scope scope) : locks_(locks_of(plant)) {
+scope_lock::scope_lock(const std::string& plant, delivery_scope scope,
+                       std::optional<std::chrono::steady_clock::time_point> deadline)
+    : locks_(locks_of(plant)) {
   std::unique_lock lock(locks_.mutex);
   place_ = locks_.requests.insert(locks_.requests.end(), std::move(scope));
-  locks_.released.wait(lock, [this] {
+  const auto is_first = [this] {
     return std::none_of(locks_.requests.begin(), place_,
                         [this](const auto& earlier) { return earlier.overlaps(*place_); });
-  });
+  };
+  if (deadline)
+    is_granted_ = locks_.released.wait_until(lock, *deadline, is_first);
+  else
+    locks_.released.wait(lock, is_first);
 }
 
 scope_lock::~scope_lock() {

@@ -2,7 +2,9 @@
 // may run at the same time only if their scopes do not overlap.
 #pragma once
 
+#include <chrono>
 #include <list>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -28,10 +30,14 @@ struct delivery_scope {
 /// A thread may have only one at a time.
 class scope_lock {
  public:
-  scope_lock(const std::string& plant, delivery_scope scope);
+  /// With a `deadline`, the caller must check `is_granted`.
+  scope_lock(const std::string& plant, delivery_scope scope,
+             std::optional<std::chrono::steady_clock::time_point> deadline = {});
   ~scope_lock();
   scope_lock(const scope_lock&) = delete;
   scope_lock& operator=(const scope_lock&) = delete;
+
+  [[nodiscard]] bool is_granted() const { return is_granted_; }
 
  private:
   struct plant_locks;
@@ -39,6 +45,7 @@ class scope_lock {
 
   plant_locks& locks_;
   std::list<delivery_scope>::iterator place_;
+  bool is_granted_ = true;
 };
 
 }  // namespace millrace::connectors
