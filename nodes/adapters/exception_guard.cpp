@@ -1,6 +1,7 @@
 #include "nodes/adapters/exception_guard.hpp"
 
 #include <atomic>
+#include <set>
 
 #include "nodes/adapters/kit/connector_support.hpp"
 #include "nodes/adapters/kit/redaction.hpp"
@@ -10,6 +11,7 @@ namespace millrace::connectors {
 namespace {
 
 constexpr unsigned pages_without_progress_max = 100;
+constexpr std::size_t remembered_pages_max = 10'000;
 
 /// Runs a call that returns a `result`.
 struct call_guard {
@@ -58,7 +60,9 @@ class guarded_input final : public input {
       if (!page || is_subscription_ || !page->more || !page->records.empty() ||
           page->cursor != cursor)
         return page;
-      if (const auto done = acknowledge(*page, {}); !done) return done.error();
+      if (const auto done = guard_("acknowledge", [&] { return inner_->acknowledge(*page, {}); });
+          !done)
+        return done.error();
       note_thread_progress();
     }
     return error{"kind.fault",
@@ -66,7 +70,11 @@ class guarded_input final : public input {
   }
   result<void> acknowledge(const input_page& page,
                            std::span<const record_outcome> outcomes) override {
-    return guard_("acknowledge", [&] { return inner_->acknowledge(page, outcomes); });
+    auto done = guard_("acknowledge", [&] { return inner_->acknowledge(page, outcomes); });
+    if (done && count_repeats(page) >= pages_without_progress_max)
+      return error{"kind.fault",
+                   "The connector keeps setting `more` on pages that it has returned before."};
+    return done;
   }
   result<void> authenticate(const pushed_message& message) override {
     return guard_("authenticate", [&] { return inner_->authenticate(message); });
@@ -79,16 +87,31 @@ class guarded_input final : public input {
     return or_else(false, [&] { return inner_->maps_without_state(); });
   }
   result<std::vector<block_reading>> read_blocks(std::span<const std::string> lots) override {
-    return guard_("read_blocks", [&] { return inner_->read_blocks(lots); });
+    auto readings = guard_("read_blocks", [&] { return inner_->read_blocks(lots); });
+    if (readings && readings->size() != lots.size())
+      return error{"kind.fault", "The connector did not return one reading for each lot."};
+    return readings;
   }
   disturbed_lots take_disturbed() override {
     return or_else(disturbed_lots{.all = true}, [&] { return inner_->take_disturbed(); });
   }
 
  private:
+  /// How many pages in a row have repeated one since the last page without `more`.
+  unsigned count_repeats(const input_page& page) {
+    if (is_subscription_ || !page.more || pages_.size() >= remembered_pages_max) pages_.clear();
+    auto text = page.cursor;
+    for (const auto& record : page.records)
+      text += record.key.empty() ? record.content : record.key;
+    repeats_ = pages_.insert(std::hash<std::string>()(text)).second ? 0 : repeats_ + 1;
+    return repeats_;
+  }
+
   std::unique_ptr<input> inner_;
   call_guard guard_;
-  bool is_subscription_;  // it waits for records within `poll`, and always has more
+  bool is_subscription_;         // it waits for records within `poll`, and always has more
+  std::set<std::size_t> pages_;  // hashes
+  unsigned repeats_ = 0;
 };
 
 class guarded_output final : public output {

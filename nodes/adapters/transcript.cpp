@@ -63,7 +63,9 @@ void transcript::note(wire_exchange exchange) {
 
 void transcript::note_http(const http_request& request, const http_answer& response,
                            const std::string& failure) {
-  if (response.status != 0) note_thread_progress();
+  // A connector that retries failed requests within one poll makes no progress.
+  if ((response.status >= 200 && response.status < 400) || response.status == 404)
+    note_thread_progress();
   if (open_transcript == nullptr) return;
   wire_exchange out{request.method, request.url.substr(url_origin(request.url).size())};
   out.request = kept_part(request.body, exchange_body_bytes_max, out.is_cut);

@@ -5,6 +5,7 @@
 #include "nodes/adapters/exception_guard.hpp"
 #include "nodes/adapters/kit/stops.hpp"
 #include "nodes/adapters/kit/unread_parts.hpp"
+#include "nodes/adapters/thread_progress.hpp"
 #include "nodes/services/endpoints/record_schedule.hpp"
 #include "nodes/services/endpoints/recurring_holds.hpp"
 #include "nodes/services/endpoints/repeat_check.hpp"
@@ -43,6 +44,7 @@ result<mapped_record> map_or_reject(connectors::input& source, const input_recor
                                     const connectors::setting_values& settings) {
   try {
     auto mapped = source.map(record);
+    connectors::note_thread_progress();
     if (mapped) connectors::report_unread(*mapped, settings);
     return mapped;
   } catch (...) {
