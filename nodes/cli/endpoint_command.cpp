@@ -22,6 +22,7 @@ struct endpoint_flags : plant_options {
   std::string name, system, connector, direction, reason, record, file, batch, material;
   std::vector<std::string> set, unset;
   bool history = false, reset_cursor = false, allow_writes = false, original = false, all = false;
+  bool keep_cursor = false;
   bool set_up = false;
 
   [[nodiscard]] std::string collection() const {
@@ -111,8 +112,8 @@ int endpoint_update(const endpoint_flags& f) {
       return say({"request.invalid", "The endpoint has no setting " + name + " to unset."});
   auto body = definition_body(f, f.connector.empty() ? current->text("connector") : f.connector);
   if (!body) return say(body.error());
-  return f.show(f.send("PATCH", f.path(), body->set("reset_cursor", f.reset_cursor)),
-                endpoint_details);
+  if (f.reset_cursor || f.keep_cursor) body->set("reset_cursor", f.reset_cursor);
+  return f.show(f.send("PATCH", f.path(), *body), endpoint_details);
 }
 
 int endpoint_list(const endpoint_flags& f) {
@@ -286,6 +287,9 @@ void add_endpoint_command(CLI::App& app, int& exit_code) {
       ->allow_extra_args(false);
   v->add_flag("--reset-cursor", f->reset_cursor,
               "Read the source from the start again, or restart a feed at its setting `after`");
+  v->add_flag("--keep-cursor", f->keep_cursor,
+              "Confirm that the new settings of a custom connector name the same system")
+      ->excludes("--reset-cursor");
   v = verb("remove", "Remove an endpoint", endpoint_remove);
   add_reason_option(*v, f->reason);
   v = verb("test", "Check an endpoint; exit with 1 if a check fails", endpoint_test);

@@ -14,6 +14,7 @@
 #include "nodes/gateway/quality/acknowledgers.hpp"
 #include "nodes/ingress/endpoint_rights.hpp"
 #include "nodes/services/endpoints/next_readable_page.hpp"
+#include "nodes/services/endpoints/target_changes.hpp"
 #include "schemas/platform/endpoint_set_kind.hpp"
 #include "schemas/system/upgrade_kind.hpp"
 
@@ -128,13 +129,28 @@ result<void> complete_definition(const endpoint_call& in, const json_value& body
   return check_known_at_level_3(endpoint);
 }
 
+/// The old cursor and keys would hide the records of another system. Only the operator can tell.
+result<void> check_source_stays(const endpoints::definition& before,
+                                const endpoints::definition& after) {
+  if ((!before.input && !after.input) || !endpoints::may_change_custom_target(before, after))
+    return {};
+  return invalid_field("reset_cursor",
+                       "is required, because the change may lead to another system. For the same "
+                       "system, send false (`millrace endpoint update --keep-cursor`). For another "
+                       "one, add an endpoint with a new name: this one would skip records up to "
+                       "its cursor, and those with a key that it knows");
+}
+
 endpoint_response put_definition(const endpoint_call& in, const json_value& body,
                                  endpoint_set::PutT command) {
   auto& endpoint = *command.definition;
+  const auto before = endpoint;
   command.reason = body.text("reason");
   auto outcome = check_may_define_endpoints(in.c->who);
   if (outcome) outcome = complete_definition(in, body, endpoint);
   if (outcome) outcome = check_connector_enabled(in, endpoint.connector);
+  if (outcome && command.replaces > 0 && !body.has("reset_cursor"))
+    outcome = check_source_stays(before, endpoint);
   if (outcome) outcome = change_set(in, command);
   if (!outcome) return outcome.error();
   return show_endpoint({in.g, in.c, in.plant, endpoint.name, {}});

@@ -6,6 +6,8 @@
 #include <map>
 
 #include "cluster/api/bindings.hpp"
+#include "nodes/adapters/custom_connectors.hpp"
+#include "nodes/adapters/kit/rest_settings.hpp"
 
 namespace millrace::endpoints {
 namespace {
@@ -29,7 +31,7 @@ bool keeps_target(const endpoint_set::EndpointT& before, const endpoint_set::End
   const auto &old = *before.definition, &now = *after.definition;
   const auto old_values = values_of(old), values = values_of(now);
   return old.name == now.name && after.version == before.version + 1 &&
-         old.connector == now.connector &&
+         old.connector == now.connector && !may_change_custom_target(old, now) &&
          std::ranges::all_of(target_settings, [&](const char* name) {
            return old_values.list(name) == values.list(name);
          });
@@ -47,6 +49,23 @@ bool changes_file_entry(const endpoint_set::StateT& set, const endpoint_set::Nod
 }
 
 }  // namespace
+
+bool may_change_custom_target(const definition& before, const definition& after) {
+  static const auto custom = connectors::custom_connectors();
+  static const auto transport = connectors::http_transport_settings();
+  const auto protocol = std::ranges::find(custom, after.connector, &connectors::connector::name);
+  if (protocol == custom.end() || before.connector != after.connector) return false;
+  const auto old_values = values_of(before), values = values_of(after);
+  return std::ranges::any_of(protocol->settings, [&](const connectors::setting& one) {
+    const auto value_in = [&](const connectors::setting_values& all) {
+      return all.has(one.name) ? all.list(one.name) : std::vector{one.default_value};
+    };
+    return (!one.secret || one.name == "secret_url") && !one.name.ends_with("_ms") &&
+           !one.name.ends_with("_s") &&
+           std::ranges::count(transport, one.name, &connectors::setting::name) == 0 &&
+           value_in(old_values) != value_in(values);
+  });
+}
 
 result<std::uint32_t> last_target_change(blocking_engine& source, const std::string& plant) {
   std::map<std::uint32_t, endpoint_set::EndpointT> outputs;  // by revision

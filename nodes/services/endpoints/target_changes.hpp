@@ -6,6 +6,10 @@
 
 namespace millrace::endpoints {
 
+/// Millrace does not know which settings of a custom connector name its system, so a change of any
+/// but a duration, a secret or an HTTP transport setting may lead to another one.
+[[nodiscard]] bool may_change_custom_target(const definition& before, const definition& after);
+
 /// The latest revision of the set at which a system's endpoint was replaced, added again or given
 /// another address; 0 if there is none. Blocks.
 [[nodiscard]] result<std::uint32_t> last_target_change(blocking_engine& source,

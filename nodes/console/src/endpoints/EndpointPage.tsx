@@ -33,6 +33,10 @@ import { ask, loadPreview, previewFields } from "./preview";
 import { Checks, Replay } from "./Results";
 import { SettingsForm } from "./SettingsForm";
 
+const SAME_SYSTEM =
+  "Save again if these settings name the same system. For another system, add an endpoint with a new name: " +
+  "this one would skip records up to its cursor, and those with a key that it knows.";
+
 interface Editing {
   draft: Draft;
   connector: Connector;
@@ -52,10 +56,19 @@ function updater({ draft, connector }: Editing, saved: Endpoint, onNewer: (endpo
   const settings = changesOf(draft, saved, connector);
   const own = Object.fromEntries(Object.keys(settings).map((key) => [key, draft.values[key] ?? ""]));
   let base = saved;
+  let cursor = {};
   return async (reason: unknown) => {
     try {
-      return await send<Endpoint>(url(ENDPOINT, { plant, name }), { settings, version: base.version, reason }, "PATCH");
+      return await send<Endpoint>(
+        url(ENDPOINT, { plant, name }),
+        { settings, version: base.version, reason, ...cursor },
+        "PATCH",
+      );
     } catch (error) {
+      if (error instanceof ApiError && error.problem.errors?.some(({ pointer }) => pointer === "/reset_cursor")) {
+        cursor = { reset_cursor: false };
+        throw new ApiError(error.status, { detail: SAME_SYSTEM });
+      }
       if (!(error instanceof ApiError) || error.problem.code !== "command.precondition") throw error;
       const newer = await get(ENDPOINT, { plant, name });
       if (newer.connector !== saved.connector) throw error;
