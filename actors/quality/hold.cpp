@@ -353,7 +353,12 @@ std::optional<made> unfit_report(step& s, const std::string& batch) {
 made report_lapse(step& s, const process::ReportLapseT& c) {
   if (auto no = unfit_report(s, c.batch)) return std::move(*no);
   const auto lot = find_lot(s.lots, {}, c.batch);
-  const auto system = s.ctx.from().speaks_for(System::erp) ? System::erp : System::mes;
+  std::vector senders{System::erp, System::mes, System::wms, System::qms};
+  std::erase_if(senders, [&](System one) { return !s.ctx.from().speaks_for(one); });
+  if (senders.size() != 1)
+    return made::refuse_with("request.invalid",
+                             "Report a lapse with a token of only the system that lost its block.");
+  const auto system = senders.front();
   const auto* known = find_system(*lot, system);
   if (known == nullptr || known->status != AckStatus::acknowledged || known->by_platform ||
       known->round != c.round || lot->member->lifted)

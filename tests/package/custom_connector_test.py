@@ -81,7 +81,7 @@ class Installed(Workspace):
         self.cluster = self.enterContext(Cluster(nodes=nodes, program=self.custom, env={"MILLRACE_SECRET_PIN": PIN}))
         self.switch = self.cluster.directory / "switch"
         self.cluster.commission("hamburg")
-        settings = {"switch": str(self.switch), "pin": "pin", "site": "north"}
+        settings = {"switch": str(self.switch), "pin": "pin", "site": "north", "verify_interval_s": 1}
         body = {"name": "faulty", "system": "wms", "connector": "faulty", "settings": settings}
         self.assertLess(self.cluster.request("POST", "/v1/plants/hamburg/endpoints", body).status, 300)
         self.cluster.must("erp", "hamburg", "materials/M/define", {"revision": "1", "base_unit": "EA"})
@@ -99,6 +99,19 @@ class Installed(Workspace):
     def await_health(self):
         eventually("the doctor finds nothing", lambda: self.cluster.get("/v1/cluster/doctor")["healthy"])
 
+    def proof(self):
+        [only] = (one for one in self.cluster.get("/v1/plants/hamburg/holds/H/verification")["systems"] if one["system"] == "wms")
+        return f"{only['proof']}: {only.get('problem')}"
+
+    def calls(self):
+        log = self.switch.with_suffix(".log")
+        return log.read_text().splitlines() if log.exists() else []
+
+    def start_with_verified_hold(self):
+        self.start_faulty()
+        self.place_hold("H")
+        eventually("it is verified", lambda: self.proof() == "verified: None")
+
     def restart(self, node):
         node.kill()
         node.start()
@@ -107,7 +120,7 @@ class Installed(Workspace):
     def test_an_input_that_throws_spins_or_hangs_fails_until_it_works_again(self):
         self.start_faulty()
         thrown = {name: f"{name}: no login with [secret]" for name in ("poll", "acknowledge", "open_input")}
-        for fault, text in (thrown | {"spin": "keeps setting `more`", "hang": "has not returned"}).items():
+        for fault, text in (thrown | {"spin": "keeps setting `more`", "cycle": "returned before", "hang": "has not returned"}).items():
             self.switch.write_text(fault)
             if fault == "open_input":
                 self.restart(self.cluster.live)
@@ -121,6 +134,61 @@ class Installed(Workspace):
         self.switch.write_text("slow")
         eventually("the last page is read", lambda: self.switch.read_text() == "done")
         self.assertNotIn("input fails", self.cluster.live.log.read_text())
+
+    def test_a_backlog_makes_the_verification_overdue(self):
+        self.start_with_verified_hold()
+        self.switch.write_text("backlog")
+        eventually("it is overdue", lambda: self.proof().startswith("acknowledged: The verification is overdue"))
+        self.await_finding("input_failing", "has a backlog")
+        self.switch.write_text("")
+        eventually("it is verified again", lambda: self.proof() == "verified: None")
+
+    def test_a_system_that_forgets_every_block_is_reported(self):
+        self.start_with_verified_hold()
+        client = self.cluster.request("POST", "/v1/clients", {"name": "both", "systems": ["erp", "wms"], "plants": ["hamburg"]}).json
+        unclear = self.cluster.request("POST", "/v1/plants/hamburg/holds/H/report-lapse", {"batch": "L", "reason": "gone"},
+                                       headers={"Authorization": f"Bearer {client['token']}"})
+        self.assertIn("a token of only the system", unclear.json["detail"])
+        self.switch.write_text("forget")
+        self.await_finding("input_failing", "keep lapsing")
+        self.assertEqual(self.cluster.state("hamburg", "holds/H")["last_lapse"]["system"], "wms")
+        self.switch.write_text("")
+        self.await_health()
+
+    def test_a_failing_read_back_is_no_gap_in_a_recall(self):
+        self.start_with_verified_hold()
+        self.switch.write_text("short")
+        self.await_finding("input_failing", "one reading for each lot")
+        eventually("the recall is complete", lambda: self.cluster.get("/v1/views/recall?plant=hamburg&batch=L")["complete"])
+
+    def update(self, *options):
+        return run("endpoint", "update", "faulty", "--plant", "hamburg", "--url", self.cluster.url, *options)
+
+    def test_a_setting_that_may_name_another_system_needs_a_confirmation_and_repeats_the_holds(self):
+        self.start_with_verified_hold()
+        self.assertEqual(self.update("--set", "poll_interval_ms=200").returncode, 0)
+        self.assertIn("--keep-cursor", self.update("--set", "site=south").stderr)
+        self.assertEqual(self.update("--set", "site=south", "--keep-cursor").returncode, 0)
+        eventually("the new site has the hold", lambda: "start at south" in self.calls())
+        self.assertEqual(self.update("--set", "site=west", "--reset-cursor").returncode, 0)
+        eventually("that site is read from the start", lambda: "first page of west" in self.calls())
+        self.assertEqual([one for one in self.calls() if "first" in one], ["first page of north", "first page of west"])
+
+    def test_a_retry_waits_for_the_call_that_it_repeats(self):
+        self.start_faulty()
+        self.switch.write_text("stuck")
+        self.place_hold("H")
+
+        def failures():
+            return self.cluster.get("/v1/endpoints/hamburg/wms")["failures"]
+
+        eventually("a retry has timed out too", lambda: failures() >= 2)
+        self.assertEqual(self.update("--set", "poll_interval_ms=200").returncode, 0)
+        before = failures()
+        eventually("the new output has tried too", lambda: failures() >= before + 2)
+        self.assertNotIn("end", self.calls())
+        self.switch.write_text("")
+        eventually("it is enforced", lambda: self.cluster.state("hamburg", "holds/H")["status"] == "enforced")
 
     def test_a_delivery_that_throws_is_repeated_as_unknown(self):
         self.start_faulty()

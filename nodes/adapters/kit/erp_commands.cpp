@@ -49,7 +49,7 @@ setting verify_interval_setting() {
   return {.name = "verify_interval_s",
           .type = setting_type::integer,
           .default_value = "60",
-          .help = "How often every open hold is read back from the ERP",
+          .help = "How often every open hold is read back from the system",
           .min = 1,
           .max = 86'400};
 }

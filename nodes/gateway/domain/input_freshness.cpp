@@ -5,6 +5,7 @@
 
 #include "cluster/api/bindings.hpp"
 #include "nodes/gateway/upkeep/upkeep.hpp"
+#include "nodes/services/endpoints/hold_verifier.hpp"
 #include "schemas/platform/endpoint_input_generated.h"
 
 namespace millrace::gateway {
@@ -114,7 +115,8 @@ void input_freshness::read_ledgers(const std::shared_ptr<round>& r) {
       gaps_.insert(name + " has rejected or waiting records (" +
                    std::to_string(state.rejected - state.discarded) +
                    "); correct, retry or discard them");
-    if (defined != nullptr && defined->definition->input && !state.failure.empty())
+    if (defined != nullptr && defined->definition->input && !state.failure.empty() &&
+        !state.failure.starts_with(endpoints::verifier_failure_prefix))
       gaps_.insert(name + " has failed to read its source since " +
                    state.failing_since.to_string() + "; repeat the recall when it has caught up");
   };

@@ -116,7 +116,7 @@ void add_hold_verification_routes(route_table& routes) {
               .tag = "quality"},
              [](core& g, const call_ptr& c) { ask_for_proofs(g, c, false); });
   routes.add({.route = "POST /v1/plants/{plant}/holds/{id}/verify",
-              .summary = "Read a hold back from the ERP and the machines now",
+              .summary = "Read a hold back from the systems now",
               .needs = api::access::write,
               .plants = api::scope::path,
               .request = "{}",

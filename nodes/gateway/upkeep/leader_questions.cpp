@@ -41,25 +41,24 @@ leader_answer describe_hold_proof(endpoints::endpoint_service& service, const js
   const auto hold = question.text("hold");
   const bool verify = question.text("verify") == "true";
   leader_answer out;
-  const auto unverifiable =
-      out.body.set("problem", "No running endpoint can read this system's holds back.");
-  auto mes = unverifiable;
+  out.body.set("problem", "No running endpoint can read this system's holds back.");
   service.for_each_poller(question.text("plant"), [&](const std::string&, auto& poller) {
     auto* verifier = poller.verifier();
     if (verifier == nullptr) return;
     if (verify && verifier->request(hold, asked_at)) poller.task().wake();
     const auto proof = verifier->proof_of(hold);
-    // Only the verification at an ERP depends on the input.
-    const bool failing = verifier->system() != System::mes && poller.progress().now().failing;
+    const bool failing = verifier->needs_input() && poller.progress().now().failing;
     const bool is_final = !verify || failing || proof.checked >= asked_at;
     out.is_final &= is_final;
-    auto& body = verifier->system() == System::mes ? mes : out.body;
+    // The ERP's proof is the answer itself, and the others are its members.
+    auto other = json_value::make_object();
+    auto& body = verifier->system() == System::erp ? out.body : other;
     body.set("problem", failing    ? "The endpoint's input fails."
                         : is_final ? proof.problem
                                    : "The verification has not finished yet.");
     if (proof.verified_at.given()) body.set("verified_at", proof.verified_at.to_string());
+    if (&body == &other) out.body.set(EnumNameSystem(verifier->system()), std::move(other));
   });
-  if (mes != unverifiable) out.body.set("mes", std::move(mes));
   return out;
 }
 

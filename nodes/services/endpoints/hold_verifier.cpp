@@ -17,7 +17,8 @@ namespace {
 
 constexpr std::size_t lots_per_reading_max = 100;
 constexpr std::chrono::milliseconds pause_between_readings{200};
-constexpr std::chrono::seconds failure_tolerance{10}, pause_after_failure{15};
+constexpr std::chrono::seconds failure_tolerance{10}, pause_after_failure{15}, overdue_margin{30};
+constexpr unsigned tolerated_lapses = 2;
 constexpr std::uint32_t hold_rows_per_page = 500;
 constexpr std::uint32_t deliveries_per_lot_max = 100;
 constexpr std::size_t lapse_reason_bytes_max = 900;
@@ -27,7 +28,8 @@ constexpr std::size_t lapse_reason_bytes_max = 900;
 bool hold_verifier::applies_to(const definition& endpoint) {
   const auto* protocol = connectors::find_connector(endpoint.connector);
   return protocol != nullptr && endpoint.input && endpoint.output &&
-         (endpoint.system == System::erp || endpoint.system == System::mes) &&
+         (endpoint.system == System::erp || endpoint.system == System::mes ||
+          endpoint.system == System::wms || endpoint.system == System::qms) &&
          std::ranges::count(protocol->settings, "verify_interval_s", &connectors::setting::name) >
              0;
 }
@@ -43,15 +45,52 @@ bool hold_verifier::request(const std::string& hold, steady::time_point since) {
 hold_verifier::proof hold_verifier::proof_of(const std::string& hold) const {
   const std::lock_guard lock(mutex_);
   const auto found = proofs_.find(hold);
-  return found == proofs_.end() ? proof() : found->second;
+  if (found == proofs_.end()) return {};
+  auto out = found->second;
+  if (out.problem.empty() && steady::now() > out.checked + 2 * interval_ + overdue_margin)
+    out.problem =
+        "The verification is overdue. The input has a backlog, or reading all held lots takes "
+        "longer than verify_interval_s.";
+  return out;
+}
+
+std::string hold_verifier::failure() const {
+  if (!failure_.empty())
+    return std::string(verifier_failure_prefix) + "cannot be read back: " + failure_;
+  if (is_overdue_)
+    return std::string(verifier_failure_prefix) +
+           "are not read back while the input has a backlog.";
+  for (const auto& [lot, lapses] : lapse_streaks_)
+    if (lapses.count > tolerated_lapses)
+      return std::string(verifier_failure_prefix) +
+             "keep lapsing: the system acknowledges the block of lot " + lot +
+             ", but does not keep it.";
+  return {};
+}
+
+void hold_verifier::postpone(const resolved_endpoint& endpoint) {
+  const std::chrono::seconds interval(endpoint.context.settings.integer("verify_interval_s"));
+  const auto now = steady::now();
+  if (now < last_step_ + 2 * interval + overdue_margin || now < next_batch_) return;
+  next_batch_ = now + pause_between_readings;
+  is_overdue_ = std::ranges::any_of(open_hold_statuses, [&](const char* status) {
+    const auto page = next_readable_page(engine_, {plant_, "hold", {{"status", status}}, {}, 1});
+    return !page || !page->items.empty();
+  });
 }
 
 void hold_verifier::step(connectors::input& source, const resolved_endpoint& endpoint,
                          steady::time_point read_until) {
+  const std::chrono::seconds interval(endpoint.context.settings.integer("verify_interval_s"));
+  {
+    const std::lock_guard lock(mutex_);
+    interval_ = interval;
+  }
+  last_step_ = steady::now();
+  is_overdue_ = false;
   load_requested_holds(source, endpoint);
   if (scheduled_.empty() && steady::now() >= next_pass_ && load_open_holds())
-    next_pass_ = steady::now() +
-                 std::chrono::seconds(endpoint.context.settings.integer("verify_interval_s"));
+    next_pass_ = steady::now() + interval;
   if (steady::now() < next_batch_) return;
   // No further batch is read meanwhile, so that new suspects cannot postpone the old ones.
   if (!suspects_.empty() && read_until < suspected_at_) return;
@@ -80,6 +119,7 @@ result<void> hold_verifier::load_open_holds() {
   // rest.
   std::ranges::stable_sort(found, {}, &lot_claim::lot);
   if (found.empty()) note_failure({});
+  std::erase_if(lapse_streaks_, [&](const auto& one) { return one.second.held_at < started; });
   pass_failed_ = false;
   scheduled_ = std::move(found);
   const auto expired = started - std::chrono::minutes(1);  // no caller waits that long
@@ -132,10 +172,11 @@ result<void> hold_verifier::load(const actor_view& hold, claims& into) {
   for (const auto& one : state.acknowledgers) {
     if (one.system != system_ || !one.plant.empty() || one.status >= AckStatus::release_asked)
       continue;
+    if (const auto streak = lapse_streaks_.find(one.batch); streak != lapse_streaks_.end())
+      streak->second.held_at = run->started;
     // An acknowledgement without a document is that of a delivery that was not sent.
     if (one.status != AckStatus::acknowledged || one.by_platform || one.document.empty()) {
-      run->problem = std::string(system_ == System::erp ? "The ERP" : "The MES") +
-                     " has not acknowledged the hold for lot " + one.batch + '.';
+      run->problem = "The system has not acknowledged the hold for lot " + one.batch + '.';
       continue;
     }
     into.push_back({one.batch, one.round, run});
@@ -200,7 +241,7 @@ void hold_verifier::read_batch(claims& from, bool again, connectors::input& sour
     for (const auto& entry : by_lot)
       for (const auto& claim : entry.second) finish(claim, why);
     pass_failed_ = true;
-    return note_failure("open holds cannot be read back: " + why);
+    return note_failure(why.empty() ? "no reason given" : why);
   }
   if (scheduled_.empty() && !pass_failed_) note_failure({});
   for (std::size_t i = 0; i < lots.size(); ++i) {
@@ -225,6 +266,7 @@ void hold_verifier::judge(const std::vector<lot_claim>& all,
                           const resolved_endpoint& endpoint) {
   using finding = connectors::block_reading::finding;
   if (reading.what == finding::intact) {
+    lapse_streaks_.erase(all.front().lot);
     for (const auto& claim : all) finish(claim, {});
     return;
   }
@@ -232,15 +274,17 @@ void hold_verifier::judge(const std::vector<lot_claim>& all,
   // A further hold or a receipt on its way explains a smaller block, but not a missing one.
   const bool explained = reading.what == finding::too_small &&
                          (now.busy || (before && (before->busy || before->holds != now.holds)));
+  bool has_lapsed = false;
   for (const auto& claim : all) {
     const bool released = now.holds && !now.holds->contains(claim.run->hold);
-    if (!explained && !released) report_lapse(claim, reading.detail, endpoint);
+    if (!explained && !released) has_lapsed |= report_lapse(claim, reading.detail, endpoint);
     finish(claim, reading.detail + (explained ? " Deliveries for the lot are still open." : ""));
   }
+  if (has_lapsed && reading.what != finding::repaired) ++lapse_streaks_[all.front().lot].count;
 }
 
 /// The hold rejects the report if it has asked the ERP again since the claim was read.
-void hold_verifier::report_lapse(const lot_claim& claim, const std::string& reason,
+bool hold_verifier::report_lapse(const lot_claim& claim, const std::string& reason,
                                  const resolved_endpoint& endpoint) {
   const auto& id = claim.run->hold;
   const auto body =
@@ -250,10 +294,11 @@ void hold_verifier::report_lapse(const lot_claim& claim, const std::string& reas
   const auto sent =
       endpoint.context.submit({"hold", id, "report-lapse", body},
                               short_digest(id + body.dump() + claim.run->started_at.to_string()));
-  if (!sent && sent.error().code == "hold.not_acknowledged") return;
+  if (!sent && sent.error().code == "hold.not_acknowledged") return false;
   on_lapse_();
   spdlog::warn("plant={} hold={} has lapsed: {} {}", plant_, id, reason,
                sent ? "It is sent again." : "It cannot be sent again: " + sent.error().detail);
+  return static_cast<bool>(sent);
 }
 
 /// The first reason stays, because each change of it is a journal entry.

@@ -1,4 +1,4 @@
-// Reads a plant's open holds back from its ERP or MES, in batches between the polls of its input.
+// Reads a plant's open holds back from one system, in batches between the polls of its input.
 // Only a missing block is journaled; the time of a verification stays in the leader's memory.
 #pragma once
 
@@ -18,6 +18,9 @@ namespace millrace::endpoints {
 inline constexpr std::array open_hold_statuses{"placing", "contained", "partially_enforced",
                                                "enforced", "enforced_with_escapes"};
 
+/// Starts each failure of a verifier. The failures of an input itself start with an error code.
+inline constexpr std::string_view verifier_failure_prefix = "open holds ";
+
 class hold_verifier {
  public:
   using steady = std::chrono::steady_clock;
@@ -36,13 +39,17 @@ class hold_verifier {
         on_lapse_(std::move(on_lapse)) {}
 
   [[nodiscard]] System system() const { return system_; }
+  /// In a system that moves stock, an unread movement can explain a smaller block.
+  [[nodiscard]] bool needs_input() const {
+    return system_ == System::erp || system_ == System::wms;
+  }
 
-  /// Whether the endpoint both sends holds to an ERP or MES and can read them back.
+  /// Whether the endpoint both sends holds and can read them back.
   [[nodiscard]] static bool applies_to(const definition& endpoint);
 
   /// Asks for a verification that starts after `since`. True if that is news. Thread-safe.
   bool request(const std::string& hold, steady::time_point since);
-  /// Thread-safe.
+  /// A verification that is long overdue has a `problem`. Thread-safe.
   [[nodiscard]] proof proof_of(const std::string& hold) const;
 
   /// Reads at most one batch. Call it on the input's thread; `read_until` is the input's progress.
@@ -52,8 +59,11 @@ class hold_verifier {
   [[nodiscard]] steady::time_point awaited_progress() const {
     return suspects_.empty() ? steady::time_point() : suspected_at_;
   }
-  /// Why open holds have repeatedly not been read back; else empty. For the input's thread.
-  [[nodiscard]] const std::string& failure() const { return failure_; }
+  /// Call it instead of `step` while the input has a backlog.
+  void postpone(const resolved_endpoint& endpoint);
+  /// Why open holds have repeatedly not been read back or keep lapsing; else empty. For the input's
+  /// thread.
+  [[nodiscard]] std::string failure() const;
 
  private:
   struct hold_run {
@@ -70,6 +80,11 @@ class hold_verifier {
     std::shared_ptr<hold_run> run;  // null: the lot is only read
   };
   using claims = std::deque<lot_claim>;
+  /// A lot's lapses since its last intact reading.
+  struct lapse_streak {
+    unsigned count = 0;
+    steady::time_point held_at;  // when the lot was last seen in an open hold
+  };
   struct lot_activity {
     std::optional<std::set<std::string>> holds;  // nothing if they are not all known
     bool busy = true;                            // a hold, release or posting is on its way
@@ -84,7 +99,8 @@ class hold_verifier {
   [[nodiscard]] lot_activity activity_of(const std::string& lot, const std::vector<lot_claim>& all);
   void judge(const std::vector<lot_claim>& all, const connectors::block_reading& reading,
              const std::optional<lot_activity>& before, const resolved_endpoint& endpoint);
-  void report_lapse(const lot_claim& claim, const std::string& reason,
+  /// Whether the hold has accepted the report.
+  bool report_lapse(const lot_claim& claim, const std::string& reason,
                     const resolved_endpoint& endpoint);
   void note_failure(const std::string& why);
   void finish(const lot_claim& claim, const std::string& problem);
@@ -98,8 +114,12 @@ class hold_verifier {
   steady::time_point next_pass_, next_batch_, suspected_at_;
   std::optional<steady::time_point> failing_since_;
   std::string failure_;
+  std::map<std::string, lapse_streak> lapse_streaks_;  // by lot
+  steady::time_point last_step_ = steady::now();
+  bool is_overdue_ = false;   // open holds have waited too long for the input
   bool pass_failed_ = false;  // a batch has failed since the scheduled pass began
   mutable std::mutex mutex_;  // guards the members below
+  std::chrono::seconds interval_{};
   std::map<std::string, proof> proofs_;
   std::map<std::string, steady::time_point> asked_;
   std::set<std::string> pending_;  // asked for, and not loaded yet

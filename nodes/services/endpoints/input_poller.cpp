@@ -60,8 +60,8 @@ input_poller::input_poller(input_environment& shared, std::string plant,
   if (hold_verifier::applies_to(*endpoint_.definition))
     verifier_ = std::make_unique<hold_verifier>(shared.engine, plant_, endpoint_.definition->system,
                                                 std::move(on_lapse));
-  auto watch =
-      std::make_shared<stall_watch>(shared.engine, plant_, *endpoint_.definition, leading_);
+  auto watch = std::make_shared<stall_watch>(shared.engine, plant_, *endpoint_.definition, leading_,
+                                             progress_);
   task_.start([this, watch = std::move(watch)] { return watch->run([this] { return step(); }); });
 }
 
@@ -71,13 +71,15 @@ milliseconds input_poller::step() {
   if (!state || !is_current()) return retry_pause_min;
   if (state->waiting > 0 && steady::now() >= next_retry_) retry_waiting();
   if (steady::now() >= poll_due()) after_poll(poll(*state), state->failure);
-  if (verifier_ && processor_ && verifier_->system() == System::mes) {
+  if (verifier_ && processor_ && !verifier_->needs_input()) {
     // A machine lists its blocked lots, and no record of the input can explain a missing one.
     verifier_->step(processor_->input(), processor_->resolved(), steady::now());
-  } else if (verifier_ && processor_ && failures_ == 0 && sweep_started_ == steady::time_point()) {
+  } else if (verifier_ && processor_ && failures_ == 0 && !has_backlog_) {
     // Within a sweep Millrace has only a part of the ERP's changes, so blocks would seem to differ.
     verifier_->step(processor_->input(), processor_->resolved(), progress_.now().read_until);
     progress_.want(verifier_->awaited_progress());
+  } else if (verifier_ && processor_ && failures_ == 0) {
+    verifier_->postpone(processor_->resolved());
   }
   const auto next = state->waiting > 0 ? std::min(poll_due(), next_retry_) : poll_due();
   return std::clamp(std::chrono::ceil<milliseconds>(next - steady::now()), milliseconds(0),
@@ -95,6 +97,7 @@ void input_poller::note_progress(const connectors::input_page& page, steady::tim
   const auto& endpoint = processor_->resolved();
   const auto& settings = endpoint.context.settings;
   const auto first = sweep_started_ == steady::time_point() ? started : sweep_started_;
+  has_backlog_ = page.more;
   if (page.more && settings.has("poll_interval_ms")) {
     sweep_started_ = first;
   } else if (page.more) {
@@ -102,6 +105,7 @@ void input_poller::note_progress(const connectors::input_page& page, steady::tim
     // an empty page or two small ones show that there is none. A live source keeps none.
     const auto& is_live = endpoint.protocol->is_live_input;
     const bool small = page.records.size() < small_page_records;
+    has_backlog_ = !small;
     if (page.records.empty() || (is_live && is_live(settings)))
       progress_.advance(started);
     else if (small)

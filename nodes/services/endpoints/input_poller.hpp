@@ -50,6 +50,7 @@ class input_poller {
   input_progress progress_;
   std::unique_ptr<hold_verifier> verifier_;
   steady::time_point sweep_started_;  // of the polls that follow each other at once; else zero
+  bool has_backlog_ = false;
   steady::time_point next_catch_up_;  // the earliest start of a poll outside the schedule
   bool has_swept_ = false;
   repeating_task task_;

@@ -7,6 +7,7 @@
 #include "nodes/adapters/thread_progress.hpp"
 #include "nodes/services/endpoints/endpoint_factory.hpp"
 #include "nodes/services/endpoints/input_ledger.hpp"
+#include "nodes/services/endpoints/input_progress.hpp"
 #include "nodes/services/endpoints/repeating_task.hpp"
 
 namespace millrace::endpoints {
@@ -14,11 +15,12 @@ namespace millrace::endpoints {
 class stall_watch {
  public:
   stall_watch(blocking_engine& engine, std::string plant, const definition& endpoint,
-              std::function<bool()> leading)
+              std::function<bool()> leading, input_progress& progress)
       : plant_(std::move(plant)),
         name_(endpoint.name),
         ledger_(engine, plant_, name_),
         leading_(std::move(leading)),
+        progress_(progress),
         limit_(limit_for(endpoint)) {
     task_.start([this] {
       check();
@@ -56,6 +58,7 @@ class stall_watch {
       return;
     }
     if (now - alive_at_ < limit_) return;
+    progress_.set_failing(true);
     const auto state = ledger_.state(consistency::local);
     if (!state) return;
     const auto failure = "client.timeout: The connector has not returned for more than " +
@@ -68,6 +71,7 @@ class stall_watch {
   std::string plant_, name_;
   input_ledger ledger_;
   std::function<bool()> leading_;
+  input_progress& progress_;
   std::chrono::milliseconds limit_;
   std::atomic<bool> has_progressed_{true};
   steady::time_point alive_at_;

@@ -92,7 +92,7 @@ export function closeRecallForm({ hold, parts, complete }: WholeHold): Form {
 export const verifyForm = (id: string, parts: { plant: string }[]): Form => ({
   title: `Verify hold ${id}`,
   verb: "Verify",
-  intro: "Millrace reads the blocks back from each ERP whose connector can do so. A missing block is sent again.",
+  intro: "Millrace reads the blocks back from each system whose connector can do so. A missing block is sent again.",
   submit: forEach(
     parts,
     ({ plant }) => plant,
