@@ -8,6 +8,7 @@
 #include "actors/policy/rules.hpp"
 #include "actors/quality/containment_report.hpp"
 #include "actors/quality/hold_step.hpp"
+#include "schemas/quality/hold_reading.hpp"
 
 namespace millrace::actors {
 
@@ -349,33 +350,68 @@ std::optional<made> unfit_report(step& s, const std::string& batch) {
   return std::nullopt;
 }
 
-/// The system counts as failed until it acknowledges again, here and in the plants of the origins.
-made report_lapse(step& s, const process::ReportLapseT& c) {
-  if (auto no = unfit_report(s, c.batch)) return std::move(*no);
-  const auto lot = find_lot(s.lots, {}, c.batch);
+/// The one system that the sender speaks for and that takes holds.
+std::optional<System> reporting_system(step& s) {
   std::vector senders{System::erp, System::mes, System::wms, System::qms};
   std::erase_if(senders, [&](System one) { return !s.ctx.from().speaks_for(one); });
-  if (senders.size() != 1)
+  return senders.size() == 1 ? std::optional(senders.front()) : std::nullopt;
+}
+
+/// Why a system's report about its block cannot be taken.
+std::optional<made> unfit_reading(step& s, const std::string& batch, std::uint32_t round) {
+  if (auto no = unfit_report(s, batch)) return no;
+  const auto system = reporting_system(s);
+  if (!system)
     return made::refuse_with("request.invalid",
-                             "Report a lapse with a token of only the system that lost its block.");
-  const auto system = senders.front();
-  const auto* known = find_system(*lot, system);
-  if (known == nullptr || known->status != AckStatus::acknowledged || known->by_platform ||
-      known->round != c.round || lot->member->lifted)
+                             "Send the report with a token of only the system whose block it is.");
+  const auto lot = find_lot(s.lots, {}, batch);
+  const auto* known = find_system(*lot, *system);
+  if (known == nullptr || !process::can_be_read_back(*known) || known->round != round ||
+      lot->member->lifted)
     return made::refuse(process::Refusal::not_acknowledged,
                         "The acknowledgement of that round is not in force.");
-  process::LapsedT event;
-  event.batch = c.batch;
-  event.system = system;
-  event.reason = c.reason;
-  s.emit(std::move(event));
-  place_again(s, c.batch, system);
+  return std::nullopt;
+}
+
+bool needs_reading(step& s, const std::string& batch, System system) {
+  const auto lot = find_lot(s.lots, {}, batch);
+  const auto* known = lot ? find_system(*lot, system) : nullptr;
+  return known != nullptr && known->needs_reading;
+}
+
+/// The system counts as failed until it acknowledges again, here and in the plants of the origins.
+made report_lapse(step& s, const process::ReportLapseT& c) {
+  if (auto no = unfit_reading(s, c.batch, c.round)) return std::move(*no);
   process::HeedT word;
   word.batch = c.batch;
-  word.system = system;
+  word.system = reporting_system(s).value_or(System::none);
   word.status = AckStatus::failed;
   word.reason = c.reason;
+  place_again(s, c.batch, word.system);
+  process::LapsedT event;
+  event.batch = c.batch;
+  event.system = word.system;
+  event.reason = c.reason;
+  event.needs_reading = c.needs_reading;
+  s.emit(std::move(event));
   take_word(s, word, {});
+  tell_homes(s, c.batch, word);
+  return settle(s);
+}
+
+made report_intact(step& s, const process::ReportIntactT& c) {
+  if (auto no = unfit_reading(s, c.batch, c.round)) return std::move(*no);
+  const auto lot = find_lot(s.lots, {}, c.batch);
+  const auto& known = *find_system(*lot, reporting_system(s).value_or(System::none));
+  if (!known.needs_reading) return std::move(s.d);
+  process::SystemAcknowledgedT event;
+  process::HeedT word;
+  event.batch = word.batch = c.batch;
+  event.system = word.system = known.system;
+  event.document = word.document = known.document;
+  event.read_back = true;
+  word.status = AckStatus::acknowledged;
+  s.emit(std::move(event));
   tell_homes(s, c.batch, word);
   return settle(s);
 }
@@ -437,6 +473,8 @@ decision<hold::schema> hold::decide(const schema::state& state, const schema::co
       return holds::repeat(s, *command.AsSendAgain());
     case Command::ReportLapse:
       return holds::report_lapse(s, *command.AsReportLapse());
+    case Command::ReportIntact:
+      return holds::report_intact(s, *command.AsReportIntact());
     case Command::ReportEscape:
       return holds::report_escape(s, *command.AsReportEscape());
   }
@@ -490,7 +528,8 @@ decision<hold::schema> hold::on_delivered(const schema::state& state, const deli
   word.document = d.document;
   if (!agreed) word.reason = d.detail.empty() ? EnumNameDeliveryEnd(d.end) : std::string(d.detail);
   holds::take_word(s, word, {});
-  holds::tell_homes(s, word.batch, word);
+  if (!agreed || !holds::needs_reading(s, word.batch, d.system))
+    holds::tell_homes(s, word.batch, word);
   return holds::settle(s);
 }
 

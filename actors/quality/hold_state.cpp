@@ -124,6 +124,7 @@ void system_asked(process::StateT& state, const process::SystemAskedT& e, timest
   auto& one = lot.acknowledger(e.system);
   one.by_platform = e.by_platform;
   one.reason = e.reason;
+  one.needs_reading = false;
   if (!e.release && e.reason.empty()) one.asked_at = at;
   if (!e.release) one.round = e.round;
   if (e.release) {
@@ -153,7 +154,9 @@ void system_acknowledged(process::StateT& state, const process::SystemAcknowledg
     one.released_at = at;
     one.reason.clear();
   } else {
-    one.acknowledged_at = at;
+    if (!e.read_back) one.acknowledged_at = at;
+    if (e.read_back || e.not_sent) one.needs_reading = false;
+    if (one.needs_reading) return;
     // A release that was asked for meanwhile stays asked for.
     if (one.status == AckStatus::asked || one.status == AckStatus::failed) {
       one.status = AckStatus::acknowledged;
@@ -172,7 +175,9 @@ void system_failed(process::StateT& state, const process::SystemFailedT& e, rows
   await(state, one);
 }
 
-void note_lapse(process::StateT& state, const process::LapsedT& e, timestamp at) {
+void note_lapse(process::StateT& state, const process::LapsedT& e, timestamp at, rows& lots) {
+  if (e.needs_reading)
+    lot_change(state, lots, {}, e.batch).acknowledger(e.system).needs_reading = true;
   if (!state.last_lapse) state.last_lapse = std::make_unique<process::LapseT>();
   auto& last = *state.last_lapse;
   last.batch = e.batch;
@@ -289,7 +294,7 @@ void apply(process::StateT& state, const process::EventUnion& event, timestamp a
       for (const auto system : event.AsNotified()->systems) std::erase(state.not_notified, system);
       return;
     case process::Event::Lapsed:
-      return note_lapse(state, *event.AsLapsed(), at);
+      return note_lapse(state, *event.AsLapsed(), at, lots);
     case process::Event::UnitsFreed:
       return;  // the lot is still held in part
   }

@@ -5,7 +5,6 @@
 
 #include "nodes/adapters/kit/connector_support.hpp"
 #include "nodes/adapters/kit/redaction.hpp"
-#include "nodes/adapters/thread_progress.hpp"
 
 namespace millrace::connectors {
 namespace {
@@ -54,19 +53,7 @@ class guarded_input final : public input {
         is_subscription_(!context.settings.has("poll_interval_ms")) {}
 
   result<input_page> poll(const std::string& cursor) override {
-    // A connector may keep its position in memory, so empty pages are acknowledged as usual.
-    for (unsigned pages = 0; pages < pages_without_progress_max; ++pages) {
-      auto page = guard_("poll", [&] { return inner_->poll(cursor); });
-      if (!page || is_subscription_ || !page->more || !page->records.empty() ||
-          page->cursor != cursor)
-        return page;
-      if (const auto done = guard_("acknowledge", [&] { return inner_->acknowledge(*page, {}); });
-          !done)
-        return done.error();
-      note_thread_progress();
-    }
-    return error{"kind.fault",
-                 "The connector keeps setting `more` without records or a new cursor."};
+    return guard_("poll", [&] { return inner_->poll(cursor); });
   }
   result<void> acknowledge(const input_page& page,
                            std::span<const record_outcome> outcomes) override {

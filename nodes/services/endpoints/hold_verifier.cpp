@@ -10,7 +10,7 @@
 #include "nodes/common/wall_clock.hpp"
 #include "nodes/services/endpoints/input_ledger.hpp"
 #include "nodes/services/endpoints/next_readable_page.hpp"
-#include "schemas/quality/hold_generated.h"
+#include "schemas/quality/hold_reading.hpp"
 
 namespace millrace::endpoints {
 namespace {
@@ -18,10 +18,14 @@ namespace {
 constexpr std::size_t lots_per_reading_max = 100;
 constexpr std::chrono::milliseconds pause_between_readings{200};
 constexpr std::chrono::seconds failure_tolerance{10}, pause_after_failure{15}, overdue_margin{30};
-constexpr unsigned tolerated_lapses = 2;
+constexpr std::chrono::minutes repeat_wait_max{5};
 constexpr std::uint32_t hold_rows_per_page = 500;
 constexpr std::uint32_t deliveries_per_lot_max = 100;
 constexpr std::size_t lapse_reason_bytes_max = 900;
+
+std::chrono::seconds interval_of(const resolved_endpoint& endpoint) {
+  return std::chrono::seconds(endpoint.context.settings.integer("verify_interval_s"));
+}
 
 }  // namespace
 
@@ -47,7 +51,7 @@ hold_verifier::proof hold_verifier::proof_of(const std::string& hold) const {
   const auto found = proofs_.find(hold);
   if (found == proofs_.end()) return {};
   auto out = found->second;
-  if (out.problem.empty() && steady::now() > out.checked + 2 * interval_ + overdue_margin)
+  if (out.problem.empty() && steady::now() > out.checked + overdue_after_)
     out.problem =
         "The verification is overdue. The input has a backlog, or reading all held lots takes "
         "longer than verify_interval_s.";
@@ -55,42 +59,24 @@ hold_verifier::proof hold_verifier::proof_of(const std::string& hold) const {
 }
 
 std::string hold_verifier::failure() const {
-  if (!failure_.empty())
-    return std::string(verifier_failure_prefix) + "cannot be read back: " + failure_;
-  if (is_overdue_)
-    return std::string(verifier_failure_prefix) +
-           "are not read back while the input has a backlog.";
-  for (const auto& [lot, lapses] : lapse_streaks_)
-    if (lapses.count > tolerated_lapses)
-      return std::string(verifier_failure_prefix) +
-             "keep lapsing: the system acknowledges the block of lot " + lot +
-             ", but does not keep it.";
-  return {};
+  if (failure_.empty()) return {};
+  return std::string(verifier_failure_prefix) + "cannot be read back: " + failure_;
 }
 
-void hold_verifier::postpone(const resolved_endpoint& endpoint) {
-  const std::chrono::seconds interval(endpoint.context.settings.integer("verify_interval_s"));
-  const auto now = steady::now();
-  if (now < last_step_ + 2 * interval + overdue_margin || now < next_batch_) return;
-  next_batch_ = now + pause_between_readings;
-  is_overdue_ = std::ranges::any_of(open_hold_statuses, [&](const char* status) {
-    const auto page = next_readable_page(engine_, {plant_, "hold", {{"status", status}}, {}, 1});
-    return !page || !page->items.empty();
-  });
+std::chrono::seconds hold_verifier::overdue_after(const resolved_endpoint& endpoint) {
+  return 2 * interval_of(endpoint) + overdue_margin;
 }
 
 void hold_verifier::step(connectors::input& source, const resolved_endpoint& endpoint,
                          steady::time_point read_until) {
-  const std::chrono::seconds interval(endpoint.context.settings.integer("verify_interval_s"));
   {
     const std::lock_guard lock(mutex_);
-    interval_ = interval;
+    overdue_after_ = overdue_after(endpoint);
   }
-  last_step_ = steady::now();
-  is_overdue_ = false;
+  request_repeated_holds();
   load_requested_holds(source, endpoint);
   if (scheduled_.empty() && steady::now() >= next_pass_ && load_open_holds())
-    next_pass_ = steady::now() + interval;
+    next_pass_ = steady::now() + interval_of(endpoint);
   if (steady::now() < next_batch_) return;
   // No further batch is read meanwhile, so that new suspects cannot postpone the old ones.
   if (!suspects_.empty() && read_until < suspected_at_) return;
@@ -119,7 +105,6 @@ result<void> hold_verifier::load_open_holds() {
   // rest.
   std::ranges::stable_sort(found, {}, &lot_claim::lot);
   if (found.empty()) note_failure({});
-  std::erase_if(lapse_streaks_, [&](const auto& one) { return one.second.held_at < started; });
   pass_failed_ = false;
   scheduled_ = std::move(found);
   const auto expired = started - std::chrono::minutes(1);  // no caller waits that long
@@ -152,9 +137,28 @@ void hold_verifier::load_requested_holds(connectors::input& source,
   for (const auto& id : disturbed.ids) requested_.push_back({id, 0, nullptr});
 }
 
-result<void> hold_verifier::load(const actor_view& hold, claims& into) {
-  const auto run =
-      std::make_shared<hold_run>(hold_run{hold.where.id, steady::now(), gateway::wall_clock()});
+/// Reads a lapsed hold as soon as the system has acknowledged it again. If that takes long, or if
+/// the block is still missing, the scheduled passes take over.
+void hold_verifier::request_repeated_holds() {
+  const auto now = steady::now();
+  if (now < next_look_at_repeated_) return;
+  std::erase_if(repeated_, [&](const auto& one) {
+    const auto view = engine_.read({plant_, "hold", one.first});
+    const auto all = view ? acknowledgers_of(*view) : view.error();
+    if (!all || std::ranges::any_of(*all, [](const auto& lot) {
+          return lot.needs_reading && !millrace::hold::can_be_read_back(lot);
+        }))
+      return now - one.second > repeat_wait_max;
+    request(one.first, now);
+    return true;
+  });
+  const auto ended = steady::now();
+  next_look_at_repeated_ = ended + pause_between_readings + 4 * (ended - now);
+}
+
+/// Those of this system, for the lots of this plant that are still held.
+result<std::vector<millrace::hold::AcknowledgerT>> hold_verifier::acknowledgers_of(
+    const actor_view& hold) {
   auto state = unpack_table<millrace::hold::StateT>(hold.state);
   if (state.lots > state.closure.size()) {  // the state has only the first lots
     state.acknowledgers.clear();
@@ -168,18 +172,25 @@ result<void> hold_verifier::load(const actor_view& hold, claims& into) {
       after = page->back().key;
     }
   }
-  using millrace::hold::AckStatus;
-  for (const auto& one : state.acknowledgers) {
-    if (one.system != system_ || !one.plant.empty() || one.status >= AckStatus::release_asked)
-      continue;
-    if (const auto streak = lapse_streaks_.find(one.batch); streak != lapse_streaks_.end())
-      streak->second.held_at = run->started;
+  std::erase_if(state.acknowledgers, [&](const auto& one) {
+    return one.system != system_ || !one.plant.empty() ||
+           one.status >= millrace::hold::AckStatus::release_asked;
+  });
+  return std::move(state.acknowledgers);
+}
+
+result<void> hold_verifier::load(const actor_view& hold, claims& into) {
+  const auto run =
+      std::make_shared<hold_run>(hold_run{hold.where.id, steady::now(), gateway::wall_clock()});
+  const auto all = acknowledgers_of(hold);
+  if (!all) return all.error();
+  for (const auto& one : *all) {
     // An acknowledgement without a document is that of a delivery that was not sent.
-    if (one.status != AckStatus::acknowledged || one.by_platform || one.document.empty()) {
+    if (!millrace::hold::can_be_read_back(one) || (one.document.empty() && !one.needs_reading)) {
       run->problem = "The system has not acknowledged the hold for lot " + one.batch + '.';
       continue;
     }
-    into.push_back({one.batch, one.round, run});
+    into.push_back({one.batch, one.round, run, one.needs_reading});
     ++run->open;
   }
   if (run->open == 0) publish(*run);
@@ -266,39 +277,48 @@ void hold_verifier::judge(const std::vector<lot_claim>& all,
                           const resolved_endpoint& endpoint) {
   using finding = connectors::block_reading::finding;
   if (reading.what == finding::intact) {
-    lapse_streaks_.erase(all.front().lot);
-    for (const auto& claim : all) finish(claim, {});
+    for (const auto& claim : all)
+      finish(claim, claim.needs_reading ? report_intact(claim, endpoint) : std::string());
     return;
   }
   const auto now = activity_of(all.front().lot, all);
   // A further hold or a receipt on its way explains a smaller block, but not a missing one.
   const bool explained = reading.what == finding::too_small &&
                          (now.busy || (before && (before->busy || before->holds != now.holds)));
-  bool has_lapsed = false;
   for (const auto& claim : all) {
     const bool released = now.holds && !now.holds->contains(claim.run->hold);
-    if (!explained && !released) has_lapsed |= report_lapse(claim, reading.detail, endpoint);
+    if (!explained && !released) report_lapse(claim, reading.detail, endpoint);
     finish(claim, reading.detail + (explained ? " Deliveries for the lot are still open." : ""));
   }
-  if (has_lapsed && reading.what != finding::repaired) ++lapse_streaks_[all.front().lot].count;
 }
 
 /// The hold rejects the report if it has asked the ERP again since the claim was read.
-bool hold_verifier::report_lapse(const lot_claim& claim, const std::string& reason,
+void hold_verifier::report_lapse(const lot_claim& claim, const std::string& reason,
                                  const resolved_endpoint& endpoint) {
   const auto& id = claim.run->hold;
   const auto body =
       json_value::make_object({{"batch", claim.lot},
                                {"round", claim.round},
+                               {"needs_reading", true},
                                {"reason", display_text(reason.substr(0, lapse_reason_bytes_max))}});
   const auto sent =
       endpoint.context.submit({"hold", id, "report-lapse", body},
                               short_digest(id + body.dump() + claim.run->started_at.to_string()));
-  if (!sent && sent.error().code == "hold.not_acknowledged") return false;
+  if (!sent && sent.error().code == "hold.not_acknowledged") return;
   on_lapse_();
   spdlog::warn("plant={} hold={} has lapsed: {} {}", plant_, id, reason,
                sent ? "It is sent again." : "It cannot be sent again: " + sent.error().detail);
-  return static_cast<bool>(sent);
+  if (sent && !claim.needs_reading) repeated_[id] = steady::now();
+}
+
+std::string hold_verifier::report_intact(const lot_claim& claim,
+                                         const resolved_endpoint& endpoint) {
+  const auto& id = claim.run->hold;
+  const auto body = json_value::make_object({{"batch", claim.lot}, {"round", claim.round}});
+  const auto sent =
+      endpoint.context.submit({"hold", id, "report-intact", body},
+                              short_digest(id + body.dump() + claim.run->started_at.to_string()));
+  return sent ? std::string() : sent.error().detail;
 }
 
 /// The first reason stays, because each change of it is a journal entry.

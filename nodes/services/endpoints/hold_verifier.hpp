@@ -10,6 +10,7 @@
 #include <set>
 
 #include "nodes/services/endpoints/endpoint_factory.hpp"
+#include "schemas/quality/hold_generated.h"
 
 namespace millrace::endpoints {
 
@@ -59,11 +60,10 @@ class hold_verifier {
   [[nodiscard]] steady::time_point awaited_progress() const {
     return suspects_.empty() ? steady::time_point() : suspected_at_;
   }
-  /// Call it instead of `step` while the input has a backlog.
-  void postpone(const resolved_endpoint& endpoint);
-  /// Why open holds have repeatedly not been read back or keep lapsing; else empty. For the input's
-  /// thread.
+  /// Why open holds have repeatedly not been read back; else empty. For the input's thread.
   [[nodiscard]] std::string failure() const;
+  /// The age at which a verification proves nothing any more.
+  [[nodiscard]] static std::chrono::seconds overdue_after(const resolved_endpoint& endpoint);
 
  private:
   struct hold_run {
@@ -78,13 +78,9 @@ class hold_verifier {
     std::string lot;
     std::uint32_t round = 0;
     std::shared_ptr<hold_run> run;  // null: the lot is only read
+    bool needs_reading = false;     // the hold waits for it
   };
   using claims = std::deque<lot_claim>;
-  /// A lot's lapses since its last intact reading.
-  struct lapse_streak {
-    unsigned count = 0;
-    steady::time_point held_at;  // when the lot was last seen in an open hold
-  };
   struct lot_activity {
     std::optional<std::set<std::string>> holds;  // nothing if they are not all known
     bool busy = true;                            // a hold, release or posting is on its way
@@ -92,6 +88,8 @@ class hold_verifier {
 
   result<void> load_open_holds();
   void load_requested_holds(connectors::input& source, const resolved_endpoint& endpoint);
+  void request_repeated_holds();
+  result<std::vector<millrace::hold::AcknowledgerT>> acknowledgers_of(const actor_view& hold);
   result<void> load(const actor_view& hold, claims& into);
   void read_batch(claims& from, bool again, connectors::input& source,
                   const resolved_endpoint& endpoint);
@@ -99,9 +97,10 @@ class hold_verifier {
   [[nodiscard]] lot_activity activity_of(const std::string& lot, const std::vector<lot_claim>& all);
   void judge(const std::vector<lot_claim>& all, const connectors::block_reading& reading,
              const std::optional<lot_activity>& before, const resolved_endpoint& endpoint);
-  /// Whether the hold has accepted the report.
-  bool report_lapse(const lot_claim& claim, const std::string& reason,
+  void report_lapse(const lot_claim& claim, const std::string& reason,
                     const resolved_endpoint& endpoint);
+  /// Why the hold has not accepted the report; else empty.
+  static std::string report_intact(const lot_claim& claim, const resolved_endpoint& endpoint);
   void note_failure(const std::string& why);
   void finish(const lot_claim& claim, const std::string& problem);
   void publish(const hold_run& run);
@@ -114,12 +113,11 @@ class hold_verifier {
   steady::time_point next_pass_, next_batch_, suspected_at_;
   std::optional<steady::time_point> failing_since_;
   std::string failure_;
-  std::map<std::string, lapse_streak> lapse_streaks_;  // by lot
-  steady::time_point last_step_ = steady::now();
-  bool is_overdue_ = false;   // open holds have waited too long for the input
+  std::map<std::string, steady::time_point> repeated_;  // holds sent again, and when they lapsed
+  steady::time_point next_look_at_repeated_;
   bool pass_failed_ = false;  // a batch has failed since the scheduled pass began
   mutable std::mutex mutex_;  // guards the members below
-  std::chrono::seconds interval_{};
+  std::chrono::seconds overdue_after_{};
   std::map<std::string, proof> proofs_;
   std::map<std::string, steady::time_point> asked_;
   std::set<std::string> pending_;  // asked for, and not loaded yet

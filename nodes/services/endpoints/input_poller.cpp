@@ -20,6 +20,7 @@ constexpr milliseconds retry_pause_min{500}, retry_pause_max{30'000};
 constexpr int retry_pause_factor = 10;  // retries take about a tenth of the time at most
 constexpr std::uint32_t retries_between_polls = 200;
 constexpr milliseconds catch_up_pause_min{20}, verify_pause{200};
+constexpr std::chrono::seconds backlog_tolerance{300};
 constexpr std::size_t small_page_records = 10;  // half of a broker's usual window
 
 connectors::record_outcome poll_outcome(const record_report& report) {
@@ -74,12 +75,10 @@ milliseconds input_poller::step() {
   if (verifier_ && processor_ && !verifier_->needs_input()) {
     // A machine lists its blocked lots, and no record of the input can explain a missing one.
     verifier_->step(processor_->input(), processor_->resolved(), steady::now());
-  } else if (verifier_ && processor_ && failures_ == 0 && !has_backlog_) {
+  } else if (verifier_ && processor_ && failures_ == 0 && !backlog_since_) {
     // Within a sweep Millrace has only a part of the ERP's changes, so blocks would seem to differ.
     verifier_->step(processor_->input(), processor_->resolved(), progress_.now().read_until);
     progress_.want(verifier_->awaited_progress());
-  } else if (verifier_ && processor_ && failures_ == 0) {
-    verifier_->postpone(processor_->resolved());
   }
   const auto next = state->waiting > 0 ? std::min(poll_due(), next_retry_) : poll_due();
   return std::clamp(std::chrono::ceil<milliseconds>(next - steady::now()), milliseconds(0),
@@ -97,15 +96,17 @@ void input_poller::note_progress(const connectors::input_page& page, steady::tim
   const auto& endpoint = processor_->resolved();
   const auto& settings = endpoint.context.settings;
   const auto first = sweep_started_ == steady::time_point() ? started : sweep_started_;
-  has_backlog_ = page.more;
+  const bool small = page.records.size() < small_page_records;
+  if (!page.more || (small && !settings.has("poll_interval_ms")))
+    backlog_since_.reset();
+  else if (!backlog_since_)
+    backlog_since_ = started;
   if (page.more && settings.has("poll_interval_ms")) {
     sweep_started_ = first;
   } else if (page.more) {
     // A subscription never ends its sweep. A broker with a backlog fills its window each time, so
     // an empty page or two small ones show that there is none. A live source keeps none.
     const auto& is_live = endpoint.protocol->is_live_input;
-    const bool small = page.records.size() < small_page_records;
-    has_backlog_ = !small;
     if (page.records.empty() || (is_live && is_live(settings)))
       progress_.advance(started);
     else if (small)
@@ -172,6 +173,22 @@ result<bool> input_poller::poll(const endpoint_input::StateT& state) {
   return page->more || (fresh && confirm);
 }
 
+/// A backlog that never ends may also be a connector that pages in a circle. A busy subscription
+/// cannot be told from one with a backlog, so it only counts if it keeps holds from being read.
+std::string input_poller::standing_failure() const {
+  const auto& endpoint = processor_->resolved();
+  const bool delays_holds = verifier_ && verifier_->needs_input();
+  const auto limit = delays_holds
+                         ? std::min(backlog_tolerance, hold_verifier::overdue_after(endpoint))
+                         : backlog_tolerance;
+  if (backlog_since_ && steady::now() - *backlog_since_ > limit &&
+      (delays_holds || endpoint.context.settings.has("poll_interval_ms")))
+    return "client.timeout: The input has had a backlog for more than " +
+           std::to_string(limit.count()) + " s." +
+           (delays_holds ? " Until it ends, holds are not read back." : "");
+  return verifier_ ? verifier_->failure() : std::string();
+}
+
 void input_poller::after_poll(const result<bool>& polled, const std::string& reported_failure) {
   const auto now = steady::now();
   const auto& name = endpoint_.definition->name;
@@ -180,8 +197,8 @@ void input_poller::after_poll(const result<bool>& polled, const std::string& rep
     const milliseconds set(processor_->resolved().context.settings.integer("poll_interval_ms"));
     next_poll_ = *polled ? now : now + (set.count() > 0 ? set : poll_interval_default);
     failures_ = 0;
-    const auto unverified = verifier_ ? verifier_->failure() : std::string();
-    if (reported_failure != unverified && ledger_.report_failure(unverified) && unverified.empty())
+    const auto standing = standing_failure();
+    if (reported_failure != standing && ledger_.report_failure(standing) && standing.empty())
       spdlog::info("plant={} endpoint={} input works again", plant_, name);
     return;
   }

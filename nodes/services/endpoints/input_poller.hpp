@@ -31,6 +31,8 @@ class input_poller {
   /// True if the next poll should follow at once.
   result<bool> poll(const endpoint_input::StateT& state);
   void after_poll(const result<bool>& polled, const std::string& reported_failure);
+  /// What is wrong although the polls succeed; else empty.
+  [[nodiscard]] std::string standing_failure() const;
   void note_progress(const connectors::input_page& page, steady::time_point started);
   [[nodiscard]] steady::time_point poll_due() const;
   void retry_waiting();
@@ -50,7 +52,7 @@ class input_poller {
   input_progress progress_;
   std::unique_ptr<hold_verifier> verifier_;
   steady::time_point sweep_started_;  // of the polls that follow each other at once; else zero
-  bool has_backlog_ = false;
+  std::optional<steady::time_point> backlog_since_;
   steady::time_point next_catch_up_;  // the earliest start of a poll outside the schedule
   bool has_swept_ = false;
   repeating_task task_;

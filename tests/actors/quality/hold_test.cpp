@@ -148,6 +148,37 @@ BOOST_AUTO_TEST_CASE(a_lapse_counts_once_and_ends_with_the_next_acknowledgement)
   BOOST_CHECK_EQUAL(g.state().last_lapse->number, 1u);
 }
 
+BOOST_AUTO_TEST_CASE(after_a_lapse_that_was_read_only_another_reading_enforces_the_hold) {
+  millrace::batch::StateT lot;
+  lot.holds.emplace_back().hold = "H-9";
+  process::ReportLapseT lapse;
+  process::ReportIntactT intact;
+  lapse.batch = intact.batch = "A";
+  lapse.reason = "the block is missing";
+  lapse.needs_reading = true;
+  auto g = fresh();
+  g.bound(System::erp)
+      .reference<actors::batch>("A", lot)
+      .when_from("batch/A", start("A"))
+      .when_delivered("place~A", System::erp);
+  by<hold_kind>(System::erp, lapse)(g);
+  lapse.round = intact.round = 1;
+  by<hold_kind>(System::erp, intact)(g);  // before the acknowledgement
+  g.then_refused("hold.not_acknowledged");
+  g.when_delivered("place1~A", System::erp).then_state(status(Status::partially_enforced));
+  by<hold_kind>(System::erp, lapse)(g);
+  g.when_delivered("place2~A", System::erp).then_state(status(Status::partially_enforced));
+  by<hold_kind>(System::erp, intact)(g);  // of the earlier round
+  g.then_refused("hold.not_acknowledged");
+  intact.round = 2;
+  by<hold_kind>(System::erp, intact)(g);
+  g.then_state(status(Status::enforced));
+  lapse.round = 2;
+  by<hold_kind>(System::erp, lapse)(g);
+  by<hold_kind>(System::ops, process::SendAgainT())(g);
+  g.when_delivered("place4~A", System::erp).then_state(status(Status::enforced));
+}
+
 BOOST_AUTO_TEST_CASE(a_hold_is_sent_again_to_systems_that_may_lack_it) {
   millrace::batch::StateT lot;
   lot.holds.emplace_back().hold = "H-9";
@@ -441,6 +472,8 @@ BOOST_AUTO_TEST_CASE(every_status_by_every_command_and_delivery) {
   process::ReportLapseT lapse;
   lapse.batch = "A";
   lapse.reason = "a user has unblocked it";
+  process::ReportIntactT intact;
+  intact.batch = "A";
   process::ReportEscapeT escape;
   escape.batch = "A";
   escape.quantity = decimal::from_units(1);
@@ -451,6 +484,9 @@ BOOST_AUTO_TEST_CASE(every_status_by_every_command_and_delivery) {
       {Command::ReportLapse, by<hold_kind>(System::erp, lapse),
        cells("-not_acknowledged -not_acknowledged partially_enforced -not_acknowledged "
              "partially_enforced -not_acknowledged -not_acknowledged -not_acknowledged")},
+      {Command::ReportIntact, by<hold_kind>(System::erp, intact),
+       cells("-not_acknowledged -not_acknowledged . -not_acknowledged "
+             ". -not_acknowledged -not_acknowledged -not_acknowledged")},
       {Command::ReportEscape, by<hold_kind>(System::erp, escape),
        cells("= = enforced_with_escapes = = . . .")},
       // One more lot, and one more descendant: the ERP has to follow there as well.

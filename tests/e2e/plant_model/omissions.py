@@ -23,6 +23,7 @@ LEFT_OUT = {
     "batch-runs/report-phase": EVIDENCE,
     "batch-releases/start run": "The default, the run of the lot's order, is the only run that a lot has in the model.",
     "holds/report-escape": READ_BACK,
+    "holds/report-intact": READ_BACK,
     "holds/report-lapse": READ_BACK,
     "holds/send-again": "Nodes send it after a restore or a change of endpoints, and a history has neither.",
     "holds/verify": READ_BACK,
