@@ -47,7 +47,8 @@ leader_answer describe_hold_proof(endpoints::endpoint_service& service, const js
     if (verifier == nullptr) return;
     if (verify && verifier->request(hold, asked_at)) poller.task().wake();
     const auto proof = verifier->proof_of(hold);
-    const bool failing = verifier->needs_input() && poller.progress().now().failing;
+    const auto progress = poller.progress().now();
+    const bool failing = progress.stalled || (progress.failing && verifier->needs_input());
     const bool is_final = !verify || failing || proof.checked >= asked_at;
     out.is_final &= is_final;
     // The ERP's proof is the answer itself, and the others are its members.

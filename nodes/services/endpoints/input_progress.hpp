@@ -15,6 +15,7 @@ class input_progress {
     time_point read_until = {};  // all that the source had by then is settled; zero = unknown
     time_point wanted = {};      // somebody waits until `read_until` reaches this
     bool failing = false;
+    bool stalled = false;  // its thread is stuck in the connector
   };
 
   [[nodiscard]] view now() const {
@@ -35,6 +36,11 @@ class input_progress {
   void set_failing(bool failing) {
     const std::lock_guard lock(mutex_);
     view_.failing = failing;
+    view_.stalled = false;
+  }
+  void set_stalled() {
+    const std::lock_guard lock(mutex_);
+    view_.failing = view_.stalled = true;
   }
 
  private:

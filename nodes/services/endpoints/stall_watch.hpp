@@ -58,7 +58,7 @@ class stall_watch {
       return;
     }
     if (now - alive_at_ < limit_) return;
-    progress_.set_failing(true);
+    progress_.set_stalled();
     const auto state = ledger_.state(consistency::local);
     if (!state) return;
     const auto failure = "client.timeout: The connector has not returned for more than " +
