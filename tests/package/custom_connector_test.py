@@ -120,7 +120,7 @@ class Installed(Workspace):
     def test_an_input_that_throws_spins_or_hangs_fails_until_it_works_again(self):
         self.start_faulty()
         thrown = {name: f"{name}: no login with [secret]" for name in ("poll", "acknowledge", "open_input")}
-        for fault, text in (thrown | {"spin": "keeps setting `more`", "cycle": "returned before", "hang": "has not returned"}).items():
+        for fault, text in (thrown | {"spin": "returned before", "cycle": "returned before", "hang": "has not returned"}).items():
             self.switch.write_text(fault)
             if fault == "open_input":
                 self.restart(self.cluster.live)
@@ -139,21 +139,31 @@ class Installed(Workspace):
         self.start_with_verified_hold()
         self.switch.write_text("backlog")
         eventually("it is overdue", lambda: self.proof().startswith("acknowledged: The verification is overdue"))
-        self.await_finding("input_failing", "has a backlog")
+        self.await_finding("input_failing", "has had a backlog")
         self.switch.write_text("")
         eventually("it is verified again", lambda: self.proof() == "verified: None")
 
-    def test_a_system_that_forgets_every_block_is_reported(self):
+    def test_a_system_that_forgets_every_block_leaves_the_hold_unenforced(self):
         self.start_with_verified_hold()
         client = self.cluster.request("POST", "/v1/clients", {"name": "both", "systems": ["erp", "wms"], "plants": ["hamburg"]}).json
         unclear = self.cluster.request("POST", "/v1/plants/hamburg/holds/H/report-lapse", {"batch": "L", "reason": "gone"},
                                        headers={"Authorization": f"Bearer {client['token']}"})
         self.assertIn("a token of only the system", unclear.json["detail"])
         self.switch.write_text("forget")
-        self.await_finding("input_failing", "keep lapsing")
+        self.await_finding("hold_unenforced", "The lot has no block")
+        seen = set()
+
+        def has_lapsed_thrice():
+            hold = self.cluster.state("hamburg", "holds/H")
+            seen.add(hold["status"])
+            return hold["last_lapse"]["number"] >= 3
+
+        eventually("it is sent again and again", has_lapsed_thrice)
+        self.assertEqual(seen, {"partially_enforced"})
         self.assertEqual(self.cluster.state("hamburg", "holds/H")["last_lapse"]["system"], "wms")
         self.switch.write_text("")
-        self.await_health()
+        eventually("it is verified again", lambda: self.proof() == "verified: None")
+        self.assertEqual(self.cluster.state("hamburg", "holds/H")["status"], "enforced")
 
     def test_a_failing_read_back_is_no_gap_in_a_recall(self):
         self.start_with_verified_hold()
@@ -173,6 +183,8 @@ class Installed(Workspace):
         self.assertEqual(self.update("--set", "site=west", "--reset-cursor").returncode, 0)
         eventually("that site is read from the start", lambda: "first page of west" in self.calls())
         self.assertEqual([one for one in self.calls() if "first" in one], ["first page of north", "first page of west"])
+        self.assertEqual(self.update("--direction", "out").returncode, 0)
+        self.assertIn("--keep-cursor", self.update("--set", "site=east").stderr)
 
     def test_a_retry_waits_for_the_call_that_it_repeats(self):
         self.start_faulty()

@@ -130,10 +130,14 @@ result<void> complete_definition(const endpoint_call& in, const json_value& body
 }
 
 /// The old cursor and keys would hide the records of another system. Only the operator can tell.
-result<void> check_source_stays(const endpoints::definition& before,
+result<void> check_source_stays(const endpoint_call& in, const endpoints::definition& before,
                                 const endpoints::definition& after) {
-  if ((!before.input && !after.input) || !endpoints::may_change_custom_target(before, after))
-    return {};
+  if (!endpoints::may_change_custom_target(before, after)) return {};
+  if (!before.input && !after.input) {  // an input that is turned off keeps its cursor and keys
+    const auto ledger = endpoints::input_ledger(in.blocking(), in.plant, after.name).state();
+    if (!ledger) return ledger.error();
+    if (ledger->cursor.empty() && !ledger->last_received_at.given()) return {};
+  }
   return invalid_field("reset_cursor",
                        "is required, because the change may lead to another system. For the same "
                        "system, send false (`millrace endpoint update --keep-cursor`). For another "
@@ -150,7 +154,7 @@ endpoint_response put_definition(const endpoint_call& in, const json_value& body
   if (outcome) outcome = complete_definition(in, body, endpoint);
   if (outcome) outcome = check_connector_enabled(in, endpoint.connector);
   if (outcome && command.replaces > 0 && !body.has("reset_cursor"))
-    outcome = check_source_stays(before, endpoint);
+    outcome = check_source_stays(in, before, endpoint);
   if (outcome) outcome = change_set(in, command);
   if (!outcome) return outcome.error();
   return show_endpoint({in.g, in.c, in.plant, endpoint.name, {}});
