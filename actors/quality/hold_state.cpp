@@ -8,6 +8,7 @@ namespace millrace::actors::holds {
 namespace {
 
 using process::AckStatus;
+using process::Reading;
 
 void heard_of(process::StateT& state, const std::string& plant, System system, timestamp at) {
   for (auto& one : state.heard)
@@ -124,7 +125,8 @@ void system_asked(process::StateT& state, const process::SystemAskedT& e, timest
   auto& one = lot.acknowledger(e.system);
   one.by_platform = e.by_platform;
   one.reason = e.reason;
-  one.needs_reading = false;
+  if (e.release || e.by_platform || e.without_reading) one.reading = Reading::not_needed;
+  if (one.reading == Reading::due) one.reading = Reading::after_acknowledgement;
   if (!e.release && e.reason.empty()) one.asked_at = at;
   if (!e.release) one.round = e.round;
   if (e.release) {
@@ -155,8 +157,13 @@ void system_acknowledged(process::StateT& state, const process::SystemAcknowledg
     one.reason.clear();
   } else {
     if (!e.read_back) one.acknowledged_at = at;
-    if (e.read_back || e.not_sent) one.needs_reading = false;
-    if (one.needs_reading) return;
+    if (e.read_back) one.reading = Reading::not_needed;
+    if (one.reading != Reading::not_needed) {
+      one.reading = Reading::due;
+      one.status = AckStatus::failed;
+      one.reason = "acknowledged after a lapse, but not read back intact yet";
+      return await(state, one);
+    }
     // A release that was asked for meanwhile stays asked for.
     if (one.status == AckStatus::asked || one.status == AckStatus::failed) {
       one.status = AckStatus::acknowledged;
@@ -177,7 +184,8 @@ void system_failed(process::StateT& state, const process::SystemFailedT& e, rows
 
 void note_lapse(process::StateT& state, const process::LapsedT& e, timestamp at, rows& lots) {
   if (e.needs_reading)
-    lot_change(state, lots, {}, e.batch).acknowledger(e.system).needs_reading = true;
+    lot_change(state, lots, {}, e.batch).acknowledger(e.system).reading =
+        Reading::after_acknowledgement;
   if (!state.last_lapse) state.last_lapse = std::make_unique<process::LapseT>();
   auto& last = *state.last_lapse;
   last.batch = e.batch;

@@ -163,6 +163,16 @@ void note_missed_release(step& s, const std::string& batch, System system) {
   s.emit(std::move(event));
 }
 
+/// Call it after the system has been asked again.
+void waive_reading(step& s, const process::AcknowledgerT& one) {
+  process::SystemAskedT event;
+  event.batch = one.batch;
+  event.system = one.system;
+  event.round = one.round + 1;
+  event.without_reading = true;
+  s.emit(std::move(event));
+}
+
 bool has_missed_release(const process::AcknowledgerT& one) {
   return one.status == AckStatus::released && one.by_platform && !one.reason.empty();
 }
@@ -305,6 +315,7 @@ void send_again(step& s, const process::SendAgainT& c) {
       const auto events = s.d.events.size();
       send_total(s, one.system, lot->member->batch, *lot, !missed);
       if (s.d.events.size() == events) continue;
+      if (c.without_reading && one.reading != process::Reading::not_needed) waive_reading(s, one);
       if (missed) first_sent.insert(one.system);
       process::HeedT word;
       word.batch = lot->member->batch;

@@ -7,7 +7,7 @@ namespace millrace::hold {
 
 /// Whether the system has acknowledged the latest request to block the lot.
 [[nodiscard]] inline bool can_be_read_back(const AcknowledgerT& one) {
-  if (one.needs_reading) return one.acknowledged_at >= one.asked_at;
+  if (one.reading != Reading::not_needed) return one.reading == Reading::due;
   return one.status == AckStatus::acknowledged && !one.by_platform;
 }
 

@@ -18,7 +18,7 @@ namespace {
 constexpr std::size_t lots_per_reading_max = 100;
 constexpr std::chrono::milliseconds pause_between_readings{200};
 constexpr std::chrono::seconds failure_tolerance{10}, pause_after_failure{15}, overdue_margin{30};
-constexpr std::chrono::minutes repeat_wait_max{5};
+constexpr std::chrono::milliseconds lapsed_pause_max{60'000};
 constexpr std::uint32_t hold_rows_per_page = 500;
 constexpr std::uint32_t deliveries_per_lot_max = 100;
 constexpr std::size_t lapse_reason_bytes_max = 900;
@@ -73,7 +73,7 @@ void hold_verifier::step(connectors::input& source, const resolved_endpoint& end
     const std::lock_guard lock(mutex_);
     overdue_after_ = overdue_after(endpoint);
   }
-  request_repeated_holds();
+  request_lapsed_holds();
   load_requested_holds(source, endpoint);
   if (scheduled_.empty() && steady::now() >= next_pass_ && load_open_holds())
     next_pass_ = steady::now() + interval_of(endpoint);
@@ -137,23 +137,17 @@ void hold_verifier::load_requested_holds(connectors::input& source,
   for (const auto& id : disturbed.ids) requested_.push_back({id, 0, nullptr});
 }
 
-/// Reads a lapsed hold as soon as the system has acknowledged it again. If that takes long, or if
-/// the block is still missing, the scheduled passes take over.
-void hold_verifier::request_repeated_holds() {
+/// A lapsed hold does not wait for the next pass. Its pauses grow, because each reading that still
+/// misses the block sends the hold again.
+void hold_verifier::request_lapsed_holds() {
+  if (!requested_.empty() || !suspects_.empty()) return;
   const auto now = steady::now();
-  if (now < next_look_at_repeated_) return;
-  std::erase_if(repeated_, [&](const auto& one) {
-    const auto view = engine_.read({plant_, "hold", one.first});
-    const auto all = view ? acknowledgers_of(*view) : view.error();
-    if (!all || std::ranges::any_of(*all, [](const auto& lot) {
-          return lot.needs_reading && !millrace::hold::can_be_read_back(lot);
-        }))
-      return now - one.second > repeat_wait_max;
-    request(one.first, now);
-    return true;
-  });
-  const auto ended = steady::now();
-  next_look_at_repeated_ = ended + pause_between_readings + 4 * (ended - now);
+  for (auto& [hold, next] : lapsed_) {
+    if (now < next.at) continue;
+    request(hold, now);
+    next.pause = std::min(next.pause * 3 / 2 + pause_between_readings, lapsed_pause_max);
+    next.at = now + next.pause;
+  }
 }
 
 /// Those of this system, for the lots of this plant that are still held.
@@ -184,13 +178,20 @@ result<void> hold_verifier::load(const actor_view& hold, claims& into) {
       std::make_shared<hold_run>(hold_run{hold.where.id, steady::now(), gateway::wall_clock()});
   const auto all = acknowledgers_of(hold);
   if (!all) return all.error();
+  const auto needs_reading = [](const auto& one) {
+    return one.reading != millrace::hold::Reading::not_needed;
+  };
+  if (std::ranges::any_of(*all, needs_reading))
+    lapsed_.try_emplace(run->hold);
+  else
+    lapsed_.erase(run->hold);
   for (const auto& one : *all) {
     // An acknowledgement without a document is that of a delivery that was not sent.
-    if (!millrace::hold::can_be_read_back(one) || (one.document.empty() && !one.needs_reading)) {
+    if (!millrace::hold::can_be_read_back(one) || (one.document.empty() && !needs_reading(one))) {
       run->problem = "The system has not acknowledged the hold for lot " + one.batch + '.';
       continue;
     }
-    into.push_back({one.batch, one.round, run, one.needs_reading});
+    into.push_back({one.batch, one.round, run, needs_reading(one)});
     ++run->open;
   }
   if (run->open == 0) publish(*run);
@@ -308,7 +309,7 @@ void hold_verifier::report_lapse(const lot_claim& claim, const std::string& reas
   on_lapse_();
   spdlog::warn("plant={} hold={} has lapsed: {} {}", plant_, id, reason,
                sent ? "It is sent again." : "It cannot be sent again: " + sent.error().detail);
-  if (sent && !claim.needs_reading) repeated_[id] = steady::now();
+  if (sent) lapsed_.try_emplace(id);
 }
 
 std::string hold_verifier::report_intact(const lot_claim& claim,

@@ -1,5 +1,6 @@
 // Reads a plant's open holds back from one system, in batches between the polls of its input.
-// Only a missing block is journaled; the time of a verification stays in the leader's memory.
+// Only lapses and their ends are journaled; the time of a verification stays in the leader's
+// memory.
 #pragma once
 
 #include <array>
@@ -81,6 +82,10 @@ class hold_verifier {
     bool needs_reading = false;     // the hold waits for it
   };
   using claims = std::deque<lot_claim>;
+  struct next_reading {
+    steady::time_point at;
+    std::chrono::milliseconds pause{};
+  };
   struct lot_activity {
     std::optional<std::set<std::string>> holds;  // nothing if they are not all known
     bool busy = true;                            // a hold, release or posting is on its way
@@ -88,7 +93,7 @@ class hold_verifier {
 
   result<void> load_open_holds();
   void load_requested_holds(connectors::input& source, const resolved_endpoint& endpoint);
-  void request_repeated_holds();
+  void request_lapsed_holds();
   result<std::vector<millrace::hold::AcknowledgerT>> acknowledgers_of(const actor_view& hold);
   result<void> load(const actor_view& hold, claims& into);
   void read_batch(claims& from, bool again, connectors::input& source,
@@ -113,10 +118,9 @@ class hold_verifier {
   steady::time_point next_pass_, next_batch_, suspected_at_;
   std::optional<steady::time_point> failing_since_;
   std::string failure_;
-  std::map<std::string, steady::time_point> repeated_;  // holds sent again, and when they lapsed
-  steady::time_point next_look_at_repeated_;
-  bool pass_failed_ = false;  // a batch has failed since the scheduled pass began
-  mutable std::mutex mutex_;  // guards the members below
+  std::map<std::string, next_reading> lapsed_;  // the holds that wait for a reading
+  bool pass_failed_ = false;                    // a batch has failed since the scheduled pass began
+  mutable std::mutex mutex_;                    // guards the members below
   std::chrono::seconds overdue_after_{};
   std::map<std::string, proof> proofs_;
   std::map<std::string, steady::time_point> asked_;

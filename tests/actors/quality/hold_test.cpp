@@ -175,8 +175,13 @@ BOOST_AUTO_TEST_CASE(after_a_lapse_that_was_read_only_another_reading_enforces_t
   g.then_state(status(Status::enforced));
   lapse.round = 2;
   by<hold_kind>(System::erp, lapse)(g);
-  by<hold_kind>(System::ops, process::SendAgainT())(g);
-  g.when_delivered("place4~A", System::erp).then_state(status(Status::enforced));
+  process::SendAgainT again;
+  by<hold_kind>(System::ops, again)(g);
+  g.when_delivered("place4~A", System::erp).then_state(status(Status::partially_enforced));
+  BOOST_CHECK(g.state().waits_for.at(0).find("not read back") != std::string::npos);
+  again.without_reading = true;
+  by<hold_kind>(System::ops, again)(g);
+  g.when_delivered("place5~A", System::erp).then_state(status(Status::enforced));
 }
 
 BOOST_AUTO_TEST_CASE(a_hold_is_sent_again_to_systems_that_may_lack_it) {
