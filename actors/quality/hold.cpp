@@ -508,11 +508,14 @@ decision<hold::schema> hold::on_delivered(const schema::state& state, const deli
     return decision<schema>::fault("a delivery came back that no hold has sent");
   if (d.tag.substr(0, cut) == holds::part_release) return std::move(s.d);  // nobody waits for it
   const bool release = d.tag.starts_with("lift");
-  const bool agreed = d.end == engine::DeliveryEnd::acknowledged;
+  // Nothing else could end a release that the system refuses, such as that of a removed block.
+  const bool given_up =
+      release && d.end == engine::DeliveryEnd::discarded && in_force(ctx, feature::stock_facts);
+  const bool agreed = given_up || d.end == engine::DeliveryEnd::acknowledged;
   millrace::hold::HeedT word;
   word.batch = d.tag.substr(cut + 1);
   word.system = d.system;
-  word.not_sent = d.not_sent;
+  word.not_sent = d.not_sent || given_up;
   if (d.tag.substr(0, cut) == holds::awaited_postings) {
     holds::place_again(s, word.batch);
     return holds::settle(s);

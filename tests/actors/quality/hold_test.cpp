@@ -127,6 +127,20 @@ BOOST_AUTO_TEST_CASE(a_placing_that_fails_after_the_release_is_not_sent_again) {
   g.when_delivered("lift~A", System::erp).then_state(status(Status::released));
 }
 
+BOOST_AUTO_TEST_CASE(discarding_a_refused_release_ends_the_hold_and_names_the_system) {
+  auto g = fresh();
+  g.bound(System::erp)
+      .when_from("batch/A", start("A"))
+      .when_delivered("place~A", System::erp)
+      .when_from("batch/A", release("A"))
+      .when_delivered("lift~A", System::erp, engine::DeliveryEnd::dead, {}, "422")
+      .then_state(status(Status::releasing));
+  BOOST_CHECK_EQUAL(std::ranges::count(g.state().not_notified, System::erp), 0);
+  g.when_delivered("lift~A", System::erp, engine::DeliveryEnd::discarded)
+      .then_state(status(Status::released));
+  BOOST_CHECK_EQUAL(std::ranges::count(g.state().not_notified, System::erp), 1);
+}
+
 BOOST_AUTO_TEST_CASE(a_lapse_counts_once_and_ends_with_the_next_acknowledgement) {
   millrace::batch::StateT lot;
   lot.holds.emplace_back().hold = "H-9";
