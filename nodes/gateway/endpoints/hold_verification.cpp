@@ -22,7 +22,8 @@ struct system_acknowledgements {
 };
 
 struct hold_proofs {
-  json_value from_leader;
+  json_value from_leader;  // by system
+  std::string why_unread = "No running endpoint can read this system's holds back.";
   std::string status;
   std::map<System, system_acknowledgements> systems;
 
@@ -37,9 +38,10 @@ struct hold_proofs {
   }
 
   [[nodiscard]] json_value describe(System system, const system_acknowledgements& all) const {
-    const auto* answer =
-        system == System::erp ? &from_leader : from_leader.find(EnumNameSystem(system));
-    const auto read = answer != nullptr && !all.not_notified ? *answer : json_value();
+    const auto* answer = from_leader.find(EnumNameSystem(system));
+    const auto read = all.not_notified    ? json_value()
+                      : answer != nullptr ? *answer
+                                          : json_value::make_object({{"problem", why_unread}});
     const auto verified_at = timestamp::parse(read.text("verified_at"));
     const bool verified = verified_at && *verified_at >= all.latest && read.text("problem").empty();
     auto out = json_value::make_object({{"system", EnumNameSystem(system)},
@@ -57,8 +59,10 @@ struct hold_proofs {
 void respond_with_proofs(core& g, const call_ptr& c, const result<json_value>& answer) {
   const address where{c->param("plant"), "hold", c->param("id")};
   const auto found = std::make_shared<hold_proofs>();
-  found->from_leader =
-      answer ? *answer : json_value::make_object({{"problem", answer.error().detail}});
+  if (answer)
+    found->from_leader = *answer;
+  else
+    found->why_unread = answer.error().detail;
   const auto reads = std::make_shared<read_group>(g, c);
   reads->actor(where, [found, &group = *reads](const actor_view& v) {
     const auto state = unpack_table<millrace::hold::StateT>(v.state);

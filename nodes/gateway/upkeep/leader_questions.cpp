@@ -41,7 +41,6 @@ leader_answer describe_hold_proof(endpoints::endpoint_service& service, const js
   const auto hold = question.text("hold");
   const bool verify = question.text("verify") == "true";
   leader_answer out;
-  out.body.set("problem", "No running endpoint can read this system's holds back.");
   service.for_each_poller(question.text("plant"), [&](const std::string&, auto& poller) {
     auto* verifier = poller.verifier();
     if (verifier == nullptr) return;
@@ -51,14 +50,12 @@ leader_answer describe_hold_proof(endpoints::endpoint_service& service, const js
     const bool failing = progress.stalled || (progress.failing && verifier->needs_input());
     const bool is_final = !verify || failing || proof.checked >= asked_at;
     out.is_final &= is_final;
-    // The ERP's proof is the answer itself, and the others are its members.
-    auto other = json_value::make_object();
-    auto& body = verifier->system() == System::erp ? out.body : other;
+    auto body = json_value::make_object();
     body.set("problem", failing    ? "The endpoint's input fails."
                         : is_final ? proof.problem
                                    : "The verification has not finished yet.");
     if (proof.verified_at.given()) body.set("verified_at", proof.verified_at.to_string());
-    if (&body == &other) out.body.set(EnumNameSystem(verifier->system()), std::move(other));
+    out.body.set(EnumNameSystem(verifier->system()), std::move(body));
   });
   return out;
 }

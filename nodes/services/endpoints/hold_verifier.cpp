@@ -188,7 +188,7 @@ result<void> hold_verifier::load(const actor_view& hold, claims& into) {
   for (const auto& one : *all) {
     // An acknowledgement without a document is that of a delivery that was not sent.
     if (!millrace::hold::can_be_read_back(one) || (one.document.empty() && !needs_reading(one))) {
-      run->problem = "The system has not acknowledged the hold for lot " + one.batch + '.';
+      run->problem = "Lot " + one.batch + " was not acknowledged yet at the last verification.";
       continue;
     }
     into.push_back({one.batch, one.round, run, needs_reading(one)});
