@@ -137,10 +137,10 @@ void hold_verifier::load_requested_holds(connectors::input& source,
   for (const auto& id : disturbed.ids) requested_.push_back({id, 0, nullptr});
 }
 
-/// A lapsed hold does not wait for the next pass. Its pauses grow, because each reading that still
-/// misses the block sends the hold again.
+/// A lapsed hold is also read between the passes, but never delays one that has started. Its pauses
+/// grow, because each reading that still misses the block sends the hold again.
 void hold_verifier::request_lapsed_holds() {
-  if (!requested_.empty() || !suspects_.empty()) return;
+  if (!scheduled_.empty() || !requested_.empty() || !suspects_.empty()) return;
   const auto now = steady::now();
   for (auto& [hold, next] : lapsed_) {
     if (now < next.at) continue;
