@@ -376,7 +376,7 @@ std::optional<made> unfit_reading(step& s, const std::string& batch, std::uint32
 bool needs_reading(step& s, const std::string& batch, System system) {
   const auto lot = find_lot(s.lots, {}, batch);
   const auto* known = lot ? find_system(*lot, system) : nullptr;
-  return known != nullptr && known->reading != process::Reading::not_needed;
+  return known != nullptr && process::needs_reading(*known);
 }
 
 /// The system counts as failed until it acknowledges again, here and in the plants of the origins.
@@ -403,7 +403,7 @@ made report_intact(step& s, const process::ReportIntactT& c) {
   if (auto no = unfit_reading(s, c.batch, c.round)) return std::move(*no);
   const auto lot = find_lot(s.lots, {}, c.batch);
   const auto& known = *find_system(*lot, reporting_system(s).value_or(System::none));
-  if (known.reading == process::Reading::not_needed) return std::move(s.d);
+  if (!process::needs_reading(known)) return std::move(s.d);
   process::SystemAcknowledgedT event;
   process::HeedT word;
   event.batch = word.batch = c.batch;

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "schemas/quality/hold_reading.hpp"
+
 namespace millrace::actors::holds {
 
 namespace {
@@ -158,7 +160,7 @@ void system_acknowledged(process::StateT& state, const process::SystemAcknowledg
   } else {
     if (!e.read_back) one.acknowledged_at = at;
     if (e.read_back) one.reading = Reading::not_needed;
-    if (one.reading != Reading::not_needed) {
+    if (process::needs_reading(one)) {
       one.reading = Reading::due;
       one.status = AckStatus::failed;
       one.reason = "acknowledged after a lapse, but not read back intact yet";

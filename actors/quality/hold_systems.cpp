@@ -7,6 +7,7 @@
 #include "actors/inventory/stock_lines.hpp"
 #include "actors/quality/hold_step.hpp"
 #include "schemas/quality/hold_limits.hpp"
+#include "schemas/quality/hold_reading.hpp"
 
 namespace millrace::actors::holds {
 
@@ -315,7 +316,7 @@ void send_again(step& s, const process::SendAgainT& c) {
       const auto events = s.d.events.size();
       send_total(s, one.system, lot->member->batch, *lot, !missed);
       if (s.d.events.size() == events) continue;
-      if (c.without_reading && one.reading != process::Reading::not_needed) waive_reading(s, one);
+      if (c.without_reading && process::needs_reading(one)) waive_reading(s, one);
       if (missed) first_sent.insert(one.system);
       process::HeedT word;
       word.batch = lot->member->batch;

@@ -5,9 +5,13 @@
 
 namespace millrace::hold {
 
+[[nodiscard]] inline bool needs_reading(const AcknowledgerT& one) {
+  return one.reading != Reading::not_needed;
+}
+
 /// Whether the system has acknowledged the latest request to block the lot.
 [[nodiscard]] inline bool can_be_read_back(const AcknowledgerT& one) {
-  if (one.reading != Reading::not_needed) return one.reading == Reading::due;
+  if (needs_reading(one)) return one.reading == Reading::due;
   return one.status == AckStatus::acknowledged && !one.by_platform;
 }
 

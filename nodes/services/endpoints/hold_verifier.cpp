@@ -27,6 +27,12 @@ std::chrono::seconds interval_of(const resolved_endpoint& endpoint) {
   return std::chrono::seconds(endpoint.context.settings.integer("verify_interval_s"));
 }
 
+auto send_report(const resolved_endpoint& endpoint, const char* command, const std::string& hold,
+                 const json_value& body, timestamp run_started_at) {
+  return endpoint.context.submit({"hold", hold, command, body},
+                                 short_digest(hold + body.dump() + run_started_at.to_string()));
+}
+
 }  // namespace
 
 bool hold_verifier::applies_to(const definition& endpoint) {
@@ -178,9 +184,7 @@ result<void> hold_verifier::load(const actor_view& hold, claims& into) {
       std::make_shared<hold_run>(hold_run{hold.where.id, steady::now(), gateway::wall_clock()});
   const auto all = acknowledgers_of(hold);
   if (!all) return all.error();
-  const auto needs_reading = [](const auto& one) {
-    return one.reading != millrace::hold::Reading::not_needed;
-  };
+  using millrace::hold::needs_reading;
   if (std::ranges::any_of(*all, needs_reading))
     lapsed_.try_emplace(run->hold);
   else
@@ -302,9 +306,7 @@ void hold_verifier::report_lapse(const lot_claim& claim, const std::string& reas
                                {"round", claim.round},
                                {"needs_reading", true},
                                {"reason", display_text(reason.substr(0, lapse_reason_bytes_max))}});
-  const auto sent =
-      endpoint.context.submit({"hold", id, "report-lapse", body},
-                              short_digest(id + body.dump() + claim.run->started_at.to_string()));
+  const auto sent = send_report(endpoint, "report-lapse", id, body, claim.run->started_at);
   if (!sent && sent.error().code == "hold.not_acknowledged") return;
   on_lapse_();
   spdlog::warn("plant={} hold={} has lapsed: {} {}", plant_, id, reason,
@@ -314,11 +316,9 @@ void hold_verifier::report_lapse(const lot_claim& claim, const std::string& reas
 
 std::string hold_verifier::report_intact(const lot_claim& claim,
                                          const resolved_endpoint& endpoint) {
-  const auto& id = claim.run->hold;
   const auto body = json_value::make_object({{"batch", claim.lot}, {"round", claim.round}});
   const auto sent =
-      endpoint.context.submit({"hold", id, "report-intact", body},
-                              short_digest(id + body.dump() + claim.run->started_at.to_string()));
+      send_report(endpoint, "report-intact", claim.run->hold, body, claim.run->started_at);
   return sent ? std::string() : sent.error().detail;
 }
 
