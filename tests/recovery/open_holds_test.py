@@ -146,6 +146,19 @@ class FileEntries(unittest.TestCase):
         eventually("the MES has the hold", lambda: self.sent(self.new))
         self.wait_for("enforced")
 
+    def test_a_leader_that_keeps_the_entry_repeats_nothing_when_another_node_drops_it(self):
+        self.start(3)
+        leader = self.cluster.leader(PLANT)
+        dropping, keeping = (node for node in self.cluster.nodes if node is not leader)
+        self.restart(dropping, self.entry, "")
+        eventually("the change is reported", lambda: self.cluster.get("/v1/cluster/endpoints")["items"][0]["problems"])
+        prefer(self.cluster, keeping)
+        eventually("it leads", lambda: self.cluster.leader(PLANT) is keeping)
+        self.add_endpoint("mes", self.new)
+        eventually("the MES has the hold", lambda: self.sent(self.new))
+        self.wait_for("enforced")
+        self.assertEqual(self.sent(self.old), [])
+
     def test_an_entry_that_is_added_again_gets_the_release_that_it_missed(self):
         self.start(1)
         self.restart(self.cluster.live, self.entry, "# no entry")

@@ -48,6 +48,16 @@ bool changes_file_entry(const endpoint_set::StateT& set, const endpoint_set::Nod
   return false;
 }
 
+/// The entries that have the open holds while the cursor is empty. Another node that still has them
+/// shows what they were. Without one they count as unknown, so that every later target is new.
+std::string targets_before_change(const endpoint_set::StateT& set, std::uint64_t changed_node) {
+  if (!replaces_file_entry(set))
+    for (const auto& other : set.nodes)
+      if (other.node != changed_node && !lacks_file_entry(set, other.node))
+        return file_targets(set, other.node);
+  return "?";
+}
+
 }  // namespace
 
 bool may_change_custom_target(const definition& before, const definition& after) {
@@ -132,9 +142,9 @@ result<void> note_file_change(blocking_engine& target, const std::string& plant,
   const auto marked = ledger.state();
   if (!marked) return marked.error();
   if (!marked->cursor.empty()) return {};
-  resend_cursor unknown;
-  unknown.files = "?";
-  return ledger.move_cursor(unknown.to_string(), 0, marked->cursor_version);
+  resend_cursor before;
+  before.files = targets_before_change(set, report.node);
+  return ledger.move_cursor(before.to_string(), 0, marked->cursor_version);
 }
 
 }  // namespace millrace::endpoints
