@@ -2,6 +2,7 @@
 
 import collections
 import datetime
+import re
 import unittest
 from decimal import Decimal
 
@@ -301,8 +302,10 @@ class Users(Connected, unittest.TestCase):
         eventually("it is blocked again", lambda: self.sap.stock(names[0]) == {BLOCKED: 1})
         self.wait_for(f"holds/{names[0]}", status="enforced")
         self.assertEqual(self.state(f"holds/{names[0]}")["last_lapse"]["number"], 1)
-        leader = self.cluster.leader("hamburg")
-        eventually("it is counted", lambda: b'millrace_hold_lapses_total{plant="hamburg"} 1' in leader.request("GET", "/metrics").body)
+        # The node that found the lapse counts it, and balancing may have moved the plant since. The alert sums over nodes too.
+        counter = re.compile(rb'^millrace_hold_lapses_total{plant="hamburg"} (\d+)$', re.M)
+        eventually("it is counted once", lambda: sum(
+            int(counter.search(node.request("GET", "/metrics").body)[1]) for node in self.cluster.nodes) == 1)
 
 
 if __name__ == "__main__":
