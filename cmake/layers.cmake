@@ -2,6 +2,7 @@
 # Hot code is on the path of commands, deliveries or bulk input. Cold code gets -Og in optimised builds,
 # which halves its compile time.
 option(MILLRACE_UNITY "Compile sources in unity groups with a precompiled header" ON)
+set(MILLRACE_UNIT_LINES 3000 CACHE STRING "Larger unity groups shorten the cold build and lengthen the rebuild after an edit")
 # GCC stops inlining once a unit has grown by 40 %. A unity unit reaches that before it has inlined
 # even the moves of strings. With the higher limit, GCC 12 gives false warnings about inlined strings.
 set(MILLRACE_OPTIONS_hot
@@ -13,7 +14,7 @@ string(JOIN "|" MILLRACE_COLD_KINDS system/ platform/ maintenance/ masterdata/ l
 
 # Replaces the sources in the variable `list` with unity units. `mode` is that of unity.py.
 function(millrace_unity mode name list)
-  execute_process(COMMAND "${Python3_EXECUTABLE}" "${PROJECT_SOURCE_DIR}/cmake/unity.py" ${mode}
+  execute_process(COMMAND "${Python3_EXECUTABLE}" "${PROJECT_SOURCE_DIR}/cmake/unity.py" ${mode} ${MILLRACE_UNIT_LINES}
                           "${CMAKE_CURRENT_BINARY_DIR}/unity/${name}" ${${list}}
                   OUTPUT_VARIABLE units COMMAND_ERROR_IS_FATAL ANY)
   set(${list} ${units} PARENT_SCOPE)

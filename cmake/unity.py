@@ -1,9 +1,11 @@
 #!/usr/bin/env python3
 """Group sources into unity translation units, so that shared headers are compiled once a group.
 
-Usage: unity.py sources|suites OUTPUT_DIR FILE...   Prints the units as a CMake list.
+Usage: unity.py sources|suites LINES_MAX OUTPUT_DIR FILE...   Prints the units as a CMake list.
 
-sources: files of one folder share a unit unless one uses a name that is local to another.
+The files of a folder are grouped first. Then each group joins a neighbouring one that has room for it.
+
+sources: files share a unit unless one uses a name that is local to another.
          The check is lexical; a file with the comment "// unity: apart" is never grouped.
 suites:  each Boost.Test file becomes a test suite, whose namespace keeps its names apart.
 """
@@ -14,9 +16,6 @@ import pathlib
 import re
 import sys
 
-# Larger units shorten the cold build and lengthen the rebuild after an edit.
-UNIT_LINES_MAX = 3000
-
 ROOT = pathlib.Path(__file__).parent.parent
 NOT_CODE = re.compile(r'''R"(\w*)\(.*?\)\1"|//[^\n]*|'(?:\\.|[^'\\])'|"(?:\\.|[^"\\\n])*"''', re.S)
 ANONYMOUS = re.compile(r"^namespace \{$(.*?)^\}  $", re.M | re.S)  # its closing comment is stripped
@@ -26,6 +25,7 @@ TYPE = re.compile(r"^(?:struct|class|enum class|enum|concept) (\w+)", re.M)
 INCLUDE = re.compile(r'^#include "(.*)"', re.M)
 DEFINED_TYPE = re.compile(r"^(?:struct|class) (\w+) [^;]*\{", re.M)
 DECLARED = re.compile(r"^(?!using |namespace |template |struct |class |enum )[\w\[][^=({;]*?[ &*\n](\w+)(\(| =|\{|;|\[)", re.M)
+NAMESPACE = re.compile(r"^namespace ([\w:]+) \{", re.M)
 UNQUALIFIED = re.compile(r"(?<![\w.])(?<!->)(?<!::)([A-Za-z_]\w*)([(<]?)")
 
 
@@ -59,6 +59,13 @@ class Source:
         self.others = {name for name, after in declared if after != "("} | set(TYPE.findall(local))
         self.aliases = {match[1]: match[0] for match in ALIAS.finditer(code)}
         self.directives = set(DIRECTIVE.findall(code))
+        opened = NAMESPACE.findall(code)
+        self.namespaces = {name + "::" for name in opened}
+        # Indentation does not show nesting, so a later namespace may be inside the first.
+        self.namespaces |= {f"{opened[0]}::{name}::" for name in opened[1:]}
+        # A file that starts with other code has names in the global namespace.
+        if not re.match(r"(\s*#.*)*\s*namespace [\w:]+ \{", code):
+            self.namespaces.add("")
         self.types = included_types(self.text)
         self.opens_names = bool(re.search(r"using (namespace|enum) ", code))
         uses = UNQUALIFIED.findall(code)
@@ -70,22 +77,26 @@ class Source:
         new_types = {name for name, _ in self.types - other.types}
         return other.opens_names and any(name in new_types and name in other.used for name, _ in other.types)
 
+    def is_visible_to(self, later: "Source") -> bool:
+        """Whether name lookup in the later file can reach the namespaces of this one."""
+        return later.opens_names or any(inner.startswith(outer) for outer in self.namespaces for inner in later.namespaces)
+
     def leaks_into(self, later: "Source") -> bool:
-        aliases = {name for name, text in self.aliases.items() if later.aliases.get(name) != text}
         new_types = {name for name, _ in self.types - later.types}
-        return bool(
+        if new_types & (later.functions | later.others) or self.makes_ambiguous(later):
+            return True
+        aliases = {name for name, text in self.aliases.items() if later.aliases.get(name) != text}
+        return self.is_visible_to(later) and bool(
             self.functions & (later.called | later.others | later.aliases.keys())
             or (self.others | aliases) & later.used
-            or new_types & (later.functions | later.others)
-            or self.makes_ambiguous(later)
             or (self.functions & later.used if later.directives else False)
             or self.directives - later.directives
         )
 
 
-def place(source: Source, group: list[Source], isolated: bool) -> bool:
+def place(source: Source, group: list[Source], isolated: bool, lines_max: int) -> bool:
     """Insert the source at the last position in the group where no name leaks, if there is one."""
-    if sum(member.lines for member in group) + source.lines > UNIT_LINES_MAX:
+    if sum(member.lines for member in group) + source.lines > lines_max:
         return False
     if any("// unity: apart" in member.text for member in (source, *group)):
         return False
@@ -109,28 +120,38 @@ def unit_text(group: list[Source], suites: bool) -> str:
     )
 
 
-def grouped(paths: list[pathlib.Path], suites: bool) -> dict[str, list[list[Source]]]:
-    """The groups of each folder."""
+def grouped(paths: list[pathlib.Path], suites: bool, lines_max: int) -> list[list[Source]]:
     folders: dict[str, list[list[Source]]] = collections.defaultdict(list)
-    for path in sorted(paths, key=lambda path: (path.name, str(path))):
+    for path in sorted(paths):
         source = Source(path)
         groups = folders[path.parent.name]
-        if not any(place(source, group, suites) for group in groups):
+        if not any(place(source, group, suites, lines_max) for group in groups):
             groups.append([source])
-    return folders
+    units: list[list[Source]] = []
+    for group in (group for groups in folders.values() for group in groups):
+        # The latest unit comes first, because neighbouring folders share most of their headers.
+        for unit in reversed(units):
+            joined = unit.copy()
+            if all(place(source, joined, suites, lines_max) for source in group):
+                unit[:] = joined
+                break
+        else:
+            units.append(group)
+    return units
 
 
 def main() -> None:
-    suites, output = sys.argv[1] == "suites", pathlib.Path(sys.argv[2])
-    folders = grouped([pathlib.Path(name) for name in sys.argv[3:]], suites)
+    suites, lines_max, output = sys.argv[1] == "suites", int(sys.argv[2]), pathlib.Path(sys.argv[3])
     output.mkdir(parents=True, exist_ok=True)
     units = []
-    for folder, groups in folders.items():
-        for number, group in enumerate(groups, 1):
-            unit, text = output / f"{folder}_{number}.cpp", unit_text(group, suites)
-            if not unit.exists() or unit.read_text(encoding="utf-8") != text:
-                unit.write_text(text, encoding="utf-8")
-            units.append(str(unit))
+    numbers: collections.Counter[str] = collections.Counter()
+    for group in grouped([pathlib.Path(name) for name in sys.argv[4:]], suites, lines_max):
+        folder = group[0].path.parent.name
+        numbers[folder] += 1
+        unit, text = output / f"{folder}_{numbers[folder]}.cpp", unit_text(group, suites)
+        if not unit.exists() or unit.read_text(encoding="utf-8") != text:
+            unit.write_text(text, encoding="utf-8")
+        units.append(str(unit))
     print(";".join(units), end="")
 
 

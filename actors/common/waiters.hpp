@@ -16,10 +16,10 @@ inline constexpr std::size_t waiters_max = 1000;
 template <class Made, class State, class Told>
 void tell_waiters(Made& d, const State& state, std::string_view cause, Told told) {
   if (state.waiters.empty()) return;
-  order_release::RecheckT recheck;
+  millrace::order_release::RecheckT recheck;
   recheck.cause = cause;
   for (const auto& process : state.waiters)
-    d.template tell<order_release::schema>(process, recheck, Lane::release);
+    d.template tell<millrace::order_release::schema>(process, recheck, Lane::release);
   d.emit(std::move(told));
 }
 

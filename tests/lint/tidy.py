@@ -19,6 +19,7 @@ import unity  # noqa: E402
 
 # Clang's analyzer enters an included source only if the main file has this name.
 UNIT_NAME = "UnifiedSource"
+UNIT_LINES_MAX = 8000
 ANALYZER = ["-Xclang", "-analyzer-config", "-Xclang", "mode=shallow,max-nodes=5000"]
 
 
@@ -37,7 +38,7 @@ def units(build: pathlib.Path, wanted: set[pathlib.Path]) -> list[tuple[str, lis
         alike["" if is_suite else target, tuple(options)].append(path)
     return [(unity.unit_text(group, not target), list(options))
             for (target, options), paths in alike.items()
-            for groups in unity.grouped(paths, not target).values() for group in groups]
+            for group in unity.grouped(paths, not target, UNIT_LINES_MAX)]
 
 
 def main() -> None:
