@@ -42,6 +42,7 @@ enum class feature : level_number {
   posting_order = 4,
   numbered_requests = 4,
   supplier_lot_holds = 4,
+  founding_time = 5,
 };
 
 struct feature_note {
@@ -74,6 +75,8 @@ inline constexpr std::array features{
     feature_note{feature::posting_order, "a posting waits for those that supply its stock"},
     feature_note{feature::numbered_requests, "numbered requests between actors"},
     feature_note{feature::supplier_lot_holds, "a hold on a supplier lot reaches later receipts"},
+    feature_note{feature::founding_time,
+                 "a new cluster records its first start, by which backups name it"},
 };
 
 struct program_levels {

@@ -170,6 +170,7 @@ result<void> upgrade::evolve(schema::state& state, const schema::event& event, e
       if (e.level == 0) return {};
       state.level = e.level;
       state.since = evo.stamp();
+      if (e.level >= static_cast<level_number>(feature::founding_time)) state.founded = evo.stamp();
       return {};
     }
     case Event::Started:

@@ -29,7 +29,10 @@ void declare_cluster_status(description& out) {
            .summary = "Show nodes, plants, leaders and replicas",
            .needs = access::read,
            .plants = scope::cluster,
-           .response = R"({level: integer, authority? "Changes with each rotation of the CA",
+           .response = R"({cluster? "The name in [cluster]",
+             founded?: Time "The first start, unless that was below feature level 5",
+             generation: integer "Rises with each restore or failover of the system group",
+             level: integer, authority? "Changes with each rotation of the CA",
              nodes: ClusterNode[], plants: ClusterPlant[]})",
            .tag = "system"});
 }

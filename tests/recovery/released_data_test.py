@@ -122,5 +122,9 @@ class SecondRelease(ReleasedData, unittest.TestCase):
         self.assertEqual(without_additions(self.erp.booked, self.expected["queued"]), self.expected["queued"])
 
 
+class ThirdRelease(SecondRelease):
+    release = "2835d7c"
+
+
 if __name__ == "__main__":
     unittest.main()
