@@ -44,6 +44,14 @@ class Installed(Workspace):
         self.assertEqual(list(self.prefix.rglob("*.[gp]ch")), [])
         self.assertNotIn(f"{ROOT}/", (self.project / "build/build.ninja").read_text().replace(str(self.work), ""))
 
+    def test_every_released_header_is_installed_with_all_that_it_includes(self):
+        include = self.prefix / "include/millrace"
+        wanted = (ROOT / "tests/package/released_headers.txt").read_text().split()
+        for header in wanted:
+            text = (include / header).read_text() if (include / header).is_file() else ""
+            wanted += set(re.findall(r'^#include "((?:schemas|cluster|actors|nodes)/.*)"', text, re.M)) - set(wanted)
+        self.assertEqual([header for header in wanted if not (include / header).is_file()], [])
+
     def test_the_generated_test_passes(self):
         must("ctest", "--test-dir", "build", "--no-tests=error", "--output-on-failure", cwd=self.project)
 
