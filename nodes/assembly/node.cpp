@@ -11,6 +11,8 @@
 #include "nodes/adapters/staged_sink.hpp"
 #include "nodes/assembly/engine_settings.hpp"
 #include "nodes/assembly/file_endpoints.hpp"
+#include "nodes/backup/backup_owner.hpp"
+#include "nodes/common/wall_clock.hpp"
 #include "nodes/gateway/access/admission.hpp"
 #include "nodes/gateway/endpoints/push_watcher.hpp"
 #include "nodes/gateway/feeds/feed_service.hpp"
@@ -108,6 +110,10 @@ class assembled_node final : public running_node {
 };
 
 result<void> assembled_node::start_parts() {
+  if (!config_.cluster.given && !joining::holds_data(config_.data))
+    if (auto noted = backup::write_founding_time(config_.data, gateway::wall_clock().to_string());
+        !noted)
+      return noted;
   remember_addresses_in(config_.data + "/host-addresses");
   configure_access(config_);
   if (auto started = start_outputs(); !started) return started;
@@ -174,9 +180,10 @@ result<void> assembled_node::start_engine() {
   staged_->attach(*engine_);
   if (config_.cluster.given) {
     auto routing = cluster_settings(config_);
-    // Peers that joined prove that the system group exists. A founder that was restored without a
-    // replica of it must not bootstrap a second one.
-    if (!peers_.known().empty() && !engine_->has_plant(system_plant)) routing.founders.clear();
+    // `init`, or peers that joined, prove that the system group exists. A founder that was restored
+    // without a replica of it must not bootstrap a second one.
+    if ((config_.cluster.set_up || !peers_.known().empty()) && !engine_->has_plant(system_plant))
+      routing.founders.clear();
     routing.keeps_leader = [this](const std::string& name) {
       return name != system_plant && endpoints_->has_live_input(name);
     };
@@ -202,6 +209,7 @@ void assembled_node::make_gateway() {
     return engine_->levels().in_force() >= static_cast<level_number>(what);
   };
   gateway_->set_cluster(routed_.get(), config_.cluster.name);
+  if (!routed_) gateway_->set_founded_alone(backup::read_founding_time(config_.data));
   gateway_->set_journals(engine_.get());
   gateway_->set_backups({&engine_->backups(), [this](done<std::vector<plant_status>> cb) {
                            routed_ ? routed_->cut(std::move(cb)) : engine_->cut(std::move(cb));

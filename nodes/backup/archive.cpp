@@ -57,6 +57,7 @@ result<archive_writer> archive_writer::create(const std::string& path,
   if (!file) return file.error();
   archive_writer out(std::move(*file));
   auto head = json_value::make_object({{"backup", 1}, {"taken", taken.to_string()}});
+  origin.owner.write_to(head);
   out.compressed_ = origin.compressed();
   if (out.compressed_) head.set("backup", 2).set("level", origin.level);
   if (!origin.base.empty()) head.set("base", origin.base).set("base_taken", origin.base_taken);
@@ -108,6 +109,7 @@ result<archive_reader> archive_reader::open(const std::string& path,
     return damaged(path + " has an unknown format. Restore it with the version that wrote it");
   if (format == 2)
     in.origin_ = {static_cast<level_number>(level), head->text("base"), head->text("base_taken")};
+  in.origin_.owner = backup_owner::read_from(*head);
   in.taken_ = head->text("taken");
   return in;
 }

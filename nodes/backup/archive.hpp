@@ -2,7 +2,9 @@
 // says what it is.
 //
 //   content := head (part file)* end           all but `file` are lines of JSON
-//   head    := {"backup":1,"taken"} | {"backup":2,"taken","level","base"?,"base_taken"?}
+//   head    := {"backup":1,"taken",owner}
+//            | {"backup":2,"taken",owner,"level","base"?,"base_taken"?}
+//   owner   := "cluster"?,"founded"?,"generation"?      releases before 0.4 ignore these
 //   part    := {"plant","generation","checkpoint","first","last","time","chain","size","sha256",
 //               "incremental"?}
 //   file    := part.size bytes                 format 1, written below feature level 3
@@ -16,6 +18,7 @@
 #include "cluster/base/sha256.hpp"
 #include "cluster/feature_level.hpp"
 #include "cluster/snapshot/backup_part.hpp"
+#include "nodes/backup/backup_owner.hpp"
 #include "nodes/backup/sealed_file.hpp"
 #include "nodes/common/json_value.hpp"
 
@@ -29,6 +32,7 @@ struct archive_origin {
   level_number level = 1;  // the cluster's feature level, which selects the format
   std::string base = {};   // of an incremental backup: the file name of its base
   std::string base_taken = {};
+  backup_owner owner = {};
   [[nodiscard]] bool compressed() const {
     return level >= static_cast<level_number>(feature::repair);
   }

@@ -13,6 +13,7 @@
 #include "cluster/base/durable_file.hpp"
 #include "nodes/backup/backup_chain.hpp"
 #include "nodes/client/api_session.hpp"
+#include "nodes/common/correlation.hpp"
 
 namespace millrace::backup {
 namespace {
@@ -204,6 +205,9 @@ result<void> take_level(source& node, archive_origin& origin) {
 result<backup_plan> plan_backup(const backup_wish& wish, source& any) {
   backup_plan out;
   if (auto ok = take_level(any, out.origin); !ok) return ok.error();
+  const auto owner = owner_at(wish.nodes.front());
+  if (!owner) return owner.error();
+  out.origin.owner = *owner;
   if (wish.without_history) out.request.set("without_history", true);
   if (wish.base.empty()) return out;
   if (!out.origin.compressed())
@@ -289,15 +293,25 @@ api_node node_at_url(const std::string& url, const std::string& token) {
           }};
 }
 
+result<backup_owner> owner_at(const api_node& node) {
+  const auto text = node.call("GET", "/v1/cluster", {});
+  const auto cluster = text ? json_value::parse(*text, 64) : text.error();
+  if (!cluster) return error{cluster.error().code, node.name + ": " + cluster.error().detail};
+  if (cluster->text("level") == "0")
+    return error{"node.not_ready", node.name + " has not read the system group yet"};
+  return backup_owner::read_from(*cluster);
+}
+
 result<std::vector<backup_part>> take_backup(const backup_wish& wish) {
   std::error_code failed;
-  if (std::filesystem::exists(wish.file, failed))
-    return error{"file.unreadable", wish.file + " already exists. Choose another file name"};
-  const auto growing = wish.file + ".part";
-  std::filesystem::remove(growing, failed);
+  const error taken{"file.unreadable", wish.file + " already exists. Choose another file name"};
+  if (std::filesystem::exists(wish.file, failed)) return taken;
+  // Two clusters that share a folder start their schedules in the same second, under one name.
+  const auto growing = wish.file + '.' + gateway::make_correlation() + ".part";
   auto parts = take(wish, growing);
   if (parts)
     if (const auto read = read_backup(growing, wish.key); !read) parts = read.error();
+  if (parts && std::filesystem::exists(wish.file, failed)) parts = taken;
   if (parts) std::filesystem::rename(growing, wish.file, failed);
   if (parts && failed) parts = error{"file.unreadable", wish.file + ": " + failed.message()};
   if (!parts) std::filesystem::remove(growing, failed);

@@ -22,6 +22,9 @@ struct api_node {
 
 [[nodiscard]] api_node node_at_url(const std::string& url, const std::string& token);
 
+/// The owner that a backup from this node would name now.
+[[nodiscard]] result<backup_owner> owner_at(const api_node& node);
+
 struct backup_wish {
   std::vector<api_node> nodes;      // together they have all plants
   std::vector<std::string> plants;  // none: all; the system group always goes with them

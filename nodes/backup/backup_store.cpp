@@ -1,4 +1,4 @@
-// Names, pruning, and the store that is a folder.
+// Names, and the store that is a folder.
 #include "nodes/backup/backup_store.hpp"
 
 #include <algorithm>
@@ -6,6 +6,7 @@
 #include <set>
 
 #include "nodes/backup/backup_conditions.hpp"
+#include "nodes/backup/backup_selection.hpp"
 #include "nodes/common/wall_clock.hpp"
 
 namespace millrace::backup {
@@ -21,8 +22,8 @@ class folder_store final : public backup_store {
   std::filesystem::path local_file(const std::string& name) const override {
     return folder_ / name;
   }
-  result<void> publish(const std::string&) override {
-    remove_abandoned();
+  result<void> publish(const std::string& name) override {
+    remove_abandoned(name);
     return {};
   }
   result<void> fetch(const std::string&) override { return {}; }
@@ -31,12 +32,6 @@ class folder_store final : public backup_store {
     std::filesystem::remove(local_file(name), failed);
     if (failed) return error{"file.unreadable", location(name) + ": " + failed.message()};
     return {};
-  }
-  result<std::string> base_of(const std::string& name,
-                              const std::optional<master_key>& key) override {
-    const auto in = archive_reader::open(local_file(name), key);
-    if (!in) return in.error();
-    return in->origin().base;
   }
   std::vector<std::string> other_bases(const std::optional<master_key>& key) override {
     std::vector<std::string> out;
@@ -65,15 +60,18 @@ class folder_store final : public backup_store {
     return out;
   }
 
-  /// A process that crashed during a backup leaves NAME.part behind.
-  void remove_abandoned() {
+  /// A process that crashed during a backup leaves NAME.RANDOM.part behind.
+  void remove_abandoned(const std::string& published) {
     const auto all = all_names();
     if (!all) return;
     const auto limit = std::filesystem::file_time_type::clock::now() - std::chrono::hours(24);
     for (const auto& name : *all) {
       const auto file = local_file(name);
       std::error_code failed;
-      if (file.extension() == ".part" && time_in_name(file.stem()).given() &&
+      const auto stem = file.stem();
+      if (file.extension() == ".part" &&
+          (time_in_name(stem).given() || time_in_name(stem.stem()).given() ||
+           stem.stem() == published) &&
           std::filesystem::last_write_time(file, failed) < limit && !failed)
         std::filesystem::remove(file, failed);
     }
@@ -149,6 +147,21 @@ result<std::vector<std::string>> backup_store::names() {
   return all;
 }
 
+result<archive_origin> backup_store::origin_of(const std::string& name,
+                                               const std::optional<master_key>& key) {
+  if (auto fetched = fetch(name); !fetched) return fetched.error();
+  const auto in = archive_reader::open(local_file(name), key);
+  if (!in) return in.error();
+  return in->origin();
+}
+
+result<std::string> backup_store::base_of(const std::string& name,
+                                          const std::optional<master_key>& key) {
+  const auto origin = origin_of(name, key);
+  if (!origin) return origin.error();
+  return origin->base;
+}
+
 std::unique_ptr<backup_store> open_folder(std::filesystem::path folder) {
   return std::make_unique<folder_store>(std::move(folder));
 }
@@ -159,40 +172,29 @@ result<stored_backup> store_backup(backup_wish wish, backup_store& store, const 
   if (!conditions) return conditions.error();
   auto parts = take_backup(wish);
   if (!parts) return parts.error();
+  const auto written = archive_reader::open(wish.file, wish.key);
+  if (!written) return written.error();
   if (auto ok = store.publish(name); !ok) return ok.error();
   report_stored(wish, *parts, *conditions);
-  return stored_backup{store.location(name), std::move(*parts)};
+  return stored_backup{store.location(name), std::move(*parts), written->origin().owner};
 }
 
 result<std::vector<std::string>> prune_backups(backup_store& store, std::size_t keep,
                                                const std::optional<master_key>& key) {
   auto all = store.names();
   if (!all) return all;
-  // Names from a clock that was wrong must not push out the real backups.
   std::erase_if(
       *all, [now = gateway::wall_clock()](const auto& name) { return time_in_name(name) > now; });
-  if (all->size() <= keep) return std::vector<std::string>();
-  std::set<std::string> needed;
-  auto remaining = store.other_bases(key);
-  std::erase_if(remaining, [&](const auto& name) { return std::ranges::count(*all, name) == 0; });
-  remaining.insert(remaining.end(), all->end() - static_cast<std::ptrdiff_t>(keep), all->end());
-  for (const auto& kept : remaining)
-    for (auto name = kept; !name.empty() && needed.insert(name).second;) {
-      auto base = store.base_of(name, key);
-      if (!base)
-        return error{base.error().code, "No backup was removed, because " + name +
-                                            " cannot be read: " + base.error().detail};
-      name = std::move(*base);
-    }
-  std::erase_if(*all, [&](const auto& name) { return needed.contains(name); });
-  std::ranges::reverse(*all);  // an increment goes before its base
-  for (const auto& name : *all)
-    if (auto ok = store.remove(name); !ok) return ok.error();
-  return all;
+  if (all->empty()) return all;
+  const auto newest = store.origin_of(all->back(), key);
+  const auto pruned = newest ? prune_own_backups(store, newest->owner, keep, key) : newest.error();
+  if (!pruned) return pruned.error();
+  return pruned->removed;
 }
 
 std::string newest_backup_in(const std::filesystem::path& folder,
-                             const std::optional<master_key>& key) {
+                             const std::optional<master_key>& key,
+                             const std::optional<backup_owner>& owner) {
   std::string newest;
   timestamp latest;
   std::error_code failed, ignored;
@@ -202,6 +204,7 @@ std::string newest_backup_in(const std::filesystem::path& folder,
     const auto in = archive_reader::open(it->path(), key);
     const auto taken = timestamp::parse(in ? in->taken() : std::string());
     if (!taken || *taken <= latest || is_far_ahead(*taken)) continue;
+    if (owner && !owner->is_same_history(in->origin().owner)) continue;
     latest = *taken;
     newest = it->path();
   }

@@ -34,9 +34,12 @@ class backup_store {
   [[nodiscard]] virtual result<void> publish(const std::string& name) = 0;
   [[nodiscard]] virtual result<void> fetch(const std::string& name) = 0;
   [[nodiscard]] virtual result<void> remove(const std::string& name) = 0;
+  /// What the head of the backup says. Errors also: backup.key.
+  [[nodiscard]] virtual result<archive_origin> origin_of(const std::string& name,
+                                                         const std::optional<master_key>& key);
   /// The name of the backup that this one continues; empty for a full one.
   [[nodiscard]] virtual result<std::string> base_of(const std::string& name,
-                                                    const std::optional<master_key>& key) = 0;
+                                                    const std::optional<master_key>& key);
   /// The bases of backups that pruning leaves alone, because of their name or time.
   [[nodiscard]] virtual std::vector<std::string> other_bases(const std::optional<master_key>&) {
     return {};
@@ -60,17 +63,19 @@ class backup_store {
 struct stored_backup {
   std::string location;
   std::vector<backup_part> parts;
+  backup_owner owner = {};
 };
 
 /// Takes a backup into the store, verifies it, and tells the cluster that it exists.
 [[nodiscard]] result<stored_backup> store_backup(backup_wish wish, backup_store& store,
                                                  const std::string& name);
-/// Removes the backups before the newest `keep`, except for bases that a remaining one needs.
-/// Returns their names.
+/// prune_own_backups for the owner of the newest backup. Returns the names of the removed ones.
 [[nodiscard]] result<std::vector<std::string>> prune_backups(backup_store& store, std::size_t keep,
                                                              const std::optional<master_key>& key);
 /// The file in the folder with the latest backup that `key` opens, under any name; empty if none.
+/// With `owner`, only its backups count.
 [[nodiscard]] std::string newest_backup_in(const std::filesystem::path& folder,
-                                           const std::optional<master_key>& key);
+                                           const std::optional<master_key>& key,
+                                           const std::optional<backup_owner>& owner = {});
 
 }  // namespace millrace::backup

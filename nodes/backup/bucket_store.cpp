@@ -12,6 +12,7 @@ namespace millrace::backup {
 namespace {
 
 constexpr std::uint64_t transfer_bytes = std::uint64_t{8} << 20;  // S3 needs at least 5 MiB a part
+constexpr std::uint64_t head_bytes = (std::uint64_t{1} << 20) + 4'096;  // the first sealed chunk
 constexpr std::uint64_t upload_parts_max = 10'000;
 
 std::string read_up_to(std::ifstream& in, std::uint64_t size) {
@@ -69,9 +70,19 @@ class bucket_store final : public backup_store {
     return removed ? result<void>() : removed.error();
   }
 
-  /// Increments are never written to a bucket.
-  result<std::string> base_of(const std::string&, const std::optional<master_key>&) override {
-    return std::string();
+  result<archive_origin> origin_of(const std::string& name,
+                                   const std::optional<master_key>& key) override {
+    const auto start =
+        client_.send({"GET", prefix_ + name, {}, {}, "0-" + std::to_string(head_bytes - 1)});
+    if (!start) return start.error();
+    const auto file = local_file(name + ".head");
+    if (!(std::ofstream(file, std::ios::binary) << start->body).flush())
+      return error{"file.unreadable", "Cannot write " + file.string()};
+    const auto in = archive_reader::open(file, key);
+    std::error_code ignored;
+    std::filesystem::remove(file, ignored);
+    if (!in) return in.error();
+    return in->origin();
   }
 
  private:
@@ -114,6 +125,11 @@ class bucket_store final : public backup_store {
               "</ETag></Part>";
     }
     list += "</CompleteMultipartUpload>";
+    // Completing the upload would replace what another cluster has stored in the same second.
+    const auto present = all_names();
+    if (!present) return present.error();
+    if (std::ranges::count(*present, name) > 0)
+      return error{"file.unreadable", location(name) + " already exists"};
     const auto done = client_.send({"POST", prefix_ + name, upload, list});
     if (!done) return done.error();
     // This request reports late errors inside a 200.

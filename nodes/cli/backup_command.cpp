@@ -9,7 +9,7 @@
 
 #include "cluster/api/placement.hpp"
 #include "cluster/runtime/node_engine.hpp"
-#include "nodes/backup/backup_store.hpp"
+#include "nodes/backup/backup_selection.hpp"
 #include "nodes/backup/restore.hpp"
 #include "nodes/cli/plant_parts.hpp"
 #include "nodes/cli/program_errors.hpp"
@@ -145,9 +145,13 @@ int take(const options& o) {
   wish.warn = warn_of;
   wish.nodes = available_nodes(o);
   if (std::error_code ignored; std::filesystem::is_directory(wish.base, ignored)) {
-    wish.base = backup::newest_backup_in(o.taking.base, *key);
+    const auto owner = backup::owner_at(wish.nodes.front());
+    if (!owner) return say(owner.error());
+    wish.base = backup::newest_backup_in(o.taking.base, *key, *owner);
     if (wish.base.empty())
-      warn_of(o.taking.base + " has no backup with this key to continue, so this is a full one");
+      warn_of(o.taking.base +
+              " has no backup of this cluster and generation with this key to continue, so this "
+              "is a full one");
   }
   // Pruning and restore take a generated name for a backup of all plants.
   const auto generated =
@@ -158,30 +162,29 @@ int take(const options& o) {
   for (const auto& p : stored->parts) print(p);
   std::fprintf(stderr, "backup: %s%s\n", stored->location.c_str(), *key ? ", encrypted" : "");
   if (o.keep == 0) return exit_fine;
-  const auto removed = backup::prune_backups(*to->store, o.keep, *key);
-  if (!removed) return say(removed.error());
-  for (const auto& name : *removed) std::fprintf(stderr, "backup: removed %s\n", name.c_str());
+  const auto pruned = backup::prune_own_backups(*to->store, stored->owner, o.keep, *key);
+  if (!pruned) return say(pruned.error());
+  for (const auto& name : pruned->removed)
+    std::fprintf(stderr, "backup: removed %s\n", name.c_str());
+  if (pruned->others > 0) warn_of(backup::describe_others(*pruned));
   return exit_fine;
 }
 
 /// The local file of the named backup, or of the store's newest.
-result<std::string> fetch(const backup_location& from) {
+result<std::string> fetch(const backup_location& from,
+                          const std::optional<backup::master_key>& key) {
   auto name = from.name;
   if (name.empty()) {
-    const auto names = from.store->names();
-    if (!names) return names.error();
-    if (names->empty())
-      return error{"file.unreadable",
-                   from.store->location({}) + " has no millrace-TIME.backup. Name the file"};
-    name = names->back();
-    if (backup::is_far_ahead(backup::time_in_name(name)))
-      return error{"file.unreadable", from.store->location(name) +
-                                          " is dated in the future, so the newest backup is not "
-                                          "known. Check the clock, and name the file"};
+    const auto newest = backup::backup_to_restore(*from.store, key);
+    if (!newest) return newest.error();
+    name = *newest;
     std::fprintf(stderr, "backup: the newest is %s\n", from.store->location(name).c_str());
   }
   if (auto ok = from.store->fetch(name); !ok) return ok.error();
-  return from.store->local_file(name).string();
+  const auto file = from.store->local_file(name).string();
+  if (const auto in = backup::archive_reader::open(file, key))
+    std::fprintf(stderr, "backup: it is of %s\n", in->origin().owner.to_string().c_str());
+  return file;
 }
 
 error nobody(const std::string& data) {
@@ -283,7 +286,7 @@ int restore(const options& o) {
   if (!key) return say(key.error());
   const auto from = locate(o);
   if (!from) return say(from.error());
-  const auto file = fetch(*from);
+  const auto file = fetch(*from, *key);
   if (!file) return say(file.error());
   if (o.check || o.generation == 0) return check(o, *file, *key);
   const auto wish = wish_of(o, *file, *key);

@@ -66,6 +66,7 @@ struct cluster_config {
   std::vector<cluster_peer_config> peers;
   std::vector<std::uint64_t> founders;  // of the system group, in order
   bool finish_upgrades = false;         // by itself, once all nodes have the new program
+  bool set_up = false;  // `init` or `join` has finished in the configuration's directory
 };
 
 struct node_config {

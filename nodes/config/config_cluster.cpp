@@ -66,6 +66,16 @@ void read_founders(table_reader& r, cluster_config& c) {
     r.find("founders", "at most seven nodes can bootstrap the system group: list them here");
 }
 
+/// Both commands leave their lock file, and write node.toml last. A copy of the directory may lack
+/// hidden files, but then has the operator's file if it is the first node's.
+bool is_set_up(const std::string& directory) {
+  const auto has = [&](const char* name) {
+    std::error_code ignored;
+    return std::filesystem::exists(rooted(directory, name), ignored);
+  };
+  return has("node.toml") && (has(".lock") || has("operator.env"));
+}
+
 }  // namespace
 
 std::string rooted(const std::string& directory, const std::string& file) {
@@ -98,6 +108,7 @@ void read_cluster(table_reader& r, node_config& config, const std::string& direc
   r.flag("finish_upgrades", c.finish_upgrades);
   r.text("authority_file", config.gateway.authority_file);
   config.gateway.authority_file = rooted(directory, config.gateway.authority_file);
+  c.set_up = !config.gateway.authority_file.empty() && is_set_up(directory);
   const bool by_hand = c.node != 0 || r.has("secret_key_file") || r.has("peers");
   if ((by_hand || !c.name.empty()) && !gateway::is_plant_name(c.name))
     r.find("name", "is 1-40 of letters, digits, '.', '_' and '-'");

@@ -150,11 +150,6 @@ result<void> keep_authority(const node_config& c, const join_token& token,
   return replace_file(c.gateway.authority_file, authority->pem());
 }
 
-bool holds_data(const fs::path& directory) {
-  return fs::exists(directory / "identity") || fs::exists(directory / "journal") ||
-         fs::exists(directory / "state");
-}
-
 /// Who asked and did not hear asks again with the same key, which the cluster may have by now.
 result<void> join(node_config& c) {
   const auto token = parse_token(c.cluster.join);
@@ -199,7 +194,8 @@ result<void> join(node_config& c) {
 result<std::optional<joined_node>> read_joined(const fs::path& data) {
   const auto file = data / joined_file;
   std::ifstream in(file, std::ios::binary);
-  if (!in && fs::exists(file)) return refused("cannot read " + file.string());
+  if (std::error_code failed; !in && (fs::exists(file, failed) || failed))
+    return refused("cannot read " + file.string());
   if (!in) return std::optional<joined_node>();
   const std::string text{std::istreambuf_iterator<char>(in), {}};
   const auto all = json_value::parse(text);
@@ -222,6 +218,27 @@ result<std::optional<joined_node>> read_joined(const fs::path& data) {
 result<void> write_joined(const fs::path& data, const joined_node& node) {
   if (auto made = make_directory(data); !made) return made;
   return replace_file(data / joined_file, to_json(node).dump() + '\n');
+}
+
+bool holds_data(const fs::path& directory) {
+  std::error_code ignored;
+  return fs::exists(directory / "identity", ignored) ||
+         fs::exists(directory / "journal", ignored) || fs::exists(directory / "state", ignored);
+}
+
+result<void> check_data_is_present(const node_config& c) {
+  if (!c.cluster.set_up || !c.cluster.join.empty() || holds_data(c.data)) return {};
+  // After `join`, that file is all that the first start finds. The peers refuse any later one.
+  const auto known = read_joined(c.data);
+  if (!known) return known.error();
+  if (*known && (*known)->admitted) return {};
+  return refused(
+      "This node belongs to cluster " + c.cluster.name + ", but " + c.data +
+      " has no data, so it does not start. If the disk is not mounted, mount it. If the data is "
+      "lost and other nodes still work, replace this node: move its configuration directory away, "
+      "run `millrace join` with a new invitation, then `millrace cluster remove-node` for its old "
+      "number (\"Replace a node\" in operations/troubleshoot.md). If no other node has the data, "
+      "run `millrace cluster restore` (operations/backup.md).");
 }
 
 result<void> enter_cluster(node_config& c) {

@@ -30,6 +30,12 @@ struct joined_node {
 /// Durable when it returns. Error: disk.failed.
 [[nodiscard]] result<void> write_joined(const std::filesystem::path& data, const joined_node& node);
 
+/// Whether a node has run in the directory, or a restore has filled it.
+[[nodiscard]] bool holds_data(const std::filesystem::path& directory);
+/// A node that `init` or `join` has set up must not start without its data: the first node would
+/// found a second cluster under the same name. Error: directory.refused, with the remedies.
+[[nodiscard]] result<void> check_data_is_present(const node_config& config);
+
 /// Makes a configuration whole whose [cluster] does not say everything: from the directory, or by
 /// joining with the token, which may take half a minute. Does nothing to one that is written by
 /// hand. Errors: config.invalid, directory.refused, disk.failed, client.connection, and what the

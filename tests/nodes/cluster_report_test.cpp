@@ -49,6 +49,17 @@ BOOST_AUTO_TEST_CASE(the_leader_of_the_newest_term_counts_and_the_others_lag) {
   BOOST_TEST(gateway::plants_of(view)[0].replicas[2].differs == 64u);
 }
 
+BOOST_AUTO_TEST_CASE(without_a_leader_replicas_lag_behind_the_furthest_one) {
+  cluster_view view;
+  view.nodes = {saying(1, "follower", 4, 900, 900), saying(2, "candidate", 5, 905, 903),
+                saying(3, "follower", 2, 15, 15)};
+  const auto replicas = gateway::plants_of(view).at(0).replicas;
+  BOOST_REQUIRE(replicas.size() == 3u);
+  BOOST_TEST(replicas[0].lag == 5u);
+  BOOST_TEST(replicas[1].lag == 2u);
+  BOOST_TEST(replicas[2].lag == 890u);
+}
+
 BOOST_AUTO_TEST_CASE(a_plant_that_nobody_answers_for_has_no_leader) {
   cluster_view view;
   view.nodes = {saying(1, "follower", 4, 90, 90)};

@@ -90,7 +90,7 @@ class Schedule(unittest.TestCase):
             move(1, 2, 3)
             eventually("the doctor warns", lambda: "voters of hamburg have changed" in warnings(cluster).get("backup_old", ""))
 
-    def test_an_increment_without_its_base_is_replaced_but_a_successor_with_another_key_is_not(self):
+    def test_an_increment_without_its_base_is_replaced_and_a_backup_with_another_key_neither_counts_nor_goes(self):
         def back_up(*options):
             eventually("a backup is stored", lambda: run("cluster", "backup", folder, "--url", cluster.url, *options).returncode == 0)
 
@@ -112,8 +112,10 @@ class Schedule(unittest.TestCase):
             back_up("--key", key)
             (folder / own).unlink()
             theirs = backups(folder)
-            eventually("the doctor says why", lambda: "need the same key" in warnings(cluster).get("backup_failing", ""))
-            self.assertEqual(backups(folder), theirs)
+            eventually("the schedule has its own again", lambda: len(backups(folder)) == 2)
+            eventually("it has pruned", lambda: "cannot be opened with this key: 1" in cluster.live.log.read_text())
+            self.assertEqual(backups(folder)[:-1], theirs)
+            self.assertEqual(run("cluster", "restore", folder / backups(folder)[-1], "--check").returncode, 0)
 
     def test_mistakes_in_the_section_are_named(self):
         cluster = Cluster()
@@ -201,6 +203,8 @@ class ByHand(unittest.TestCase):
         def respond(request):
             if request.path.endswith("uploads="):
                 return 200, "<InitiateMultipartUploadResult><UploadId>u</UploadId></InitiateMultipartUploadResult>"
+            if "list-type" in request.path:
+                return 200, "<ListBucketResult/>"
             return 200, "something else" if request.method == "GET" else "<Done/>", {"ETag": '"e"'}
 
         with Stub(respond) as bucket:
@@ -208,7 +212,7 @@ class ByHand(unittest.TestCase):
             failed = self.back_up("--keep", 1, to="s3://backups/works", env=env)
         self.assertEqual(failed.returncode, 1)
         self.assertIn("differs from what was uploaded", failed.stderr)
-        self.assertEqual([r.method for r in bucket.requests], ["POST", "PUT", "POST", "GET", "DELETE"])
+        self.assertEqual([r.method for r in bucket.requests], ["POST", "PUT", "GET", "POST", "GET", "DELETE"])
         self.assertIn("backup_missing", warnings(self.cluster))
 
 

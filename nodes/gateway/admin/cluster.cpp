@@ -10,6 +10,7 @@
 #include "nodes/gateway/admin/supervision.hpp"
 #include "nodes/gateway/answers.hpp"
 #include "nodes/gateway/core.hpp"
+#include "nodes/gateway/routes/core_routes.hpp"
 #include "nodes/services/secrets/secret_store.hpp"
 
 namespace millrace::gateway {
@@ -78,7 +79,11 @@ std::vector<cluster_plant> plants_of(const cluster_view& view) {
         one.carried_by.push_back(m.node);
     for (const auto& n : view.nodes)
       if (n.node.up) one.up.insert(n.node.node);
-    for (auto& r : one.replicas) r.lag = one.commit > r.applied ? one.commit - r.applied : 0;
+    // Without a leader, the furthest replica shows how much is committed at least.
+    auto committed = one.commit;
+    if (one.leader == 0)
+      for (const auto& r : one.replicas) committed = std::max({committed, r.commit, r.applied});
+    for (auto& r : one.replicas) r.lag = committed > r.applied ? committed - r.applied : 0;
     out.push_back(std::move(one));
   }
   return out;
@@ -224,12 +229,27 @@ void append_plant(const cluster_plant& p, std::string& out) {
   }
 }
 
-void answer_cluster(const call_ptr& c, const cluster_view& view, const std::string& authority) {
+/// That of the system group. A node without one has only its plants, which a restore raises
+/// together.
+std::uint32_t generation_of(const cluster_view& view, bool is_clustered) {
+  std::uint32_t out = 1;
+  for (const auto& n : view.nodes)
+    for (const auto& r : n.replicas)
+      if (!is_clustered || r.plant == system_plant) out = std::max(out, r.generation);
+  return out;
+}
+
+void answer_cluster(const core& g, const call_ptr& c, const cluster_view& view) {
+  const auto& context = *g.services.get<gateway_context>();
+  const auto founded = view.programs.founded;
   const auto plants = plants_of(view);
   std::string out;
   {
     json_object o(out);
-    o.number("level", view.programs.level).some("authority", authority);
+    o.some("cluster", context.cluster_name);
+    o.some("founded", founded.given() ? founded.to_string() : context.founded_alone);
+    o.number("generation", generation_of(view, g.cluster != nullptr));
+    o.number("level", view.programs.level).some("authority", authority_version(g));
     {
       json_array nodes(o.key("nodes"));
       const auto refused = refused_nodes(view);
@@ -255,8 +275,7 @@ std::string authority_version(const core& g) {
 }
 
 void get_cluster(core& g, const call_ptr& c) {
-  with_cluster_view(
-      g, c, [&g, c](const cluster_view& view) { answer_cluster(c, view, authority_version(g)); });
+  with_cluster_view(g, c, [&g, c](const cluster_view& view) { answer_cluster(g, c, view); });
 }
 
 void with_cluster_view(core& g, const call_ptr& c, std::function<void(const cluster_view&)> then) {

@@ -11,6 +11,7 @@ struct gateway_context {
   route_table routes;
   std::string cluster_name = {};
   std::function<result<void>()> readiness = {};  // for /readyz
+  std::string founded_alone = {};                // the first start of a node without [cluster]
 };
 
 /// Lists, states, rows and commands of the kinds, and the reads that start at one actor.

@@ -4,8 +4,8 @@
 #include <spdlog/spdlog.h>
 
 #include "cluster/replication/loop_core.hpp"
-#include "nodes/backup/backup_chain.hpp"
 #include "nodes/backup/backup_conditions.hpp"
+#include "nodes/backup/backup_selection.hpp"
 #include "nodes/common/wall_clock.hpp"
 #include "nodes/health/cluster_json.hpp"
 
@@ -81,7 +81,6 @@ void backup_schedule::step() {
     return;
   auto nodes = around_.nodes();
   if (nodes.empty()) return;
-  if (std::exchange(used_configuration_, configuration) != configuration) last_stored_.clear();
   const auto done = back_up_if_due(config, start, std::move(nodes));
   lock.lock();
   if (stopping_ || configuration != configurations_) return;
@@ -116,11 +115,13 @@ result<void> backup_schedule::back_up_if_due(const backup_config& config, timest
     if (!key) return key.error();
     wish.key = *key;
   }
-  const auto covered = has_backup(**store, config, interval_start, wish.key);
+  const auto owner = backup::owner_at(nodes.front());
+  if (!owner) return owner.error();
+  const auto covered = backup::has_own_backup(
+      **store, *owner, interval_start, interval_start.plus_ms(config.interval_s * 1'000), wish.key);
   if (!covered) return covered.error();
   const auto conditions = settled_conditions(nodes.front());
   if (*covered && !is_outdated(conditions)) {
-    last_key_ = wish.key;
     if (!conditions.is_null()) last_conditions_ = conditions;
     return {};
   }
@@ -131,39 +132,14 @@ result<void> backup_schedule::back_up_if_due(const backup_config& config, timest
   wish.warn = [](const std::string& text) { spdlog::warn("scheduled backup: {}", text); };
   const auto stored = backup::store_backup(wish, **store, name);
   if (!stored) return stored.error();
-  last_key_ = wish.key;
   last_conditions_ = conditions;
-  last_stored_ = name;
-  const auto removed = backup::prune_backups(**store, config.keep, wish.key);
+  const auto pruned = backup::prune_own_backups(**store, stored->owner, config.keep, wish.key);
   spdlog::info("scheduled backup stored and verified: {}; older ones removed: {}", stored->location,
-               removed ? removed->size() : 0);
-  if (!removed) spdlog::warn("scheduled backup: {}", removed.error().detail);
+               pruned ? pruned->removed.size() : 0);
+  if (const auto note = pruned ? backup::describe_others(*pruned) : pruned.error().detail;
+      !note.empty())
+    spdlog::warn("scheduled backup: {}", note);
   return {};
-}
-
-result<bool> backup_schedule::has_backup(backup::backup_store& store, const backup_config& config,
-                                         timestamp interval_start,
-                                         const std::optional<backup::master_key>& key) const {
-  auto names = store.names();
-  if (!names) return names.error();
-  // base_of opens a file in a folder. In a bucket it reads nothing, so the key is compared as well.
-  if (last_key_ && last_key_ != key) return false;
-  const auto is_outside = [&](const std::string& name) {
-    const auto taken = backup::time_in_name(name);
-    return taken < interval_start || taken >= interval_start.plus_ms(config.interval_s * 1'000);
-  };
-  std::erase_if(*names, is_outside);
-  // A restore takes the newest, so an older one does not make up for its missing base.
-  for (auto name = names->rbegin(); name != names->rend(); ++name)
-    if (const auto base = store.base_of(*name, key))
-      return base->empty() || backup::has_its_bases(store.local_file(*name), key);
-  // Another backup would prune that one, and two schedules would take turns without end.
-  if (!names->empty() && !is_outside(last_stored_) && names->back() > last_stored_)
-    return error{
-        "config.invalid",
-        "its backup was replaced by " + store.location(names->back()) +
-            ", which its key does not open. Schedules that share a folder need the same key"};
-  return false;
 }
 
 /// The records survive a restart, and show whether another node's schedule has caught up. They do

@@ -1,5 +1,6 @@
-// Takes the backups that [backup] asks for. One is due when the store has none from the current
-// interval, so a restart misses none, and nodes that share a store stand in for each other.
+// Takes the backups that [backup] asks for. One is due when the store has none of this cluster
+// and generation from the current interval. So a restart misses none, a restore is followed by one,
+// and nodes that share a store stand in for each other.
 #pragma once
 
 #include <filesystem>
@@ -38,22 +39,14 @@ class backup_schedule {
   void step();
   [[nodiscard]] result<void> back_up_if_due(const backup_config& config, timestamp interval_start,
                                             std::vector<backup::api_node> nodes);
-  /// Whether the store has a backup from this interval that can be restored.
-  [[nodiscard]] result<bool> has_backup(backup::backup_store& store, const backup_config& config,
-                                        timestamp interval_start,
-                                        const std::optional<backup::master_key>& key) const;
   [[nodiscard]] bool is_outdated(const json_value& conditions) const;
   [[nodiscard]] backup::api_node guarded(backup::api_node node, std::filesystem::path folder);
 
   const std::filesystem::path staging_;
   const seams around_;
   std::atomic<bool> stopping_{false};
-  // The next four belong to the task.
-  std::optional<backup::master_key> last_key_;  // at the last successful check
-  json_value last_conditions_;                  // likewise, unless a plant was moving
-  std::string last_stored_;                     // by this node, under `used_configuration_`
-  std::uint64_t used_configuration_ = 0;
-  mutable std::mutex mutex_;  // guards the next five
+  json_value last_conditions_;  // at the last check while no plant moved; belongs to the task
+  mutable std::mutex mutex_;    // guards the next five
   backup_config config_;
   std::uint64_t configurations_ = 0;
   std::chrono::steady_clock::time_point not_before_;

@@ -1,0 +1,146 @@
+"""A node without its data founds no second cluster, and no cluster counts, selects or removes another's backups."""
+
+import re
+import shutil
+import signal
+import sys
+import unittest
+
+from millrace_cluster import ROOT, Cluster, eventually, run
+from stocked_plant import LOT, stock
+
+sys.path.append(str(ROOT / "tests/e2e"))
+from machines import Machines  # noqa: E402
+
+
+def backups(folder):
+    return set(folder.glob("millrace-*.backup"))
+
+
+def empty(directory):
+    shutil.rmtree(directory)
+    directory.mkdir()
+
+
+def back_up(cluster, folder, *options):
+    """The new file and the command's messages. Names have a resolution of one second, so a quick successor is refused at first."""
+    before = backups(folder)
+    command = ("cluster", "backup", folder, "--url", cluster.url, *options)
+    done = eventually("a backup is stored", lambda: (done := run(*command)).returncode == 0 and done)
+    (file,) = backups(folder) - before
+    return file, done.stderr
+
+
+class InstalledNodes(Machines):
+    def assert_does_not_start(self, machine):
+        done = machine.shell("timeout 100 millrace node --config /etc/millrace/node.toml")
+        self.assertEqual(done.returncode, 3, done.stderr)
+        self.assertRegex(done.stderr, "(?s)has no data.*mount it.*millrace join.*millrace cluster restore")
+        self.assertEqual(list(machine.data.glob("*")), [])
+
+    def test_nodes_on_empty_disks_do_not_start_and_the_first_is_replaced_as_its_message_says(self):
+        first = self.create(1)
+        second, third = self.join(first, 2), self.join(first, 3)
+        first.type("millrace cluster doctor")
+        eventually("the plant exists", lambda: first.shell("millrace kind plant commission p/p region=eu time_zone=UTC").returncode == 0)
+        first.type("millrace cluster doctor")
+
+        third.kill()
+        third.data.rename(third.root / "unmounted")
+        self.assert_does_not_start(third)
+        (third.root / "unmounted").rename(third.data)
+        third.start()
+
+        first.kill()
+        empty(first.data)
+        self.assert_does_not_start(first)
+        first.etc.rename(first.root / "old")
+        invitation = eventually("an invitation", lambda: second.shell("millrace cluster invite").stdout.strip())
+        first.sourced = ""
+        first.type(f"millrace join {invitation} --region eu --address {first.ip}")
+        first.start()
+        eventually("node 1 is removed", lambda: second.shell("millrace cluster remove-node 1 --reason lost").returncode == 0)
+        second.type("millrace cluster doctor")
+        self.assertEqual({p["plant"]: sorted(p["voters"]) for p in second.json("millrace cluster status")["plants"]},
+                         {"_system": [2, 3, 4], "enterprise": [2, 3, 4], "p": [2, 3, 4]})
+
+    def test_the_only_node_is_restored_onto_its_empty_disk(self):
+        node = self.create(4)
+        (node.root / "backups").mkdir()
+        node.type("millrace cluster doctor")
+        before = node.json("millrace cluster status")
+        node.type("millrace cluster backup backups")
+        node.kill()
+        empty(node.data)
+        self.assert_does_not_start(node)
+        node.type("millrace cluster restore backups --config /etc/millrace/node.toml --generation 7")
+        node.start()
+        eventually("the operator is known", lambda: node.shell("millrace client list").returncode == 0)
+        after = eventually("the node has read the system group", lambda: (now := node.json("millrace cluster status")).get("founded") and now)
+        self.assertEqual((after["founded"], after["generation"]), (before["founded"], 7))
+
+
+class SharedFolder(unittest.TestCase):
+    """Nodes that are configured by hand cannot tell a lost disk from a first start."""
+
+    def start(self, nodes):
+        self.cluster = self.enterContext(Cluster(nodes))
+        stock(self.cluster, "hamburg", 1)
+        self.folder = self.cluster.directory / "backups"
+        self.folder.mkdir()
+
+    def lose_all_disks(self):
+        for node in self.cluster.nodes:
+            node.kill()
+            empty(node.data)
+        self.cluster.start().commission("empty")
+
+    def assert_a_second_founding_spares_the_backups(self):
+        real, _ = back_up(self.cluster, self.folder)
+        self.lose_all_disks()
+        node = self.cluster.live
+        node.config.write_text(f'{node.config.read_text()}\n[backup]\nto = "{self.folder}"\ninterval_s = 1\nkeep = 1\n')
+        node.process.send_signal(signal.SIGHUP)
+        eventually("the schedule has pruned twice", lambda: node.log.read_text().count("older ones removed: 1") >= 2)
+        self.assertIn("of another cluster or generation", node.log.read_text())
+        self.assertEqual(node.stop(), 0)
+
+        refused = run("cluster", "restore", self.folder, "--check")
+        self.assertEqual(refused.returncode, 1, refused.stderr)
+        self.assertIn("Name the file", refused.stderr)
+        self.assertEqual(re.findall(r"^  (\S+): ", refused.stderr, re.M), [str(max(backups(self.folder))), str(real)])
+        self.assertIn("hamburg", run("cluster", "restore", real, "--check").stdout)
+
+    def test_a_single_node_that_starts_anew(self):
+        self.start(nodes=1)
+        self.assert_a_second_founding_spares_the_backups()
+
+    def test_a_cluster_that_is_founded_again_under_its_name(self):
+        self.start(nodes=3)
+        self.assert_a_second_founding_spares_the_backups()
+
+    def test_a_backup_by_hand_neither_continues_nor_prunes_those_of_another_cluster(self):
+        self.start(nodes=1)
+        real, _ = back_up(self.cluster, self.folder)
+        self.lose_all_disks()
+        first, messages = back_up(self.cluster, self.folder, "--base", self.folder, "--keep", 1)
+        self.assertIn("so this is a full one", messages)
+        second, messages = back_up(self.cluster, self.folder, "--keep", 1)
+        self.assertIn(f"removed {first.name}", messages)
+        self.assertEqual(backups(self.folder), {real, second})
+
+    def test_the_backups_from_before_a_restore_stay_and_the_newest_is_selected(self):
+        self.start(nodes=1)
+        restored, _ = back_up(self.cluster, self.folder)
+        self.cluster.must("erp", "hamburg", "batches/LATER/receive", LOT)
+        abandoned, _ = back_up(self.cluster, self.folder)
+        node = self.cluster.live
+        node.stop()
+        run("cluster", "restore", restored, "--config", node.config, "--generation", 5, "--replace").check_returncode()
+        newest, _ = back_up(self.cluster.start(), self.folder, "--keep", 1)
+        self.assertEqual(backups(self.folder), {restored, abandoned, newest})
+        self.assertRegex(run("cluster", "restore", self.folder, "--check").stderr, f"(?s)newest is {newest}.*generation 5")
+
+
+if __name__ == "__main__":
+    unittest.main()
