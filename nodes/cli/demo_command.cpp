@@ -30,6 +30,13 @@ void add_demo_command(CLI::App& app, int& exit_code) {
                    "number of nodes; in a cluster, the leader is killed during the scenario")
       ->check(CLI::Range(1, 9))
       ->capture_default_str();
+  command->add_option("--port", options->port, "HTTP port of the first node; else any free one")
+      ->check(CLI::Range(1, 65'535));
+  command
+      ->add_option("--address", options->address,
+                   "IPv4 address of the first node; beyond loopback, the tokens are random")
+      ->check(CLI::ValidIPV4)
+      ->capture_default_str();
   auto list = std::make_shared<bool>(false);
   command->add_flag("--list", *list, "print the names of the scenarios");
   command->callback([options, list, &exit_code] {

@@ -11,6 +11,7 @@
 
 #include "nodes/assembly/service_loop.hpp"
 #include "nodes/cli/program_errors.hpp"
+#include "nodes/common/dev_token.hpp"
 #include "nodes/common/exit_codes.hpp"
 #include "nodes/common/log.hpp"
 #include "nodes/common/traffic_log.hpp"
@@ -61,6 +62,7 @@ result<node_config> settings_of(const flags& f) {
   auto read = read_settings(f);
   if (!read) return read;
   auto c = std::move(*read);
+  if (const auto present = joining::check_data_is_present(c); !present) return present.error();
   if (const auto entered = joining::enter_cluster(c); !entered) return entered.error();
   if (const auto sound = check_config(c); !sound) return sound.error();
   return c;
@@ -79,7 +81,7 @@ int run(const flags& f) {
   }
   assembly::block_service_signals();
   start_log(c->log_level, c->log_format);
-  if (c->dev)
+  if (c->dev && dev_secret().empty())
     spdlog::warn("development mode: the tokens dev-erp, dev-mes, … are known to everybody");
   if (c->dev) open_traffic_log();
   auto started = assembly::running_node::start(*c);

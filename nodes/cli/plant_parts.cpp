@@ -9,6 +9,7 @@
 
 #include "nodes/cli/everyday/everyday_errors.hpp"
 #include "nodes/client/environment.hpp"
+#include "nodes/common/dev_token.hpp"
 #include "nodes/common/exit_codes.hpp"
 #include "nodes/tables/output.hpp"
 #include "schemas/common_generated.h"
@@ -106,7 +107,7 @@ void add_token_option(CLI::App& command, std::vector<std::string>& to) {
 
 std::string token_of(const std::vector<std::string>& given, std::string_view system) {
   auto out = token_from_environment();
-  if (out.empty()) out = "dev-" + std::string(system);
+  if (out.empty()) out = dev_token(system);
   for (const auto& text : given)
     if (auto one = read_token(text); one && one->system == system) out = std::move(one->token);
   return out;

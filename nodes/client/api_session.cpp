@@ -10,6 +10,7 @@
 
 #include "nodes/client/environment.hpp"
 #include "nodes/common/correlation.hpp"
+#include "nodes/common/dev_token.hpp"
 #include "nodes/common/path.hpp"
 #include "nodes/common/utf8.hpp"
 #include "schemas/model.hpp"
@@ -78,7 +79,7 @@ std::string api_session::token_for(const std::string& owners) const {
   }
   for (const auto& token : {general, other, token_from_environment()})
     if (!token.empty()) return token;
-  return "dev-" + systems.substr(0, systems.find(','));
+  return dev_token(systems.substr(0, systems.find(',')));
 }
 
 const std::string& api_session::current_url() {

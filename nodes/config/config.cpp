@@ -10,6 +10,7 @@
 
 #include "nodes/adapters/kit/rest_settings.hpp"
 #include "nodes/common/config_reader.hpp"
+#include "nodes/common/dev_token.hpp"
 #include "nodes/common/path.hpp"
 #include "nodes/config/config_parts.hpp"
 #include "schemas/text.hpp"
@@ -307,7 +308,7 @@ std::vector<gateway::token_entry> dev_tokens() {
   for (const std::string name : {"erp", "mes", "qms", "wms", "cmms", "plm", "sqm", "ops"}) {
     gateway::token_entry t;
     t.name = "dev-" + name;
-    t.digest = gateway::sha256(t.name);
+    t.digest = gateway::sha256(dev_token(name));
     t.systems = static_cast<system_set>(1u << system_number(name).value_or(0));
     t.persons = true;
     out.push_back(std::move(t));
@@ -362,8 +363,9 @@ result<void> check_config(const node_config& c) {
 result<void> check_local_config(const node_config& c) {
   if (c.data.empty()) return invalid("a data directory is needed: --data DIR or data in [node]");
   const bool http_local = is_loopback(c.http_host);
-  if (c.dev && !http_local) return invalid("--dev is for loopback only, not for " + c.http_host);
-  if (!http_local && !c.behind_tls_proxy && c.tls.certificate.empty())
+  if (c.dev && !http_local && dev_secret().empty())
+    return invalid("--dev is for loopback only, not for " + c.http_host);
+  if (!http_local && !c.dev && !c.behind_tls_proxy && c.tls.certificate.empty())
     return invalid(
         "plain HTTP off loopback is refused; set tls_certificate_file and tls_key_file, or put a "
         "TLS proxy in front and set behind_tls_proxy");

@@ -9,9 +9,12 @@
 #include <fstream>
 #include <iterator>
 
+#include "nodes/common/dev_token.hpp"
 #include "nodes/common/exit_codes.hpp"
+#include "nodes/config/config.hpp"
 #include "nodes/demo/live_plants.hpp"
 #include "nodes/demo/scenario_player.hpp"
+#include "nodes/ingress/auth.hpp"
 
 namespace millrace::demo {
 namespace {
@@ -49,7 +52,8 @@ void print_hints(timeline& t, const world& w) {
 
 void print_urls(timeline& t, const world& w, const scenario& told, bool live) {
   t.title("\nEverything is still running. Press Ctrl-C to stop.");
-  t.note("  shell      export MILLRACE_URL=" + w.url_list() + " MILLRACE_TOKEN=" + console_token);
+  t.note("  shell      export MILLRACE_URL=" + w.url_list() +
+         " MILLRACE_TOKEN=" + dev_token("console"));
   for (const auto& s : told.systems) {
     auto name = s.name;
     name.resize(std::max<std::size_t>(name.size() + 1, 11), ' ');
@@ -58,7 +62,7 @@ void print_urls(timeline& t, const world& w, const scenario& told, bool live) {
   t.note("  logs       " + w.directory());
   if (live) t.note("  drill key  " + w.directory() + "/drill-key.pub");
   if (live) print_hints(t, w);
-  t.title("\nOpen the console: " + w.node_urls().front() + "/#token=" + console_token);
+  t.title("\nOpen the console: " + w.node_urls().front() + "/#token=" + dev_token("console"));
   std::fflush(stdout);
 }
 
@@ -104,6 +108,8 @@ void print_scenarios() {
 
 int run(const options& o) {
   ::unsetenv("MILLRACE_TOKEN");  // a scenario's commands use the development tokens
+  // Nodes, simulators and commands inherit it.
+  if (!is_loopback(o.address)) ::setenv(dev_secret_variable, gateway::make_token().c_str(), 1);
   const bool live = !o.once && o.scenario == options().scenario;
   auto told = read_scenario(o.scenario);
   if (told && live) told = with_live_plants(*told);
@@ -121,7 +127,7 @@ int run(const options& o) {
   timeline t(o.json ? stderr : stdout, brief);
   t.title("Millrace: " + told->title);
   if (!told->about.empty()) t.note(told->about + (brief ? "\n" : ""));
-  auto opened = world::open({"/proc/self/exe", o.seed, told->systems, o.nodes});
+  auto opened = world::open({"/proc/self/exe", o.seed, told->systems, o.nodes, o.address, o.port});
   if (!opened) {
     std::fprintf(stderr, "demo: %s\n", opened.error().detail.c_str());
     return cli::exit_unavailable;

@@ -14,6 +14,9 @@ struct options {
   std::size_t nodes = 3;  // a cluster, whose leader is killed where the story kills a node; or 1
   std::string scenario = "discrete";  // a built-in one by name, or a file
   bool verbose = false;               // every step and check instead of the scenario's `tell` lines
+  /// Of the first node, which serves the console. Beyond loopback, all tokens are random.
+  std::string address = "127.0.0.1";
+  std::uint16_t port = 0;  // 0 for any free one
 };
 
 /// Exit code: 0 when every expectation held, 1 when one did not, 2 when there is no such scenario

@@ -12,6 +12,7 @@
 
 #include "cluster/base/local_port.hpp"
 #include "cluster/base/sha256.hpp"
+#include "nodes/common/dev_token.hpp"
 #include "nodes/simulators/built_in_mapping.hpp"
 
 namespace millrace::demo {
@@ -90,6 +91,15 @@ result<void> world::choose_ports() {
     if (!port) return port.error();
     *url = "http://127.0.0.1:" + std::to_string(*port);
   }
+  for (auto& n : nodes_) n.listens_on = port_of(n.url);
+  auto& first = nodes_.front();
+  const auto port = settings_.port != 0 ? ':' + std::to_string(settings_.port)
+                                        : first.url.substr(first.url.rfind(':'));
+  first.listens_on = settings_.address + port;
+  first.url = "http://" + (settings_.address == "0.0.0.0" ? "127.0.0.1" + port : first.listens_on);
+  // Another demo on that port would pass for this one's node.
+  if (settings_.port != 0 && client_.send({"GET", first.url + "/healthz", {}, {}, 1'000}))
+    return not_started(first.listens_on + " is in use. Choose another --port");
   return {};
 }
 
@@ -127,7 +137,7 @@ result<void> world::write_config() {
   auto endpoints = write_endpoints();
   if (!endpoints) return std::move(endpoints).error();
   *endpoints += "\n[[tokens]]\nname = 'demo'\npersons = true\nsha256 = '" +
-                sha256_hex(console_token) +
+                sha256_hex(dev_token("console")) +
                 "'\nsystems = ['ops', 'erp', 'mes', 'qms', 'wms', 'cmms', 'plm', 'sqm']\n";
   if (nodes_.size() == 1) {
     auto& n = nodes_.front();
@@ -151,7 +161,7 @@ result<void> world::write_config() {
 result<void> world::start_node(running_node& n) {
   auto started = process::start(
       settings_.program,
-      {"node", "--dev", "--data", n.data, "--http", port_of(n.url), "--config", n.config},
+      {"node", "--dev", "--data", n.data, "--http", n.listens_on, "--config", n.config},
       directory_ + "/node.log");
   if (!started) return std::move(started).error();
   n.runs = *std::move(started);
@@ -162,8 +172,8 @@ result<void> world::wait_ready(process& p, const std::string& name, const std::s
   const auto end = std::chrono::steady_clock::now() + start_most;
   while (std::chrono::steady_clock::now() < end) {
     const auto answer = client_.send({"GET", url, {}, {}, 1'000});
-    if (answer && answer->status == 200) return {};
     if (!p.running()) return not_started(name + " has exited:\n" + log_end(name));
+    if (answer && answer->status == 200) return {};
     std::this_thread::sleep_for(std::chrono::milliseconds(5));
   }
   return not_started(name + " is not ready:\n" + log_end(name));
@@ -172,7 +182,7 @@ result<void> world::wait_ready(process& p, const std::string& name, const std::s
 reply world::platform(const std::string& method, const std::string& path, const std::string& system,
                       const std::string& body, const std::string& key, const std::string& person) {
   http_request request{
-      method, node_url() + path, {{"Authorization", "Bearer dev-" + system}}, body, 20'000};
+      method, node_url() + path, {{"Authorization", "Bearer " + dev_token(system)}}, body, 20'000};
   if (!body.empty()) request.headers.emplace_back("Content-Type", "application/json");
   if (!key.empty()) request.headers.emplace_back("Idempotency-Key", key);
   if (!person.empty()) request.headers.emplace_back("On-Behalf-Of", person);
@@ -261,7 +271,7 @@ std::vector<std::string> world::tend_nodes(std::chrono::seconds pause) {
                         std::to_string(n.runs.wait({}).value_or(-1)) + ". It starts again in " +
                         std::to_string(pause.count()) + " s.");
       if (nodes_[at_].runs.running())
-        changes.push_back("Overview shows it: " + node_url() + "/#token=" + console_token);
+        changes.push_back("Overview shows it: " + node_url() + "/#token=" + dev_token("console"));
     } else if (now - *n.stopped_at >= pause && start_node(n)) {
       n.stopped_at.reset();
       changes.push_back(name + " is starting again as process " + std::to_string(n.runs.id()) +

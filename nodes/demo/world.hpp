@@ -15,7 +15,8 @@
 
 namespace millrace::demo {
 
-/// Speaks for every system, so that all actions in the console work.
+/// Speaks for every system, so that all actions in the console work. A demo that listens beyond
+/// loopback has a random one instead: dev_token("console").
 inline constexpr const char* console_token = "dev-console";
 
 /// An answer with its body already read; not JSON = null.
@@ -36,6 +37,8 @@ class world {
     std::uint64_t seed = 1;
     std::vector<scenario_system> systems;
     std::size_t nodes = 1;
+    std::string address = "127.0.0.1";  // of the first node; the rest stays on loopback
+    std::uint16_t port = 0;             // likewise; 0 for any free one
   };
   /// Makes the directory, starts everything, waits until all are ready. Error: demo.not_started
   /// with the end of the log.
@@ -108,6 +111,7 @@ class world {
     std::string url, config, data;
     process runs;
     std::optional<std::chrono::steady_clock::time_point> stopped_at;
+    std::string listens_on;  // HOST:PORT
   };
   explicit world(settings s) : settings_(std::move(s)) {}
   [[nodiscard]] const running_node& node_() const { return nodes_[at_]; }

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "cluster/base/sha256.hpp"
+#include "nodes/common/dev_token.hpp"
 #include "schemas/common_generated.h"
 #include "schemas/time_zone.hpp"
 
@@ -91,7 +92,7 @@ cli::session_options options_for(std::string url, std::map<std::string, std::str
   cli::session_options out;
   out.urls = {std::move(url)};
   for (const auto system : EnumValuesSystem())
-    tokens.try_emplace(EnumNameSystem(system), std::string("dev-") + EnumNameSystem(system));
+    tokens.try_emplace(EnumNameSystem(system), dev_token(EnumNameSystem(system)));
   for (const auto& [system, token] : tokens) out.tokens.push_back(system + '=' + token);
   out.timeout_s = static_cast<unsigned>(patience.count());
   out.waits = cli::retry_policy::full_timeout;

@@ -12,6 +12,7 @@
 
 #include "nodes/adapters/mapping.hpp"
 #include "nodes/adapters/webhook_signature.hpp"
+#include "nodes/common/dev_token.hpp"
 #include "nodes/http/http_client.hpp"
 #include "nodes/http/server.hpp"
 #include "nodes/simulators/built_in_mapping.hpp"
@@ -313,7 +314,7 @@ result<std::unique_ptr<service>> service::start(settings s) {
   auto dialect = mapping::load(built_in_mapping(s.system));
   if (!dialect) return std::move(dialect).error();
   while (s.platform.ends_with('/')) s.platform.pop_back();
-  if (s.token.empty()) s.token = "dev-" + s.system;
+  if (s.token.empty()) s.token = dev_token(s.system);
   http::server_options options;
   options.host = s.host;
   options.port = s.port;

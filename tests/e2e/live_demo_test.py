@@ -10,7 +10,7 @@ import subprocess
 import tempfile
 import unittest
 
-from millrace_cluster import PATIENCE_S, PROGRAM, eventually, run, tied
+from millrace_cluster import PATIENCE_S, PROGRAM, eventually, free_port, run, tied
 
 
 def command_lines_with(text):
@@ -82,6 +82,35 @@ class LiveDemo(unittest.TestCase):
         self.assertEqual(cli("dlq list")["items"] + cli("exception list")["items"], [])
         demo.terminate()
         self.assertEqual(demo.wait(PATIENCE_S), 0, log.read_text())
+
+
+class Address(unittest.TestCase):
+    def test_beyond_loopback_only_the_printed_token_works(self):
+        directory, port = self.enterContext(tempfile.TemporaryDirectory()), free_port()
+        log, url = pathlib.Path(directory, "demo.log"), f"http://127.0.0.1:{port}"
+        options = ("demo", "--nodes", "1", "--scenario", "serial_recall", "--address", "0.0.0.0", "--port", str(port))
+        with log.open("w") as out:
+            demo = subprocess.Popen(tied(PROGRAM, *options), stdout=out, stderr=out, env=os.environ | {"TMPDIR": directory})
+        self.addCleanup(demo.wait)
+        self.addCleanup(demo.terminate)
+
+        def link():
+            self.assertIsNone(demo.poll(), log.read_text())
+            return re.search(f"{url}/#token=(.+)\n", log.read_text())
+
+        token = eventually("the link is printed", link)[1]
+        self.assertGreater(len(token), 32)
+        self.assertEqual(run("cluster", "status", "--url", url, "--token", token).returncode, 0)
+        for known in "dev-console", "dev-ops", "dev-erp":
+            self.assertIn("auth", run("cluster", "status", "--url", url, "--token", known).stderr)
+        self.assertIn("is in use", run(*options, "--once").stderr)
+
+    def test_a_development_node_without_a_secret_stays_on_loopback(self):
+        directory = self.enterContext(tempfile.TemporaryDirectory())
+        for secret in "", "short":
+            refused = run("node", "--dev", "--data", directory, "--http", f"0.0.0.0:{free_port()}", timeout=PATIENCE_S,
+                          env=os.environ | {"MILLRACE_DEV_SECRET": secret})
+            self.assertIn("--dev is for loopback only", refused.stderr)
 
 
 if __name__ == "__main__":
