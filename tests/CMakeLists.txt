@@ -1,5 +1,5 @@
-# Each <name>_test.cpp is a ctest of that name. The tests of one folder share a binary, such as
-# actors_inventory_tests. `ninja <name>_test` builds a single file as a program of its own.
+# Each <name>_test.cpp is a ctest of that name. The tests below one folder share a binary, such as
+# actors_tests. `ninja <name>_test` builds a single file as a program of its own.
 add_library(millrace_test_options INTERFACE)
 target_compile_options(millrace_test_options INTERFACE -O0 $<$<NOT:$<CONFIG:Debug>>:-g0>)
 target_compile_definitions(millrace_test_options INTERFACE BOOST_TEST_DYN_LINK MILLRACE_SOURCE_DIR="${PROJECT_SOURCE_DIR}"
@@ -51,7 +51,8 @@ foreach(source IN LISTS TESTS)
     continue()
   endif()
   set_target_properties(${name} PROPERTIES EXCLUDE_FROM_ALL ON PRECOMPILE_HEADERS_REUSE_FROM millrace_precompiled_tests)
-  string(REPLACE "/" "_" binary "${folder}_tests")
+  string(REGEX REPLACE "/.*" "" top "${folder}")
+  set(binary ${top}_tests)
   if(NOT TARGET ${binary})
     add_executable(${binary})
     target_precompile_headers(${binary} REUSE_FROM millrace_precompiled_tests)
@@ -65,24 +66,24 @@ endforeach()
 foreach(binary IN LISTS binaries)
   millrace_unity(suites ${binary} ${binary}_sources)
   target_sources(${binary} PRIVATE ${${binary}_sources})
-  string(REGEX REPLACE "_.*" "_targets" top "${binary}")  # such as cluster_targets, for `./mill sanitize`
-  if(NOT TARGET ${top})
-    add_custom_target(${top})
-  endif()
-  add_dependencies(${top} ${binary})
+  string(REPLACE "_tests" "_targets" alias "${binary}")  # such as cluster_targets, for `./mill sanitize`
+  add_custom_target(${alias} DEPENDS ${binary})
 endforeach()
 
 # Python tests drive the built program from outside. run_test.py exits with 77 when nothing ran.
 add_custom_target(older_programs ALL DEPENDS millrace_previous millrace_level_1)
+function(millrace_python_test name script label)  # CASES...
+  add_test(NAME ${name} COMMAND "${Python3_EXECUTABLE}" tests/support/run_test.py "tests/${script}" ${ARGN}
+    WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
+  set_tests_properties(${name} PROPERTIES LABELS "${label}" SKIP_RETURN_CODE 77
+    ENVIRONMENT "MILLRACE_PROGRAM=${PROJECT_BINARY_DIR}/millrace;PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/support")
+endfunction()
 file(GLOB_RECURSE SCRIPTS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" CONFIGURE_DEPENDS *_test.py)
 list(FILTER SCRIPTS EXCLUDE REGEX "^support/")
 foreach(script IN LISTS SCRIPTS)
   get_filename_component(name "${script}" NAME_WE)
   get_filename_component(folder "${script}" DIRECTORY)
-  add_test(NAME ${name} COMMAND "${Python3_EXECUTABLE}" tests/support/run_test.py "tests/${script}"
-    WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
-  set_tests_properties(${name} PROPERTIES LABELS "${folder}" SKIP_RETURN_CODE 77
-    ENVIRONMENT "MILLRACE_PROGRAM=${PROJECT_BINARY_DIR}/millrace;PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/support")
+  millrace_python_test(${name} "${script}" "${folder}")
 endforeach()
 
 # The tutorial of docs/guides/add-a-kind.md, followed to the letter with what this build has made.
@@ -118,8 +119,8 @@ add_test(NAME simulation_members COMMAND simulation --nodes 4 --seeds 20)
 add_test(NAME simulation_failover COMMAND simulation --failover --seeds 12)
 add_test(NAME simulation_mutants COMMAND simulation --mutants --seeds 100)
 add_test(NAME simulation_cluster_mutants COMMAND simulation --mutants --nodes 3 --seeds 100)
-# A seed replays exactly, so where memory came from can be asked later: run it again without these. The longest begin first.
-set_tests_properties(simulation simulation_failover simulation_cluster simulation_members simulation_mutants simulation_cluster_mutants PROPERTIES COST 1000
+# A seed replays exactly, so where memory came from can be asked later: run it again without these.
+set_tests_properties(simulation simulation_failover simulation_cluster simulation_members simulation_mutants simulation_cluster_mutants PROPERTIES
   ENVIRONMENT "ASAN_OPTIONS=malloc_context_size=0:quarantine_size_mb=2:thread_local_quarantine_size_kb=64")
 
 # The fuzz targets. With clang's libFuzzer (preset "fuzz", `./mill fuzz`) they search; elsewhere a driver runs the corpus
@@ -148,3 +149,5 @@ foreach(source IN LISTS FUZZ_TARGETS)
     set_tests_properties(${name} PROPERTIES LABELS fuzz)
   endif()
 endforeach()
+
+include(suites.cmake)

@@ -1,0 +1,48 @@
+# Which tests `./mill test` leaves to `./mill test --all`, and how CTest schedules them. A new test is in the quick
+# suite. List it here if it starts the program and takes more than about five seconds of processor time.
+set(LONG_TESTS  # the slowest first, because CTest starts them in this order
+  tryton_users_test erp_life_cycle_test simulation plant_model_coverage_test custom_connector_test tryton_connector_test
+  simulation_mutants simulation_cluster_mutants plant_model_test opcua_connector_test simulation_cluster simulation_members
+  simulation_failover sql_feed_test workbook_limits_test custom_kind_test recall_views_test monitoring_test
+  cluster_failover_test early_warnings_test procedures_test cluster_edge_test request_cost_test backup_schedule_test
+  kafka_feed_test sql_faults_test sap_connector_test tryton_contract_test sql_connector_test config_files_test
+  tryton_demo_test certificates_test cluster_upgrade_test membership_test operator_mistakes_test erp_catch_up_test
+  documents_contract_test whole_hold_test cli_failover_test opcua_contract_test replicated_endpoints_test
+  cluster_members_test mqtt_connector_test sap_users_test sparkplug_connector_test cluster_disks_test cluster_secrets_test
+  cluster_snapshot_test record_groups_test cluster_growth_test everyday_cli_test recall_drill_test backup_history_test
+  partial_copy_test mapping_authoring_test step_aside_test replica_repair_test table_import_test production_cases_test
+  endpoint_inputs_test bit_flips_test authorization_test mapped_doubts_test tutorial)
+get_directory_property(scenario_tests TESTS)
+list(FILTER scenario_tests INCLUDE REGEX "^scenario_")
+list(APPEND LONG_TESTS ${scenario_tests})
+if(NOT TEST tutorial)
+  list(REMOVE_ITEM LONG_TESTS tutorial)
+endif()
+set(cost 1000)
+foreach(name IN LISTS LONG_TESTS)
+  math(EXPR cost "${cost} - 1")
+  set_property(TEST ${name} APPEND PROPERTY LABELS long)
+  set_property(TEST ${name} PROPERTY COST ${cost})
+endforeach()
+
+# Excerpts keep a story with each real system, and a short run of each model, in the quick suite.
+function(millrace_excerpt script)
+  get_filename_component(name "${script}" NAME_WE)
+  millrace_python_test(${name}_excerpt "${script}" excerpt ${ARGN})
+endfunction()
+millrace_excerpt(connectors/tryton_demo_test.py Scripts.test_demo)
+millrace_excerpt(connectors/kafka_feed_test.py Contract.test_messages_are_structured_cloud_events_keyed_by_actor)
+millrace_excerpt(connectors/sparkplug_connector_test.py Sparkplug.test_counter_with_reset_gap_and_sequence_wrap)
+millrace_excerpt(connectors/sql_feed_test.py PostgresContract.test_through_odbc MariaDbContract.test_views_equal_the_api)
+millrace_excerpt(monitoring/monitoring_test.py Rules Live.test_prometheus_serves_every_panel_and_sees_real_faults)
+millrace_excerpt(e2e/plant_model/plant_model_test.py Histories.test_seeds_on_one_node)
+add_test(NAME simulation_excerpt COMMAND simulation --seeds 20)
+add_test(NAME simulation_cluster_excerpt COMMAND simulation --nodes 3 --seeds 8)
+set_tests_properties(simulation_excerpt simulation_cluster_excerpt PROPERTIES LABELS excerpt)
+
+# `./mill test` gives each core three slots, because most tests wait for other processes. These never wait.
+set_tests_properties(input_limits_test simulation simulation_cluster simulation_members simulation_failover simulation_mutants
+  simulation_cluster_mutants plant_model_coverage_test PROPERTIES PROCESSORS 2)
+# The slowest of the quick suite start first. On its first run, Tryton needs a minute to create its database.
+set_tests_properties(input_limits_test tryton_demo_test_excerpt console_jobs_test console_pages_test console_quality_test
+  monitoring_test_excerpt PROPERTIES COST 500)
