@@ -4,7 +4,7 @@ add_library(millrace_test_options INTERFACE)
 target_compile_options(millrace_test_options INTERFACE -O0 $<$<NOT:$<CONFIG:Debug>>:-g0>)
 target_compile_definitions(millrace_test_options INTERFACE BOOST_TEST_DYN_LINK MILLRACE_SOURCE_DIR="${PROJECT_SOURCE_DIR}"
   MILLRACE_PROGRAM="${PROJECT_BINARY_DIR}/millrace" MILLRACE_PREVIOUS="${PROJECT_BINARY_DIR}/millrace_previous"
-  MILLRACE_LEVEL_1="${PROJECT_BINARY_DIR}/millrace_level_1")
+  MILLRACE_LEVEL_3="${PROJECT_BINARY_DIR}/millrace_level_3" MILLRACE_LEVEL_1="${PROJECT_BINARY_DIR}/millrace_level_1")
 target_link_libraries(millrace_test_options INTERFACE Boost::unit_test_framework rapidcheck)
 add_library(millrace_test_main STATIC support/main.cpp)
 target_link_libraries(millrace_test_main PUBLIC millrace_test_options)
@@ -27,7 +27,7 @@ function(millrace_link_test target source)
     add_dependencies(${target} millrace)
   endif()
   if(first MATCHES "and the previous one")
-    add_dependencies(${target} millrace_previous millrace_level_1)
+    add_dependencies(${target} older_programs)
   endif()
 endfunction()
 
@@ -71,7 +71,7 @@ foreach(binary IN LISTS binaries)
 endforeach()
 
 # Python tests drive the built program from outside. run_test.py exits with 77 when nothing ran.
-add_custom_target(older_programs ALL DEPENDS millrace_previous millrace_level_1)
+add_custom_target(older_programs ALL DEPENDS millrace_previous millrace_level_3 millrace_level_1)
 function(millrace_python_test name script label)  # CASES...
   add_test(NAME ${name} COMMAND "${Python3_EXECUTABLE}" tests/support/run_test.py "tests/${script}" ${ARGN}
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")

@@ -233,8 +233,10 @@ void routed_engine::look(done<cluster_view> cb) {
     std::size_t left;
   };
   auto all = std::make_shared<joining>();
-  all->left = view->nodes.size();
-  for (std::size_t i = 0; i < view->nodes.size(); ++i) {
+  // The last reply takes the view, and may arrive on another thread before this loop has ended.
+  const auto count = view->nodes.size();
+  all->left = count;
+  for (std::size_t i = 0; i < count; ++i) {
     route_ask a;
     a.what = asked::plants;
     ask_node(view->nodes[i].node.node, std::move(a), [view, all, i, cb](result<route_content> r) {

@@ -107,6 +107,7 @@ class node_actor final : public caf::event_based_actor {
  private:
   void start(const plant_child_spec& spec) {
     const hand_over between_workers(this);
+    { const hand_over from_sender(spec.ref.get()); }
     const auto child = system().spawn<plant_actor>(spec);
     children_.emplace(child.id(), spec);
     monitor(child);

@@ -297,9 +297,10 @@ result<backup_owner> owner_at(const api_node& node) {
   const auto text = node.call("GET", "/v1/cluster", {});
   const auto cluster = text ? json_value::parse(*text, 64) : text.error();
   if (!cluster) return error{cluster.error().code, node.name + ": " + cluster.error().detail};
-  if (cluster->text("level") == "0")
+  auto owner = backup_owner::read_from(*cluster);
+  if (cluster->text("level") == "0" || (!owner.cluster.empty() && owner.generation == 0))
     return error{"node.not_ready", node.name + " has not read the system group yet"};
-  return backup_owner::read_from(*cluster);
+  return owner;
 }
 
 result<std::vector<backup_part>> take_backup(const backup_wish& wish) {

@@ -46,6 +46,11 @@ result<backup_survey> survey(backup_store& store, const backup_owner& owner,
   return out;
 }
 
+error not_pruned(const std::string& name, const error& cause) {
+  return {cause.code,
+          "No backup was removed, because " + name + " cannot be read: " + cause.detail};
+}
+
 }  // namespace
 
 result<pruned_backups> prune_own_backups(backup_store& store, const backup_owner& owner,
@@ -58,12 +63,17 @@ result<pruned_backups> prune_own_backups(backup_store& store, const backup_owner
   const auto first_kept = own.end() - static_cast<std::ptrdiff_t>(keep);
   // It may be an increment that needs one of the older backups.
   if (keep > 0 && found->unreadable > *first_kept)
-    return error{found->failure.code, "No backup was removed, because " + found->unreadable +
-                                          " cannot be read: " + found->failure.detail};
-  auto remaining = std::move(found->bases_of_others);
-  remaining.insert(remaining.end(), first_kept, own.end());
+    return not_pruned(found->unreadable, found->failure);
+  // A kept increment with a broken chain cannot be restored, so it replaces no older backup.
   std::set<std::string> needed;
-  for (auto name : remaining)
+  for (auto kept = first_kept; kept != own.end(); ++kept)
+    for (auto name = *kept; !name.empty() && needed.insert(name).second;) {
+      const auto known = found->base_of.find(name);
+      auto base = known != found->base_of.end() ? known->second : store.base_of(name, key);
+      if (!base) return not_pruned(name, base.error());
+      name = std::move(*base);
+    }
+  for (auto name : found->bases_of_others)
     while (!name.empty() && needed.insert(name).second) name = found->base_of[name];
   for (auto name = own.rbegin(); name != own.rend(); ++name) {  // an increment goes before its base
     if (needed.contains(*name)) continue;
@@ -110,12 +120,15 @@ result<std::string> backup_to_restore(backup_store& store, const std::optional<m
   for (auto name = names->rbegin(); name != names->rend(); ++name) {
     const auto origin = store.origin_of(*name, key);
     if (!origin && seen.empty()) return origin.error();
-    if (!origin && origin.error().code.starts_with("client.")) return origin.error();
+    if (!origin && origin.error().code.starts_with("client."))
+      return error{origin.error().code, origin.error().detail +
+                                            ". So it is not known whether all backups are of one "
+                                            "cluster. Name the file; the newest is " +
+                                            store.location(names->back())};
     if (!origin || std::ranges::count(seen, origin->owner) > 0) continue;
     seen.push_back(origin->owner);
     choices += "\n  " + store.location(*name) + ": " + origin->owner.to_string();
-    // An earlier generation was abandoned by a restore. If it wrote the newest backup, it still
-    // ran.
+    // If an earlier generation wrote the newest backup, it kept running beside the restored one.
     const auto &newest = seen.front(), &older = seen.back();
     is_mixed = is_mixed || !older.is_same_cluster(newest) ||
                (newest.generation != 0 && older.generation > newest.generation);

@@ -110,6 +110,11 @@ result<std::vector<restored_plant>> found_all(const restore_wish& wish, const fs
 
   const auto contents = read_chain(wish.file, wish.key, files->get());
   if (!contents) return contents.error();
+  if (wish.needs_system_group &&
+      std::ranges::count(contents->parts, system_plant, &backup_part::plant) == 0)
+    return error{"config.invalid",
+                 "The backup is of a node without [cluster], and this node belongs to a cluster. "
+                 "Restore it with a configuration without [cluster]"};
   if (auto ok = directory->raise_level(contents->level); !ok) return ok.error();
   std::vector<restored_plant> out;
   auto taken = json_value::make_array();

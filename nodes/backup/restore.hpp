@@ -26,6 +26,7 @@ struct restore_wish {
   bool replace = false;  // `data` may hold a stopped node's data, which is set aside
   std::vector<std::filesystem::path> kept = {};  // the operator's own, which may be inside `data`
   std::set<node_number> peers = {};              // the other nodes, as this one last knew them
+  bool needs_system_group = false;               // the node will never found one
 };
 
 struct restored_plant {

@@ -225,6 +225,7 @@ result<backup::restore_wish> wish_of(const options& o, const std::string& file,
     if (c->cluster.given) {
       wish.cluster = c->cluster.name;
       wish.self = c->cluster.node;
+      wish.needs_system_group = c->cluster.set_up;
       wish.node = "node-" + std::to_string(c->cluster.node);
       const joining::peers_on_disk stored(*c);
       for (const auto& peer : stored.known()) wish.peers.insert(peer.node);

@@ -62,6 +62,7 @@ result<node_config> settings_of(const flags& f) {
   auto read = read_settings(f);
   if (!read) return read;
   auto c = std::move(*read);
+  if (c.dev && !is_loopback(c.http_host)) c.gateway.open_metrics = false;
   if (const auto present = joining::check_data_is_present(c); !present) return present.error();
   if (const auto entered = joining::enter_cluster(c); !entered) return entered.error();
   if (const auto sound = check_config(c); !sound) return sound.error();
@@ -114,7 +115,9 @@ void add_node_command(CLI::App& app, int& exit_code) {
       ->add_option("--endpoint", f->endpoints,
                    "SYSTEM=URL or PLANT/SYSTEM=URL of an external system; repeatable")
       ->take_all();
-  command->add_flag("--dev", f->dev, "development: built-in tokens, loopback only");
+  command->add_flag(
+      "--dev", f->dev,
+      "development: built-in tokens; loopback only, unless MILLRACE_DEV_SECRET is set");
   command->add_option("--log-level", f->log_level, "trace, debug, info, warn or error")
       ->check(CLI::IsMember({"trace", "debug", "info", "warn", "error"}));
   command->add_option("--log-format", f->log_format, "text or json")

@@ -12,7 +12,7 @@ import unittest
 
 import feed_contract
 import kafka_mock
-from millrace_cluster import PREVIOUS, PROGRAM, Cluster, eventually, free_port, run
+from millrace_cluster import LEVEL_3, PROGRAM, Cluster, eventually, free_port, run
 
 
 class TlsRelay(socketserver.ThreadingTCPServer):
@@ -195,7 +195,7 @@ class History(Kafka, feed_contract.HistoryContract, unittest.TestCase):
         self.assertEqual({one for one in old if int(one.split(".")[1]) > notice["last_kept_entry"]}, lost)
 
     def test_feed_waits_for_the_end_of_an_upgrade(self):
-        self.use(Cluster(3, program=PREVIOUS))
+        self.use(Cluster(3, program=LEVEL_3))
         self.cluster.commission(self.plant)
         self.define()
         self.work("OLD")

@@ -8,7 +8,7 @@ import unittest
 
 from access_tools import call, stock_plant, token_entry
 from api_conformance import document, validate
-from millrace_cluster import PREVIOUS, ROOT, Cluster, Stub, eventually, run
+from millrace_cluster import LEVEL_3, ROOT, Cluster, Stub, eventually, run
 
 FAULTY = ROOT / "tests/connectors/files/faulty-mes-mapping.json"
 PLACE, LIFT = "quality.hold.place.v1", "quality.hold.lift.v1"
@@ -391,7 +391,7 @@ class InANodesFile(WithFiles):
 
 class BeforeTheUpgradeIsFinished(unittest.TestCase):
     def test_ignore_is_refused_and_nodes_that_cannot_be_asked_are_named(self):
-        with Cluster(3, program=PREVIOUS) as cluster, Stub() as mes:
+        with Cluster(3, program=LEVEL_3) as cluster, Stub() as mes:
             cluster.commission("hamburg")
             endpoint = {"name": "mes", "system": "mes", "connector": "rest", "settings": {"url": mes.url, "mapping": SHOP}}
             self.assertIn(b"upgrade --finish", cluster.command("ops", "hamburg", "endpoints", endpoint).body)

@@ -12,7 +12,7 @@ import unittest
 
 from plant_steps import PlantSteps
 from api_conformance import validate
-from millrace_cluster import PREVIOUS, PROGRAM, Cluster, eventually
+from millrace_cluster import LEVEL_3, PROGRAM, Cluster, eventually
 from opcua_line import MAPPING, NAMESPACE, SECRETS, Line, items, millrace
 from sql_faults_test import MariaDb
 from sql_plant import Postgres
@@ -694,7 +694,7 @@ class Download(OneNode, unittest.TestCase):
 
 class DuringAnUpgrade(unittest.TestCase):
     def test_endpoints_that_older_nodes_cannot_run_are_refused(self):
-        with Cluster(program=PREVIOUS) as cluster:
+        with Cluster(program=LEVEL_3) as cluster:
             cluster.commission("lyon")
             for connector, settings in (("opcua", {"security": "none", "history": True}),
                                         ("sql", {"database": "d", "username": "u", "history_query": QUERY})):

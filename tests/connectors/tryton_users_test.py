@@ -9,7 +9,7 @@ import sys
 import time
 import unittest
 
-from millrace_cluster import PATIENCE_S, PREVIOUS, PROGRAM, ROOT, eventually
+from millrace_cluster import LEVEL_3, PATIENCE_S, PROGRAM, ROOT, eventually
 
 sys.path.insert(0, str(ROOT / "tests/counterparts/tryton"))
 from connected_plant import PLANT, connected_plant  # noqa: E402
@@ -628,7 +628,7 @@ class Routes(Steps, unittest.TestCase):
 
 @unittest.skipUnless(installed(), "Tryton is not installed (./mill setup test)")
 class Upgrade(Steps, unittest.TestCase):
-    program = os.environ.get("MILLRACE_PREVIOUS", PREVIOUS)
+    program = os.environ.get("MILLRACE_PREVIOUS", LEVEL_3)
     move_of = Edits.move_of
 
     def test_lot_edits_of_moves_that_the_last_release_read(self):

@@ -8,7 +8,7 @@ import unittest
 import urllib.parse
 
 from machines import Machines
-from millrace_cluster import PREVIOUS, PROGRAM, Cluster, Stub, eventually, run
+from millrace_cluster import LEVEL_3, PROGRAM, Cluster, Stub, eventually, run
 
 KEY_FILE = "secret-store.key"
 
@@ -140,7 +140,7 @@ class ConfiguredByHand(unittest.TestCase):
         return run("secret", "set", name, "--url", node.url, input=value)
 
     def test_upgraded_nodes_get_the_key(self):
-        with Cluster(3, program=PREVIOUS) as cluster:
+        with Cluster(3, program=LEVEL_3) as cluster:
             for node in cluster.nodes:
                 node.stop()
                 node.program = PROGRAM

@@ -129,6 +129,10 @@ BOOST_AUTO_TEST_CASE(a_new_program_comes_node_by_node_and_no_request_fails) {
   check_upgrade({MILLRACE_LEVEL_1, "0.1.0-previous", "1"});
 }
 
+BOOST_AUTO_TEST_CASE(the_second_release_is_upgraded_node_by_node) {
+  check_upgrade({MILLRACE_LEVEL_3, "0.2.0-previous", "3"});
+}
+
 BOOST_AUTO_TEST_CASE(the_last_release_is_upgraded_node_by_node) {
-  check_upgrade({MILLRACE_PREVIOUS, "0.2.0-previous", "3"});
+  check_upgrade({MILLRACE_PREVIOUS, "0.3.0-previous", "4"});
 }

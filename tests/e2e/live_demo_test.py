@@ -9,6 +9,8 @@ import signal
 import subprocess
 import tempfile
 import unittest
+import urllib.error
+import urllib.request
 
 from millrace_cluster import PATIENCE_S, PROGRAM, eventually, free_port, run, tied
 
@@ -103,6 +105,8 @@ class Address(unittest.TestCase):
         self.assertEqual(run("cluster", "status", "--url", url, "--token", token).returncode, 0)
         for known in "dev-console", "dev-ops", "dev-erp":
             self.assertIn("auth", run("cluster", "status", "--url", url, "--token", known).stderr)
+        with self.assertRaisesRegex(urllib.error.HTTPError, "401"):
+            urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"{url}/metrics")
         self.assertIn("is in use", run(*options, "--once").stderr)
 
     def test_a_development_node_without_a_secret_stays_on_loopback(self):

@@ -4,7 +4,7 @@ import datetime
 import os
 import unittest
 
-from millrace_cluster import PREVIOUS, PROGRAM, Cluster, run
+from millrace_cluster import LEVEL_3, PROGRAM, Cluster, run
 from recall_case import Recalls
 from shop import Shop, amount, becomes, line
 
@@ -291,7 +291,7 @@ class UnreportedInputs(Recalls):
 class OlderOrders(Recalls):
     @classmethod
     def setUpClass(cls):
-        cls.cluster = Cluster(program=os.environ.get("MILLRACE_PREVIOUS", PREVIOUS)).start()
+        cls.cluster = Cluster(program=os.environ.get("MILLRACE_PREVIOUS", LEVEL_3)).start()
         cls.addClassCleanup(cls.cluster.close)
 
     def test_an_order_that_the_last_release_stored_is_found(self):

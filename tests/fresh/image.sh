@@ -2,11 +2,13 @@
 # Runs the demo and a node from the OCI archive, with the user, entry point and volumes that the image declares. Needs root.
 # Usage: image.sh ARCHIVE
 set -Eeuo pipefail
+# In a process namespace of its own, `stop` cannot reach the machine's own containers.
+[ $$ = 1 ] || exec unshare --pid --fork --kill-child --mount-proc "$0" "$@"
 trap 'echo "fresh: line $LINENO failed: $BASH_COMMAND" >&2' ERR
 work="$(mktemp -d /var/tmp/millrace-image.XXXXXX)"
 # buildah forwards no signals, so this finds the program by its user and its arguments.
 stop() { pkill -TERM -U 8480 -f "^millrace $1" && wait; }
-trap 'stop "" || true; rm -rf --one-file-system "$work"' EXIT
+trap 'rm -rf --one-file-system "$work"' EXIT
 
 step() { echo "fresh: $*" >&2; }
 buildah() { command buildah --root "$work/storage" --runroot "$work/run" --storage-driver vfs "$@"; }

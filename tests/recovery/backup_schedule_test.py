@@ -157,6 +157,14 @@ class ByHand(unittest.TestCase):
         self.assertEqual(len(backups(self.folder)), 1)
         self.assertIn("--keep needs", self.back_up("--keep", 1, "--plant", "hamburg").stderr)
 
+    def test_nothing_is_pruned_in_favour_of_an_increment_whose_chain_is_broken(self):
+        for _ in range(3):
+            self.stored("--base", self.folder)
+        full, lost, _ = backups(self.folder)
+        (self.folder / lost).unlink()
+        eventually("pruning is refused", lambda: f"removed, because {lost}" in self.back_up("--base", self.folder, "--keep", 1).stderr)
+        self.assertIn(full, backups(self.folder))
+
     def test_only_sound_full_backups_count_for_pruning_and_restore(self):
         self.stored()
         self.assertIn(".backup.partial", self.stored("--plant", "hamburg").stderr)

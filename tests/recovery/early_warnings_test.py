@@ -8,7 +8,7 @@ import subprocess
 import unittest
 
 from access_tools import token_entry
-from millrace_cluster import PREVIOUS, Cluster, Stub, eventually, run
+from millrace_cluster import LEVEL_3, Cluster, Stub, eventually, run
 from stocked_plant import LOT, stock
 
 MIB = 1 << 20
@@ -205,7 +205,7 @@ class OneNode(Warnings):
 class Stalls(Warnings):
     def test_a_replica_with_data_that_stops_a_few_entries_behind(self):
         """At this feature level the nodes do not report their disks, so only the stall gives the replica away."""
-        with Cluster(3, program=PREVIOUS) as cluster:
+        with Cluster(3, program=LEVEL_3) as cluster:
             stock(cluster, "hamburg", 1)
             third = cluster.nodes[2]
             third.stop()

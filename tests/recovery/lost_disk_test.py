@@ -55,11 +55,11 @@ class InstalledNodes(Machines):
         empty(first.data)
         self.assert_does_not_start(first)
         first.etc.rename(first.root / "old")
-        invitation = eventually("an invitation", lambda: second.shell("millrace cluster invite").stdout.strip())
-        first.sourced = ""
+        first.sourced = f". old/operator.env\nexport MILLRACE_URL=https://{second.ip}:8480 MILLRACE_CA_FILE=old/ca.pem\n"
+        invitation = eventually("an invitation", lambda: first.shell("millrace cluster invite").stdout.strip())
         first.type(f"millrace join {invitation} --region eu --address {first.ip}")
         first.start()
-        eventually("node 1 is removed", lambda: second.shell("millrace cluster remove-node 1 --reason lost").returncode == 0)
+        eventually("node 1 is removed", lambda: first.shell("millrace cluster remove-node 1 --reason lost").returncode == 0)
         second.type("millrace cluster doctor")
         self.assertEqual({p["plant"]: sorted(p["voters"]) for p in second.json("millrace cluster status")["plants"]},
                          {"_system": [2, 3, 4], "enterprise": [2, 3, 4], "p": [2, 3, 4]})
@@ -73,6 +73,10 @@ class InstalledNodes(Machines):
         node.kill()
         empty(node.data)
         self.assert_does_not_start(node)
+        with Cluster() as single:
+            stock(single, "hamburg", 1)
+            run("cluster", "backup", node.root / "single", "--url", single.url).check_returncode()
+        self.refused(node, "millrace cluster restore single --config /etc/millrace/node.toml --generation 7", "without [cluster]", 1)
         node.type("millrace cluster restore backups --config /etc/millrace/node.toml --generation 7")
         node.start()
         eventually("the operator is known", lambda: node.shell("millrace client list").returncode == 0)

@@ -3,14 +3,14 @@
 import os
 import unittest
 
-from millrace_cluster import LEVEL_1, PREVIOUS, PROGRAM, Cluster
+from millrace_cluster import LEVEL_1, LEVEL_3, PROGRAM, Cluster
 
 ORDER_TIMELINE_LEVEL = 3  # an older leader lists only dead deliveries
 
 
 class OlderLeader(unittest.TestCase):
     def test_views_work_under_a_leader_of_the_last_release(self):
-        self.check_views(os.environ.get("MILLRACE_PREVIOUS", PREVIOUS))
+        self.check_views(os.environ.get("MILLRACE_PREVIOUS", LEVEL_3))
 
     def test_views_work_under_a_leader_of_level_1(self):
         self.check_views(LEVEL_1)

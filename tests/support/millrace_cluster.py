@@ -27,8 +27,8 @@ from typing import Any, TypeVar
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PROGRAM = os.environ.get("MILLRACE_PROGRAM", str(ROOT / "build/release/millrace"))
-# The same program, limited to the last released feature level and to level 1.
-PREVIOUS, LEVEL_1 = (str(pathlib.Path(PROGRAM).with_name(name)) for name in ("millrace_previous", "millrace_level_1"))
+# The same program, limited to the last released feature level, to level 3 and to level 1.
+PREVIOUS, LEVEL_3, LEVEL_1 = (str(pathlib.Path(PROGRAM).with_name(f"millrace_{name}")) for name in ("previous", "level_3", "level_1"))
 PATIENCE_S = 120.0
 T = TypeVar("T")
 _claims: list[socket.socket] = []

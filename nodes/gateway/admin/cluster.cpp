@@ -230,9 +230,9 @@ void append_plant(const cluster_plant& p, std::string& out) {
 }
 
 /// That of the system group. A node without one has only its plants, which a restore raises
-/// together.
+/// together. 0 if no replica of the system group has answered.
 std::uint32_t generation_of(const cluster_view& view, bool is_clustered) {
-  std::uint32_t out = 1;
+  std::uint32_t out = is_clustered ? 0 : 1;
   for (const auto& n : view.nodes)
     for (const auto& r : n.replicas)
       if (!is_clustered || r.plant == system_plant) out = std::max(out, r.generation);
@@ -248,7 +248,8 @@ void answer_cluster(const core& g, const call_ptr& c, const cluster_view& view) 
     json_object o(out);
     o.some("cluster", context.cluster_name);
     o.some("founded", founded.given() ? founded.to_string() : context.founded_alone);
-    o.number("generation", generation_of(view, g.cluster != nullptr));
+    if (const auto generation = generation_of(view, g.cluster != nullptr); generation != 0)
+      o.number("generation", generation);
     o.number("level", view.programs.level).some("authority", authority_version(g));
     {
       json_array nodes(o.key("nodes"));
