@@ -40,10 +40,8 @@ if(PROJECT_IS_TOP_LEVEL)
   target_compile_options(millrace_options INTERFACE $<BUILD_INTERFACE:-Werror>)
 endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-  if(CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
-    # CI uses GCC 12. A warning that only a later version gives must not stop a user's build.
-    target_compile_options(millrace_options INTERFACE -Wno-error)
-  endif()
+  # CI uses Clang. A warning that only GCC gives must not stop a user's build.
+  target_compile_options(millrace_options INTERFACE -Wno-error)
   # Fewer garbage collections inside the compiler.
   add_compile_options(--param=ggc-min-heapsize=1048576)
   # False positives: GCC 14 on a look-up in the compiled schema, GCC 12 on a comparison of vectors.

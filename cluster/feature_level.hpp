@@ -76,7 +76,7 @@ inline constexpr std::array features{
     feature_note{feature::numbered_requests, "numbered requests between actors"},
     feature_note{feature::supplier_lot_holds, "a hold on a supplier lot reaches later receipts"},
     feature_note{feature::founding_time,
-                 "a new cluster records its first start, by which backups name it"},
+                 "the cluster has an identity, by which its backups name it"},
 };
 
 struct program_levels {

@@ -1,17 +1,20 @@
 # Which tests `./mill test` leaves to `./mill test --all`, and how CTest schedules them. A new test is in the quick
-# suite. List it here if it starts the program and takes more than about five seconds of processor time.
+# suite. If it starts the program and needs more than a few seconds of processor time, it usually belongs here.
 set(LONG_TESTS  # the slowest first, because CTest starts them in this order
   tryton_users_test erp_life_cycle_test simulation plant_model_coverage_test custom_connector_test tryton_connector_test
   simulation_mutants simulation_cluster_mutants plant_model_test opcua_connector_test simulation_cluster simulation_members
-  simulation_failover sql_feed_test workbook_limits_test custom_kind_test recall_views_test monitoring_test
+  simulation_failover sql_feed_test workbook_limits_test custom_kind_test recall_views_test monitoring_test lost_disk_test
   cluster_failover_test early_warnings_test procedures_test cluster_edge_test request_cost_test backup_schedule_test
   kafka_feed_test sql_faults_test sap_connector_test tryton_contract_test sql_connector_test config_files_test
   tryton_demo_test certificates_test cluster_upgrade_test membership_test operator_mistakes_test erp_catch_up_test
   documents_contract_test whole_hold_test cli_failover_test opcua_contract_test replicated_endpoints_test
-  cluster_members_test mqtt_connector_test sap_users_test sparkplug_connector_test cluster_disks_test cluster_secrets_test
+  cluster_members_test mqtt_connector_test sparkplug_connector_test cluster_disks_test cluster_secrets_test
   cluster_snapshot_test record_groups_test cluster_growth_test everyday_cli_test recall_drill_test backup_history_test
   partial_copy_test mapping_authoring_test step_aside_test replica_repair_test table_import_test production_cases_test
-  endpoint_inputs_test bit_flips_test authorization_test mapped_doubts_test tutorial)
+  endpoint_inputs_test bit_flips_test authorization_test mapped_doubts_test tutorial restore_guide_test rest_contract_test
+  rest_outcomes_test released_data_test doctor_test sole_replica_test event_feed_test clients_test posting_order_test
+  quality_limits_test recall_doubts_test recall_balance_test lookup_views_test message_log_test mapped_records_test
+  cluster_nodes_test cluster_backup_test)
 get_directory_property(scenario_tests TESTS)
 list(FILTER scenario_tests INCLUDE REGEX "^scenario_")
 list(APPEND LONG_TESTS ${scenario_tests})
@@ -45,4 +48,4 @@ set_tests_properties(input_limits_test simulation simulation_cluster simulation_
   simulation_cluster_mutants plant_model_coverage_test PROPERTIES PROCESSORS 2)
 # The slowest of the quick suite start first. On its first run, Tryton needs a minute to create its database.
 set_tests_properties(input_limits_test tryton_demo_test_excerpt console_jobs_test console_pages_test console_quality_test
-  monitoring_test_excerpt PROPERTIES COST 500)
+  monitoring_test_excerpt console_connect_test live_demo_test sap_users_test PROPERTIES COST 500)

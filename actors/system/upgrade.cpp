@@ -163,6 +163,9 @@ decision<upgrade::schema> upgrade::decide(const schema::state& state,
 }
 
 result<void> upgrade::evolve(schema::state& state, const schema::event& event, evolution& evo) {
+  const auto has_identity = [](level_number level) {
+    return level >= static_cast<level_number>(feature::founding_time);
+  };
   switch (event.type) {
     case Event::Reported: {
       const auto& e = *event.AsReported();
@@ -170,13 +173,15 @@ result<void> upgrade::evolve(schema::state& state, const schema::event& event, e
       if (e.level == 0) return {};
       state.level = e.level;
       state.since = evo.stamp();
-      if (e.level >= static_cast<level_number>(feature::founding_time)) state.founded = evo.stamp();
+      if (has_identity(e.level)) state.founded = evo.stamp();
       return {};
     }
     case Event::Started:
       take(state, *event.AsStarted()).started_at = evo.stamp();
       return {};
     case Event::Raised:
+      if (!has_identity(state.level) && has_identity(event.AsRaised()->level))
+        state.upgraded = evo.stamp();
       state.level = event.AsRaised()->level;
       state.since = evo.stamp();
       return {};

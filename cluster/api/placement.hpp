@@ -54,7 +54,7 @@ struct node_program {
 struct cluster_programs {
   std::uint32_t level = 0;  // in force; 0 = not known yet
   std::map<node_number, node_program> nodes;
-  timestamp founded = {};  // not given if the cluster began below feature level 5
+  timestamp founded = {}, upgraded = {};  // as in upgrade.fbs
 };
 
 using placed_plants = std::map<std::string, placed_plant, std::less<>>;

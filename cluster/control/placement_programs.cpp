@@ -21,6 +21,7 @@ bool placement_keeper::list_programs(cluster_programs& to, cluster_kinds& kinds)
     to.level = s.level();
     const std::unique_ptr<upgrade::StateT> unpacked(s.UnPack());
     to.founded = unpacked->founded;
+    to.upgraded = unpacked->upgraded;
     kinds.enabled = unpacked->kinds;
     for (const auto& p : unpacked->programs) kinds.of_node[p->node] = p->kinds;
     if (s.programs() == nullptr) return;

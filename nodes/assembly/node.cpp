@@ -75,6 +75,8 @@ class assembled_node final : public running_node {
   [[nodiscard]] result<void> start_outputs();
   [[nodiscard]] result<void> start_engine();
   void make_gateway();
+  /// A node without [cluster] has no system group to keep its identity.
+  [[nodiscard]] result<void> identify_single_node(bool is_first_start);
   [[nodiscard]] result<void> start_client_port();
   [[nodiscard]] result<void> start_http();
   [[nodiscard]] result<void> listen(const http::tls_files& served);
@@ -110,10 +112,7 @@ class assembled_node final : public running_node {
 };
 
 result<void> assembled_node::start_parts() {
-  if (!config_.cluster.given && !joining::holds_data(config_.data))
-    if (auto noted = backup::write_founding_time(config_.data, gateway::wall_clock().to_string());
-        !noted)
-      return noted;
+  const bool is_first_start = !joining::holds_data(config_.data);
   remember_addresses_in(config_.data + "/host-addresses");
   configure_access(config_);
   if (auto started = start_outputs(); !started) return started;
@@ -123,9 +122,22 @@ result<void> assembled_node::start_parts() {
         return engine_->levels().in_force() >= static_cast<level_number>(feature::access);
       });
   make_gateway();
+  if (auto known = identify_single_node(is_first_start); !known) return known;
   upkeep_ = std::make_unique<gateway::upkeep>(gateway_->shared(), *engine_, config_);
   if (auto started = start_client_port(); !started) return started;
   return start_http();
+}
+
+result<void> assembled_node::identify_single_node(bool is_first_start) {
+  if (routed_ || engine_->levels().in_force() < static_cast<level_number>(feature::founding_time))
+    return {};
+  auto owner = backup::read_identity(config_.data);
+  if (!owner.has_identity()) {
+    (is_first_start ? owner.founded : owner.upgraded) = gateway::wall_clock().to_string();
+    if (auto written = backup::write_identity(config_.data, owner); !written) return written;
+  }
+  gateway_->set_identity(owner.founded, owner.upgraded);
+  return {};
 }
 
 void assembled_node::configure_access(const node_config& from) {
@@ -209,7 +221,6 @@ void assembled_node::make_gateway() {
     return engine_->levels().in_force() >= static_cast<level_number>(what);
   };
   gateway_->set_cluster(routed_.get(), config_.cluster.name);
-  if (!routed_) gateway_->set_founded_alone(backup::read_founding_time(config_.data));
   gateway_->set_journals(engine_.get());
   gateway_->set_backups({&engine_->backups(), [this](done<std::vector<plant_status>> cb) {
                            routed_ ? routed_->cut(std::move(cb)) : engine_->cut(std::move(cb));

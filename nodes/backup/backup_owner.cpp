@@ -1,56 +1,58 @@
-// What an older release did not record matches anything, but only among clusters without a founding
-// time. A newer cluster cannot have written such a backup.
+// The owner in JSON, in messages, and in the data directory of a node without [cluster].
 #include "nodes/backup/backup_owner.hpp"
 
 #include <fstream>
+#include <iterator>
 
 #include "cluster/base/durable_file.hpp"
 
 namespace millrace::backup {
 namespace {
 
-constexpr const char* founding_file = "founded";
+constexpr const char* identity_file = "founded";
 
 }  // namespace
 
 backup_owner backup_owner::read_from(const json_value& object) {
   const auto* number = object.find("generation");
-  return {object.text("cluster"), object.text("founded"),
+  return {object.text("cluster"), object.text("founded"), object.text("upgraded"),
           number != nullptr ? static_cast<std::uint32_t>(number->integer()) : 0};
 }
 
 void backup_owner::write_to(json_value& object) const {
   if (!cluster.empty()) object.set("cluster", cluster);
   if (!founded.empty()) object.set("founded", founded);
+  if (!upgraded.empty()) object.set("upgraded", upgraded);
   if (generation != 0) object.set("generation", generation);
 }
 
 std::string backup_owner::to_string() const {
   if (generation == 0) return "a cluster that ran release 0.3 or earlier";
-  return (cluster.empty() ? "a single node" : "cluster " + cluster) + ", founded " +
-         (founded.empty() ? "before feature level 5" : founded) + ", generation " +
-         std::to_string(generation);
+  auto out = cluster.empty() ? "a single node" : "cluster " + cluster;
+  if (!founded.empty()) out += ", founded " + founded;
+  if (!upgraded.empty()) out += ", upgraded " + upgraded;
+  return out + ", generation " + std::to_string(generation);
 }
 
-bool backup_owner::is_same_cluster(const backup_owner& other) const {
-  if (founded != other.founded) return false;
-  return !founded.empty() || cluster == other.cluster || generation == 0 || other.generation == 0;
+bool backup_owner::may_continue(const backup_owner& earlier) const {
+  // If an abandoned generation wrote the later backup, it kept running beside the restored one.
+  if (generation != 0 && earlier.generation > generation) return false;
+  if (earlier.has_identity()) return founded == earlier.founded && upgraded == earlier.upgraded;
+  // A cluster that was founded at level 5 has no backups from before it.
+  return founded.empty() &&
+         (earlier.generation == 0 || generation == 0 || cluster == earlier.cluster);
 }
 
-bool backup_owner::is_same_history(const backup_owner& other) const {
-  return is_same_cluster(other) &&
-         (generation == other.generation || generation == 0 || other.generation == 0);
+backup_owner read_identity(const std::filesystem::path& data) {
+  std::ifstream in(data / identity_file);
+  const auto object = json_value::parse(std::string(std::istreambuf_iterator<char>(in), {}));
+  return object ? backup_owner::read_from(*object) : backup_owner();
 }
 
-std::string read_founding_time(const std::filesystem::path& data) {
-  std::string out;
-  std::ifstream(data / founding_file) >> out;
-  return out;
-}
-
-result<void> write_founding_time(const std::filesystem::path& data, const std::string& founded) {
-  if (auto made = make_directory(data); !made) return made;
-  return replace_file(data / founding_file, founded + '\n');
+result<void> write_identity(const std::filesystem::path& data, const backup_owner& owner) {
+  auto object = json_value::make_object({});
+  backup_owner{{}, owner.founded, owner.upgraded}.write_to(object);
+  return replace_file(data / identity_file, object.dump() + '\n');
 }
 
 }  // namespace millrace::backup

@@ -15,8 +15,8 @@ struct backup_survey {
   std::vector<std::string> own;  // oldest first
   std::map<std::string, std::string> base_of;
   std::vector<std::string> bases_of_others;
-  std::size_t others = 0;
-  std::string unreadable;  // the newest file that may be intact, and failed to open
+  std::vector<std::string> others;  // each with the reason
+  std::string unreadable;           // the newest file that may be intact, and failed to open
   error failure;
 };
 
@@ -31,11 +31,12 @@ result<backup_survey> survey(backup_store& store, const backup_owner& owner,
     if (time_in_name(name) > gateway::wall_clock()) continue;
     const auto origin = store.origin_of(name, key);
     if (origin) out.base_of[name] = origin->base;
-    if (origin && origin->owner.is_same_history(owner)) {
+    if (origin && origin->owner == owner) {
       out.own.push_back(name);
       continue;
     }
-    ++out.others;
+    out.others.push_back(name + " (" + (origin ? origin->owner.to_string() : origin.error().code) +
+                         ')');
     if (origin) {
       out.bases_of_others.push_back(origin->base);
     } else if (!origin.error().code.starts_with("backup.")) {
@@ -84,10 +85,15 @@ result<pruned_backups> prune_own_backups(backup_store& store, const backup_owner
 }
 
 std::string describe_others(const pruned_backups& pruned) {
-  if (pruned.others == 0) return {};
-  return "Backups that are never removed, because they are of another cluster or generation, or "
-         "cannot be opened with this key: " +
-         std::to_string(pruned.others) + ". Delete them when you no longer need them";
+  const auto& others = pruned.others;
+  if (others.empty()) return {};
+  auto out =
+      "Backups that are not of this cluster and generation, or that this key does not open, stay "
+      "until you delete them: " +
+      others.front();
+  if (others.size() > 1)
+    out += " to " + others.back() + ", " + std::to_string(others.size()) + " in all";
+  return out;
 }
 
 result<bool> has_own_backup(backup_store& store, const backup_owner& owner, timestamp from,
@@ -128,10 +134,7 @@ result<std::string> backup_to_restore(backup_store& store, const std::optional<m
     if (!origin || std::ranges::count(seen, origin->owner) > 0) continue;
     seen.push_back(origin->owner);
     choices += "\n  " + store.location(*name) + ": " + origin->owner.to_string();
-    // If an earlier generation wrote the newest backup, it kept running beside the restored one.
-    const auto &newest = seen.front(), &older = seen.back();
-    is_mixed = is_mixed || !older.is_same_cluster(newest) ||
-               (newest.generation != 0 && older.generation > newest.generation);
+    is_mixed = is_mixed || !seen.front().may_continue(seen.back());
   }
   if (!is_mixed) return names->back();
   return error{"config.invalid", store.location({}) +

@@ -8,7 +8,7 @@ namespace millrace::backup {
 
 struct pruned_backups {
   std::vector<std::string> removed;
-  std::size_t others = 0;  // have another owner or cannot be read, and were left alone
+  std::vector<std::string> others;  // were left alone: "NAME (its owner, or why it is unreadable)"
 };
 
 /// Removes the backups of `owner` before its newest `keep`, except for bases that a remaining one

@@ -204,7 +204,7 @@ std::string newest_backup_in(const std::filesystem::path& folder,
     const auto in = archive_reader::open(it->path(), key);
     const auto taken = timestamp::parse(in ? in->taken() : std::string());
     if (!taken || *taken <= latest || is_far_ahead(*taken)) continue;
-    if (owner && !owner->is_same_history(in->origin().owner)) continue;
+    if (owner && *owner != in->origin().owner) continue;
     latest = *taken;
     newest = it->path();
   }

@@ -61,8 +61,8 @@ result<void> mark_identity(const restore_wish& wish, const fs::path& where) {
   if (!archive) return {};  // read_chain says why
   const auto directory = data_directory::open(where, wish.cluster, wish.node);
   if (!directory) return directory.error();
-  if (const auto& founded = archive->origin().owner.founded; wish.alone && !founded.empty())
-    if (auto noted = write_founding_time(where, founded); !noted) return noted;
+  if (const auto& owner = archive->origin().owner; wish.alone && owner.has_identity())
+    if (auto noted = write_identity(where, owner); !noted) return noted;
   auto identity = directory->identity();
   identity.incarnation =
       marked_incarnation(identity.incarnation, wish.generation, archive->taken());

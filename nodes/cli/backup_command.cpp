@@ -166,7 +166,7 @@ int take(const options& o) {
   if (!pruned) return say(pruned.error());
   for (const auto& name : pruned->removed)
     std::fprintf(stderr, "backup: removed %s\n", name.c_str());
-  if (pruned->others > 0) warn_of(backup::describe_others(*pruned));
+  if (!pruned->others.empty()) warn_of(backup::describe_others(*pruned));
   return exit_fine;
 }
 
@@ -282,6 +282,22 @@ int check(const options& o, const std::string& file, const std::optional<backup:
   return exit_fine;
 }
 
+/// A backup of another cluster is restored only if the operator has named its file.
+result<void> check_cluster(const options& o, const std::string& file,
+                           const std::optional<backup::master_key>& key, bool is_named) {
+  if (o.config.empty()) return {};
+  const auto in = backup::archive_reader::open(file, key);
+  const auto wish = wish_of(o, file, key);
+  if (!in || !wish || wish->alone) return {};  // the restore itself reports these
+  const auto& owner = in->origin().owner.cluster;
+  if (owner.empty() || owner == wish->cluster) return {};
+  const auto text =
+      "The backup is of cluster " + owner + ", but this node belongs to " + wish->cluster;
+  if (!is_named) return error{"config.invalid", text + ". If you mean it, name the file"};
+  warn_of(text);
+  return {};
+}
+
 int restore(const options& o) {
   const auto key = key_of(o.key);
   if (!key) return say(key.error());
@@ -289,6 +305,8 @@ int restore(const options& o) {
   if (!from) return say(from.error());
   const auto file = fetch(*from, *key);
   if (!file) return say(file.error());
+  if (const auto meant = check_cluster(o, *file, *key, !from->name.empty()); !meant)
+    return say(meant.error());
   if (o.check || o.generation == 0) return check(o, *file, *key);
   const auto wish = wish_of(o, *file, *key);
   if (!wish) return say(wish.error());

@@ -44,7 +44,10 @@ class gateway final : public http::handler {
     core_.cluster = cluster;
     context_.cluster_name = std::move(name);
   }
-  void set_founded_alone(std::string time) { context_.founded_alone = std::move(time); }
+  void set_identity(std::string founded, std::string upgraded) {
+    context_.founded = std::move(founded);
+    context_.upgraded = std::move(upgraded);
+  }
   /// What the node waits for, asked when it is not ready.
   void set_waits_for(std::function<std::string()> f) { waits_for_ = std::move(f); }
   /// What an attempt would send now (the adapter's preview).

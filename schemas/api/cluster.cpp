@@ -31,6 +31,7 @@ void declare_cluster_status(description& out) {
            .plants = scope::cluster,
            .response = R"({cluster? "The name in [cluster]",
              founded?: Time "The first start, unless that was below feature level 5",
+             upgraded?: Time "When an older cluster reached feature level 5",
              generation?: integer "Of the system group, if a replica of it has answered",
              level: integer, authority? "Changes with each rotation of the CA",
              nodes: ClusterNode[], plants: ClusterPlant[]})",

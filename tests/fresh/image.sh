@@ -6,13 +6,19 @@ set -Eeuo pipefail
 [ $$ = 1 ] || exec unshare --pid --fork --kill-child --mount-proc "$0" "$@"
 trap 'echo "fresh: line $LINENO failed: $BASH_COMMAND" >&2' ERR
 work="$(mktemp -d /var/tmp/millrace-image.XXXXXX)"
-# buildah forwards no signals, so this finds the program by its user and its arguments.
-stop() { pkill -TERM -U 8480 -f "^millrace $1" && wait; }
+# buildah forwards no signals, so this finds the program by its name.
+stop() { pkill -TERM --oldest --exact millrace && wait $!; }
 trap 'rm -rf --one-file-system "$work"' EXIT
 
 step() { echo "fresh: $*" >&2; }
 buildah() { command buildah --root "$work/storage" --runroot "$work/run" --storage-driver vfs "$@"; }
 declared() { buildah inspect --format "{{range .OCIv1.Config.$1}}{{.}} {{end}}" "$container"; }
+create_container() {
+  container="$(buildah from --quiet "oci-archive:$1")"
+  test "$(buildah inspect --format '{{.OCIv1.Config.Volumes}}' "$container")" = 'map[/etc/millrace:{} /var/lib/millrace:{}]'
+  # For a declared volume, buildah 1.28 mounts either its own folder or the one in --volume, at random.
+  buildah config --volume /etc/millrace- --volume /var/lib/millrace- "$container"
+}
 inside() {
   buildah run --isolation chroot --volume "$work/etc:/etc/millrace" --volume "$work/data:/var/lib/millrace" "$container" -- "$@"
 }
@@ -26,7 +32,7 @@ eventually() {
   "$@"
 }
 
-container="$(buildah from --quiet "oci-archive:$1")"
+create_container "$1"
 # A container engine fills a new volume from the image, with its owner.
 root="$(buildah mount "$container")"
 cp -a "$root/etc/millrace" "$work/etc"
@@ -43,16 +49,16 @@ eventually grep -q 'Open the console' "$work/log"
 status_with() { curl -s -o /dev/null -w '%{http_code}' -H "Authorization: Bearer $1" http://127.0.0.2:8480/v1/plants; }
 test "$(status_with "$(sed -n 's/.*Open the console.*#token=//p' "$work/log")")" = 200
 test "$(status_with dev-console)" = 401
-stop demo
+stop
 
 step "a node keeps its data in the volume"
 inside millrace init --address "127.84.$((RANDOM % 250)).1"
 inside millrace node --config /etc/millrace/node.toml >"$work/log" 2>&1 &
 eventually as_operator kind plant commission hamburg/hamburg region=eu time_zone=Europe/Berlin
-stop node
+stop
 buildah rm "$container" >/dev/null
-container="$(buildah from --quiet "oci-archive:$1")"
+create_container "$1"
 inside millrace node --config /etc/millrace/node.toml >"$work/log" 2>&1 &
 eventually as_operator kind plant get hamburg/hamburg
-stop node
+stop
 step "the image passes"

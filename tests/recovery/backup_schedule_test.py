@@ -113,7 +113,7 @@ class Schedule(unittest.TestCase):
             (folder / own).unlink()
             theirs = backups(folder)
             eventually("the schedule has its own again", lambda: len(backups(folder)) == 2)
-            eventually("it has pruned", lambda: "cannot be opened with this key: 1" in cluster.live.log.read_text())
+            eventually("it has pruned", lambda: f"until you delete them: {theirs[0]} (backup.key)" in cluster.live.log.read_text())
             self.assertEqual(backups(folder)[:-1], theirs)
             self.assertEqual(run("cluster", "restore", folder / backups(folder)[-1], "--check").returncode, 0)
 

@@ -1,12 +1,15 @@
 """A node without its data founds no second cluster, and no cluster counts, selects or removes another's backups."""
 
+import contextlib
+import pathlib
 import re
 import shutil
 import signal
 import sys
+import tempfile
 import unittest
 
-from millrace_cluster import ROOT, Cluster, eventually, run
+from millrace_cluster import PREVIOUS, PROGRAM, ROOT, Cluster, eventually, run
 from stocked_plant import LOT, stock
 
 sys.path.append(str(ROOT / "tests/e2e"))
@@ -77,6 +80,11 @@ class InstalledNodes(Machines):
             stock(single, "hamburg", 1)
             run("cluster", "backup", node.root / "single", "--url", single.url).check_returncode()
         self.refused(node, "millrace cluster restore single --config /etc/millrace/node.toml --generation 7", "without [cluster]", 1)
+        other = self.machine(5)
+        other.type(f"millrace init --name other --address {other.ip}")
+        rehearse = "millrace cluster restore --config /etc/millrace/node.toml --rehearse --check"
+        self.refused(other, f"{rehearse} {node.root}/backups", "of cluster millrace, but this node belongs to other", 1)
+        other.type(f"{rehearse} {node.root}/backups/*.backup")
         node.type("millrace cluster restore backups --config /etc/millrace/node.toml --generation 7")
         node.start()
         eventually("the operator is known", lambda: node.shell("millrace client list").returncode == 0)
@@ -106,7 +114,7 @@ class SharedFolder(unittest.TestCase):
         node.config.write_text(f'{node.config.read_text()}\n[backup]\nto = "{self.folder}"\ninterval_s = 1\nkeep = 1\n')
         node.process.send_signal(signal.SIGHUP)
         eventually("the schedule has pruned twice", lambda: node.log.read_text().count("older ones removed: 1") >= 2)
-        self.assertIn("of another cluster or generation", node.log.read_text())
+        self.assertIn(f"until you delete them: {real.name}", node.log.read_text())
         self.assertEqual(node.stop(), 0)
 
         refused = run("cluster", "restore", self.folder, "--check")
@@ -144,6 +152,43 @@ class SharedFolder(unittest.TestCase):
         newest, _ = back_up(self.cluster.start(), self.folder, "--keep", 1)
         self.assertEqual(backups(self.folder), {restored, abandoned, newest})
         self.assertRegex(run("cluster", "restore", self.folder, "--check").stderr, f"(?s)newest is {newest}.*generation 5")
+
+
+class OlderClusters(unittest.TestCase):
+    def setUp(self):
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def upgrade(self, cluster):
+        for node in cluster.nodes:
+            node.stop()
+            node.program = PROGRAM
+        cluster.start()
+        eventually("the upgrade ends", lambda: cluster.request("POST", "/v1/cluster/upgrade", {"reason": "test"}).status == 200)
+        eventually("it has an identity", lambda: cluster.get("/v1/cluster").get("upgraded"))
+
+    def test_two_upgraded_clusters_of_one_name_keep_each_others_backups(self):
+        files = []
+        for _ in range(2):
+            with Cluster(3, program=PREVIOUS) as cluster:
+                eventually("the level is in force", lambda: cluster.get("/v1/cluster")["level"] == 4)
+                self.upgrade(cluster)
+                files.append(back_up(cluster, self.folder, "--keep", 1)[0])
+        self.assertEqual(backups(self.folder), set(files))
+        self.assertIn("Name the file", run("cluster", "restore", self.folder, "--check").stderr)
+
+    def test_a_backup_by_the_last_release_is_never_pruned_and_only_an_upgraded_node_continues_it(self):
+        with contextlib.closing(Cluster()) as cluster:
+            node = cluster.nodes[0]
+            shutil.unpack_archive(pathlib.Path(__file__).with_name("fixtures") / "2835d7c.tar.xz", node.directory)
+            released = pathlib.Path(shutil.copy(node.directory / "backup", self.folder / "millrace-20260101T000000Z.backup"))
+            own, _ = back_up(cluster.start(), self.folder, "--keep", 1)
+        self.assertEqual(backups(self.folder), {released, own})
+        self.assertIn(f"the newest is {own}", run("cluster", "restore", self.folder, "--check").stderr)
+        own.unlink()
+        with Cluster() as new:
+            new.commission("empty")
+            back_up(new, self.folder, "--keep", 1)
+        self.assertIn("Name the file", run("cluster", "restore", self.folder, "--check").stderr)
 
 
 if __name__ == "__main__":

@@ -241,13 +241,14 @@ std::uint32_t generation_of(const cluster_view& view, bool is_clustered) {
 
 void answer_cluster(const core& g, const call_ptr& c, const cluster_view& view) {
   const auto& context = *g.services.get<gateway_context>();
-  const auto founded = view.programs.founded;
+  const auto founded = view.programs.founded, upgraded = view.programs.upgraded;
   const auto plants = plants_of(view);
   std::string out;
   {
     json_object o(out);
     o.some("cluster", context.cluster_name);
-    o.some("founded", founded.given() ? founded.to_string() : context.founded_alone);
+    o.some("founded", founded.given() ? founded.to_string() : context.founded);
+    o.some("upgraded", upgraded.given() ? upgraded.to_string() : context.upgraded);
     if (const auto generation = generation_of(view, g.cluster != nullptr); generation != 0)
       o.number("generation", generation);
     o.number("level", view.programs.level).some("authority", authority_version(g));

@@ -11,7 +11,7 @@ struct gateway_context {
   route_table routes;
   std::string cluster_name = {};
   std::function<result<void>()> readiness = {};  // for /readyz
-  std::string founded_alone = {};                // the first start of a node without [cluster]
+  std::string founded = {}, upgraded = {};       // of a node without [cluster]; see backup_owner
 };
 
 /// Lists, states, rows and commands of the kinds, and the reads that start at one actor.
