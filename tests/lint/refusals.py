@@ -28,6 +28,7 @@ NO_CODES = {
     "data.mdb": "a file", "joined.json": "a file", "store.lock": "a file", "plant.list": "an operationId",
     "damaged.mdb": "a file", "peers.json": "a file", "index.html": "a file",
     "millrace.toml": "a file", "rules.toml": "a file", "clients.toml": "a file", "plant.toml": "a file",
+    "node.toml": "a file", "operator.env": "a file",
     "thumbs.db": "a file", "desktop.ini": "a file",
     "scheduler.policy": "a setting of CAF", "production.output": "a record of an ERP feed",
     "endpoint.pause": "a record of the host", "endpoint.replay": "a record of the host",
