@@ -88,7 +88,7 @@ class InstalledNodes(Machines):
         node.type("millrace cluster restore backups --config /etc/millrace/node.toml --generation 7")
         node.start()
         eventually("the operator is known", lambda: node.shell("millrace client list").returncode == 0)
-        after = eventually("the node has read the system group", lambda: (now := node.json("millrace cluster status")).get("founded") and now)
+        after = eventually("it has read the system group", lambda: (now := node.json("millrace cluster status")).get("founded") and now)
         self.assertEqual((after["founded"], after["generation"]), (before["founded"], 7))
 
 
