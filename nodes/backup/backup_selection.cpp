@@ -54,8 +54,8 @@ error not_pruned(const std::string& name, const error& cause) {
 
 }  // namespace
 
-result<pruned_backups> prune_own_backups(backup_store& store, const backup_owner& owner,
-                                         std::size_t keep, const std::optional<master_key>& key) {
+result<pruned_backups> prune_backups_of(backup_store& store, const backup_owner& owner,
+                                        std::size_t keep, const std::optional<master_key>& key) {
   auto found = survey(store, owner, key);
   if (!found) return found.error();
   pruned_backups out{{}, found->others};
@@ -84,7 +84,16 @@ result<pruned_backups> prune_own_backups(backup_store& store, const backup_owner
   return out;
 }
 
+result<pruned_backups> prune_own_backups(backup_store& store, const backup_owner& owner,
+                                         std::size_t keep, const std::optional<master_key>& key) {
+  if (!owner.has_identity()) return pruned_backups{{}, {}, true};
+  return prune_backups_of(store, owner, keep, key);
+}
+
 std::string describe_others(const pruned_backups& pruned) {
+  if (pruned.lacks_identity)
+    return "No backup is removed until the upgrade to feature level 5 is finished, because earlier "
+           "backups do not prove whose they are";
   const auto& others = pruned.others;
   if (others.empty()) return {};
   auto out =
@@ -132,9 +141,9 @@ result<std::string> backup_to_restore(backup_store& store, const std::optional<m
                                             "cluster. Name the file; the newest is " +
                                             store.location(names->back())};
     if (!origin || std::ranges::count(seen, origin->owner) > 0) continue;
+    for (const auto& later : seen) is_mixed = is_mixed || !later.may_continue(origin->owner);
     seen.push_back(origin->owner);
     choices += "\n  " + store.location(*name) + ": " + origin->owner.to_string();
-    is_mixed = is_mixed || !seen.front().may_continue(seen.back());
   }
   if (!is_mixed) return names->back();
   return error{"config.invalid", store.location({}) +

@@ -187,7 +187,7 @@ result<std::vector<std::string>> prune_backups(backup_store& store, std::size_t 
       *all, [now = gateway::wall_clock()](const auto& name) { return time_in_name(name) > now; });
   if (all->empty()) return all;
   const auto newest = store.origin_of(all->back(), key);
-  const auto pruned = newest ? prune_own_backups(store, newest->owner, keep, key) : newest.error();
+  const auto pruned = newest ? prune_backups_of(store, newest->owner, keep, key) : newest.error();
   if (!pruned) return pruned.error();
   return pruned->removed;
 }

@@ -69,7 +69,7 @@ struct stored_backup {
 /// Takes a backup into the store, verifies it, and tells the cluster that it exists.
 [[nodiscard]] result<stored_backup> store_backup(backup_wish wish, backup_store& store,
                                                  const std::string& name);
-/// prune_own_backups for the owner of the newest backup. Returns the names of the removed ones.
+/// prune_backups_of for the owner of the newest backup. Returns the names of the removed ones.
 [[nodiscard]] result<std::vector<std::string>> prune_backups(backup_store& store, std::size_t keep,
                                                              const std::optional<master_key>& key);
 /// The file in the folder with the latest backup that `key` opens, under any name; empty if none.

@@ -166,7 +166,7 @@ int take(const options& o) {
   if (!pruned) return say(pruned.error());
   for (const auto& name : pruned->removed)
     std::fprintf(stderr, "backup: removed %s\n", name.c_str());
-  if (!pruned->others.empty()) warn_of(backup::describe_others(*pruned));
+  if (const auto note = backup::describe_others(*pruned); !note.empty()) warn_of(note);
   return exit_fine;
 }
 

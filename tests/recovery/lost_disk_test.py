@@ -171,6 +171,12 @@ class OlderClusters(unittest.TestCase):
         for _ in range(2):
             with Cluster(3, program=PREVIOUS) as cluster:
                 eventually("the level is in force", lambda: cluster.get("/v1/cluster")["level"] == 4)
+                before = backups(self.folder)
+                for _ in range(2):
+                    file, messages = back_up(cluster, self.folder, "--keep", 1)
+                    files.append(file)
+                self.assertIn("No backup is removed until the upgrade", messages)
+                self.assertEqual(backups(self.folder), before | set(files))
                 self.upgrade(cluster)
                 files.append(back_up(cluster, self.folder, "--keep", 1)[0])
         self.assertEqual(backups(self.folder), set(files))
