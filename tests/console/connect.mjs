@@ -8,6 +8,14 @@ const FIRST_LOAD_BYTES_MAX = 250_000;
 
 /** Replaces the selection. */
 const type = (page, text) => page.keyboard.insertText(text);
+/**
+ * Replaces the word in the middle of a string in an editor. The match is exact, because a busy browser highlights
+ * the text late, and until then the smallest element that contains the string is its whole line.
+ */
+async function retype(page, editor, string, word) {
+  await page.getByLabel(editor).getByText(JSON.stringify(string), { exact: true }).first().dblclick();
+  await type(page, word);
+}
 const faults = (page) => page.getByRole("list", { name: "Faults" });
 
 await run({
@@ -127,8 +135,7 @@ await run({
     await user.sees("No problems");
     await user.inspect("endpoints-connected");
     await user.follow("mes");
-    await page.getByLabel("Mapping rules").getByText('"/jobs"').dblclick();
-    await type(page, "work_orders");
+    await retype(page, "Mapping rules", "/jobs", "work_orders");
     await user.sees("Not saved");
     await user.press("Replay");
     await user.sees("1 of 3 messages would differ");
@@ -144,8 +151,7 @@ await run({
   async "a replay says what it could not compare"(user, page) {
     await user.signIn();
     await user.open("/endpoints/hamburg/mes");
-    await page.getByLabel("Mapping rules").getByText('"/ticket"').first().dblclick();
-    await type(page, "number");
+    await retype(page, "Mapping rules", "/ticket", "number");
     await user.press("Replay");
     await user.sees(/cannot check the change of .*document/, user.card("Replay"));
     await user.inspect("replay-incomplete");
@@ -154,8 +160,7 @@ await run({
   async "an edit survives a colleague's change"(user, page) {
     await user.signIn();
     await user.open("/endpoints/hamburg/mes");
-    await page.getByLabel("Mapping rules").getByText('"/work_orders"').dblclick();
-    await type(page, "tasks");
+    await retype(page, "Mapping rules", "/work_orders", "tasks");
     const theirs = await fetch(`${world.url}/v1/plants/hamburg/endpoints/mes`, {
       method: "PATCH",
       headers: { Authorization: "Bearer dev-ops", "Content-Type": "application/json" },
@@ -203,8 +208,7 @@ await run({
     await user.sees("A push to receipts was refused");
     await user.open("/endpoints/hamburg/receipts");
     await user.sees(/A push was refused at .*HTTP 403/);
-    await page.getByLabel("Sample message").getByText('"lot"').dblclick();
-    await type(page, "other");
+    await retype(page, "Sample message", "lot", "other");
     await user.sees("The sample does not fit these rules");
     await user.inspect("endpoint-refused");
   },
