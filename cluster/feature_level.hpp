@@ -43,6 +43,8 @@ enum class feature : level_number {
   numbered_requests = 4,
   supplier_lot_holds = 4,
   founding_time = 5,
+  expected_systems = 5,
+  doubts = 5,
 };
 
 struct feature_note {
@@ -77,6 +79,9 @@ inline constexpr std::array features{
     feature_note{feature::supplier_lot_holds, "a hold on a supplier lot reaches later receipts"},
     feature_note{feature::founding_time,
                  "the cluster has an identity, by which its backups name it"},
+    feature_note{feature::expected_systems,
+                 "a system whose endpoint is removed stays expected, and its deliveries wait"},
+    feature_note{feature::doubts, "stock with an unknown past, and doubts that can be signed"},
 };
 
 struct program_levels {

@@ -40,6 +40,9 @@ bool received(lot::StateT& state, const lot::ReceivedT& e, timestamp at) {
   state.places_units |= e.places_units;
   if (e.in_plant_since.given()) state.in_plant_since = e.in_plant_since;
   if (e.unknown_origin) state.returned = e.material;
+  state.opening_stock |= e.opening_stock;
+  state.counted_in |= e.counted_in;
+  if (e.customer_return) state.last_return = at;
   if (e.arrived_at > state.last_arrival) state.last_arrival = e.arrived_at;
   // A unit that returns under an unknown number may be any unit that the lot has shipped.
   const bool unnamed = e.serials.empty() || (e.unknown_origin && state.shipped.is_positive());

@@ -157,6 +157,14 @@ static void follow_origins(step& s, const lot::ReceiveT& c, decimal quantity,
   hold_unnamed_returns(s);
 }
 
+/// Marks goods that existed before the receipt, so that a recall can doubt their past.
+static void note_unknown_past(const step& s, const lot::ReceiveT& c, lot::ReceivedT& event) {
+  if (!in_force(s.ctx, feature::doubts)) return;
+  event.customer_return = c.stock == lot::Into::returns;
+  event.opening_stock = c.opening_stock;
+  event.counted_in = c.counted_in;
+}
+
 made receive(step& s, const lot::ReceiveT& c) {
   auto no = take_receipt(s, c);
   return no ? std::move(*no) : s.done();
@@ -221,6 +229,7 @@ std::optional<made> take_receipt(step& s, lot::ReceiveT c) {
       in_force(s.ctx, feature::holds_follow_stock))
     event.arrived_at = c.occurred_at.given() ? timestamp(c.occurred_at) : s.ctx.now();
   event.unknown_origin = returned.unknown_origin || swapped;
+  note_unknown_past(s, c, event);
   const auto expires = event.expires;
   const auto arrived = stock_line_of(c.location, event.stock, *quantity);
   s.emit(std::move(event));

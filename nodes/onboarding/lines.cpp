@@ -91,7 +91,7 @@ line_command receive(const record& r, const record& lot) {
   auto c = command_of(phase::lots, r, "batches/" + r.at("batch"), "receive");
   c.body.set("material", lot.at("material"));
   r.put(c.body, {"quantity", "unit", "location"});
-  c.body.set("stock", r.at("type"));
+  c.body.set("stock", r.at("type")).set("opening_stock", true);
   lot.put(c.body, {"supplier", "supplier_lot", "expires"});
   c.body.set("receipt", "onboard~" + sha256_hex(place_of(r)).substr(0, 24));
   put_erp_id(c, lot, "batch");

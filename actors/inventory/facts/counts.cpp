@@ -1,5 +1,6 @@
 // Count differences, and a person's explanation of stock that a count found missing.
 #include <algorithm>
+#include <array>
 
 #include "actors/common/written_off_inputs.hpp"
 #include "actors/inventory/batch_waves.hpp"
@@ -152,15 +153,19 @@ made adjust_stock(step& s, const lot::AdjustStockT& c) {
 
 made explain_difference(step& s, const lot::ExplainDifferenceT& c) {
   if (auto no = needs(s, feature::mass_balance, "explain-difference")) return std::move(*no);
-  if (int{c.quantity != nullptr} + int{!c.material.empty()} + int{!c.order.empty()} != 1)
+  const std::array named{c.quantity != nullptr, !c.material.empty(), !c.order.empty(),
+                         !c.doubt.empty()};
+  if (std::ranges::count(named, true) != 1)
     return made::refuse_with("request.invalid",
-                             "An explanation names one of quantity, material and order.");
+                             "An explanation names one of quantity, material, order and doubt.");
+  if (auto no = c.doubt.empty() ? std::nullopt : needs(s, feature::doubts, "Signing a doubt"))
+    return std::move(*no);
   auto record = std::make_unique<lot::ExplanationRowT>();
   const auto quantity = c.quantity ? in_lot_unit(s, *c.quantity, c.unit) : decimal();
   if (!quantity) return unit_refusal(s, c.unit);
   if (const auto known = s.ctx.row<lot::ExplanationRowT>("explanations", c.explanation)) {
     if (known->quantity == *quantity && known->material == c.material && known->order == c.order &&
-        known->cause == c.cause)
+        known->doubt == c.doubt && known->cause == c.cause)
       return s.done();
     return made::refuse(lot::Refusal::posting_differs,
                         "Explanation " + c.explanation + " exists with other content.");
@@ -175,6 +180,7 @@ made explain_difference(step& s, const lot::ExplainDifferenceT& c) {
   record->cause = c.cause;
   record->material = c.material;
   record->order = c.order;
+  record->doubt = c.doubt;
   record->reason = c.reason;
   record->by = by_whom(s.ctx);
   record->at = s.ctx.now();

@@ -117,6 +117,7 @@ void apply_arrival(translation& t, erp_movement m) {
     return send_as_is(t, adjustment_of(m, m.quantity));
   auto body = posting_of(m).set("receipt", m.id);
   for (const auto& [name, value] : m.receipt.members()) body.set(name, value);
+  if (m.other_end == counterpart::unknown) body.set("counted_in", true);
   // A return under a new number has no genealogy. As `returns` it becomes a gap in the recalls of
   // its material; an ERP without stock types can then use it at once.
   const auto* type = earlier.at("/lines/0/type");
@@ -203,7 +204,7 @@ bool is_reported_at_site(translation& t, const std::string& lot) {
   const auto explanations = t.rows("batch", lot, "explanations");
   return std::ranges::any_of(t.rows("batch", lot, "shipped"), [&](const json_value& left) {
     const auto explains = [&](const json_value& one) {
-      return one.text("order") == left.text("shipment");
+      return one.text("order") == left.text("shipment") || one.has("doubt");  // it may be this one
     };
     return left.text("customer").starts_with(other_site_prefix) && !left.has("reversed_at") &&
            std::ranges::none_of(explanations, explains);
