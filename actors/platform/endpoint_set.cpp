@@ -5,6 +5,7 @@
 #include "actors/common/by_whom.hpp"
 #include "actors/common/row_keys.hpp"
 #include "cluster/api/bindings.hpp"
+#include "cluster/feature_level.hpp"
 
 namespace millrace::actors {
 namespace {
@@ -76,9 +77,11 @@ set_decision unbind_file_system(const eps::StateT& state, const eps::UnbindT& c,
 set_decision abandon_system(const eps::StateT& state, const eps::AbandonT& c, context& ctx) {
   if (c.system == System::none)
     return set_decision::refuse_with("request.invalid", "The system is missing.");
-  if (bindings::is_bound(state, c.system))
-    return set_decision::refuse(eps::Refusal::still_bound, "Remove the system's endpoint first.");
-  if (std::ranges::count(state.abandoned, c.system) > 0) return set_decision();
+  if (std::ranges::count(state.missing, c.system, &eps::MissingConnectionT::system) == 0) {
+    if (bindings::is_bound(state, c.system))
+      return set_decision::refuse(eps::Refusal::still_bound, "Remove the system's endpoint first.");
+    if (std::ranges::count(state.abandoned, c.system) > 0) return set_decision();
+  }
   eps::AbandonedT event;
   event.system = c.system;
   event.reason = c.reason;
@@ -99,14 +102,16 @@ void erase_endpoint(eps::StateT& state, const std::string& name) {
   std::erase_if(state.endpoints, [&](const auto& one) { return one.definition->name == name; });
 }
 
-void store_endpoint(eps::StateT& state, const eps::EndpointT& endpoint, evolution& evo) {
+/// A new input takes the place of a missing one with its name, or with its connector.
+void store_endpoint(eps::StateT& state, const eps::EndpointT& endpoint) {
+  const auto& now = *endpoint.definition;
+  std::erase_if(state.missing, [&](const eps::MissingConnectionT& one) {
+    return now.input && !one.output && one.system == now.system &&
+           (one.endpoint == now.name || (endpoint.version == 1 && one.connector == now.connector));
+  });
   state.revision = endpoint.revision;
-  erase_endpoint(state, endpoint.definition->name);
+  erase_endpoint(state, now.name);
   state.endpoints.push_back(endpoint);
-  eps::VersionRowT row;
-  row.endpoint = std::make_unique<eps::EndpointT>(endpoint);
-  evo.put_row("versions", endpoint.definition->name + '/' + actors::number_key(endpoint.revision),
-              row);
 }
 
 void store_node_report(eps::StateT& state, const eps::NodeReportT& report) {
@@ -122,12 +127,73 @@ void derive_bindings(eps::StateT& state) {
       if (entry.plant.empty() && !bindings::bound_by_file(state, entry.system))
         state.file_systems.push_back(entry.system);
   std::erase_if(state.abandoned, [&](System system) { return bindings::is_bound(state, system); });
+  std::erase_if(state.missing, [&](const eps::MissingConnectionT& one) {
+    return one.output && bindings::is_bound(state, one.system);
+  });
 }
 
-}  // namespace
+void apply_to_set(eps::StateT& state, const eps::EventUnion& event) {
+  switch (event.type) {
+    case eps::Event::Configured:
+      store_endpoint(state, *event.AsConfigured()->endpoint);
+      break;
+    case eps::Event::Removed:
+      erase_endpoint(state, event.AsRemoved()->name);
+      break;
+    case eps::Event::Unbound: {
+      const auto system = event.AsUnbound()->system;
+      for (auto& report : state.nodes)
+        std::erase_if(report.entries, [&](const auto& entry) { return entry.system == system; });
+      break;
+    }
+    case eps::Event::NodeReported:
+      store_node_report(state, *event.AsNodeReported()->report);
+      break;
+    case eps::Event::Abandoned: {
+      const auto system = event.AsAbandoned()->system;
+      if (std::erase_if(state.missing, [system](const auto& one) { return one.system == system; }) >
+          0)
+        ++state.missing_abandoned;
+      if (std::ranges::count(state.abandoned, system) == 0) state.abandoned.push_back(system);
+      break;
+    }
+    case eps::Event::Disconnected:
+      for (const auto& one : event.AsDisconnected()->connections) state.missing.push_back(one);
+      break;
+    case eps::Event::NONE:
+      break;
+  }
+  derive_bindings(state);
+}
 
-decision<endpoint_set::schema> endpoint_set::decide(const schema::state& state,
-                                                    const schema::command& command, context& ctx) {
+/// Whatever ends a connection, the system still has the plant's stock and still moves it.
+set_decision with_lost_connections(const eps::StateT& before, set_decision d, context& ctx) {
+  if (d.events.empty() || !in_force(ctx, feature::expected_systems)) return d;
+  auto after = before;
+  for (const auto& event : d.events) apply_to_set(after, event);
+  eps::DisconnectedT lost;
+  const auto add = [&](System system) -> eps::MissingConnectionT& {
+    auto& one = lost.connections.emplace_back();
+    one.system = system;
+    one.since = ctx.now();
+    return one;
+  };
+  for (const auto system : EnumValuesSystem())
+    if (bindings::is_bound(before, system) && !bindings::is_bound(after, system))
+      add(system).output = true;
+  for (const auto& one : before.endpoints) {
+    const auto& was = *one.definition;
+    const auto* now = bindings::named(after, was.name);
+    if (!was.input || (now != nullptr && now->definition->input)) continue;
+    auto& input = add(was.system);
+    input.endpoint = was.name;
+    input.connector = was.connector;
+  }
+  if (!lost.connections.empty()) d.emit(std::move(lost));
+  return d;
+}
+
+set_decision change_set(const eps::StateT& state, const eps::CommandUnion& command, context& ctx) {
   switch (command.type) {
     case eps::Command::Put:
       return put_endpoint(state, *command.AsPut(), ctx);
@@ -145,31 +211,24 @@ decision<endpoint_set::schema> endpoint_set::decide(const schema::state& state,
   return set_decision::fault("a command without a type");
 }
 
+}  // namespace
+
+decision<endpoint_set::schema> endpoint_set::decide(const schema::state& state,
+                                                    const schema::command& command, context& ctx) {
+  return with_lost_connections(state, change_set(state, command, ctx), ctx);
+}
+
 result<void> endpoint_set::evolve(schema::state& state, const schema::event& event,
                                   evolution& evo) {
-  switch (event.type) {
-    case eps::Event::Configured:
-      store_endpoint(state, *event.AsConfigured()->endpoint, evo);
-      break;
-    case eps::Event::Removed:
-      erase_endpoint(state, event.AsRemoved()->name);
-      break;
-    case eps::Event::Unbound: {
-      const auto system = event.AsUnbound()->system;
-      for (auto& report : state.nodes)
-        std::erase_if(report.entries, [&](const auto& entry) { return entry.system == system; });
-      break;
-    }
-    case eps::Event::NodeReported:
-      store_node_report(state, *event.AsNodeReported()->report);
-      break;
-    case eps::Event::Abandoned:
-      state.abandoned.push_back(event.AsAbandoned()->system);
-      break;
-    case eps::Event::NONE:
-      return error{"kind.fault", "an event without a type"};
+  if (event.type == eps::Event::NONE) return error{"kind.fault", "an event without a type"};
+  apply_to_set(state, event);
+  if (const auto* configured = event.AsConfigured()) {
+    const auto& endpoint = *configured->endpoint;
+    eps::VersionRowT row;
+    row.endpoint = std::make_unique<eps::EndpointT>(endpoint);
+    evo.put_row("versions", endpoint.definition->name + '/' + actors::number_key(endpoint.revision),
+                row);
   }
-  derive_bindings(state);
   return {};
 }
 

@@ -432,6 +432,15 @@ made report_escape(step& s, const process::ReportEscapeT& c) {
   return extend(s, left);
 }
 
+made report_doubts(step& s, const process::ReportDoubtsT& c) {
+  if (!in_force(s.ctx, feature::doubts) || given_up(s.next) || c.causes == s.next.doubt_causes)
+    return std::move(s.d);
+  process::DoubtsChangedT event;
+  event.causes = c.causes;
+  s.emit(std::move(event));
+  return std::move(s.d);
+}
+
 made close_recall(step& s, const process::CloseRecallT& c) {
   if (!s.next.recall)
     return made::refuse(process::Refusal::no_recall, "Nothing had left, or the recall is closed.");
@@ -475,6 +484,8 @@ decision<hold::schema> hold::decide(const schema::state& state, const schema::co
       return holds::report_lapse(s, *command.AsReportLapse());
     case Command::ReportIntact:
       return holds::report_intact(s, *command.AsReportIntact());
+    case Command::ReportDoubts:
+      return holds::report_doubts(s, *command.AsReportDoubts());
     case Command::ReportEscape:
       return holds::report_escape(s, *command.AsReportEscape());
   }
@@ -509,8 +520,11 @@ decision<hold::schema> hold::on_delivered(const schema::state& state, const deli
   if (d.tag.substr(0, cut) == holds::part_release) return std::move(s.d);  // nobody waits for it
   const bool release = d.tag.starts_with("lift");
   // Nothing else could end a release that the system refuses, such as that of a removed block.
-  const bool given_up =
+  const bool discarded =
       release && d.end == engine::DeliveryEnd::discarded && in_force(ctx, feature::stock_facts);
+  const bool abandoned =
+      d.end != engine::DeliveryEnd::acknowledged && holds::is_abandoned(ctx, d.system);
+  const bool given_up = discarded || abandoned;
   const bool agreed = given_up || d.end == engine::DeliveryEnd::acknowledged;
   millrace::hold::HeedT word;
   word.batch = d.tag.substr(cut + 1);
@@ -524,6 +538,7 @@ decision<hold::schema> hold::on_delivered(const schema::state& state, const deli
   // Deliveries for one lot are ordered, so only the last one's acknowledgement covers them all.
   if (agreed && !holds::is_latest_request(s, word.batch, d.system, d.tag.substr(0, cut)))
     return std::move(s.d);
+  if (abandoned) holds::note_abandoned(s, word.batch, d.system);
   if (agreed)
     word.status = release ? AckStatus::released : AckStatus::acknowledged;
   else

@@ -299,6 +299,10 @@ void apply(process::StateT& state, const process::EventUnion& event, timestamp a
       state.status = process::Status::released;
       state.released_at = at;
       state.waits_for.clear();
+      state.doubt_causes.clear();
+      return;
+    case process::Event::DoubtsChanged:
+      state.doubt_causes = event.AsDoubtsChanged()->causes;
       return;
     case process::Event::Notified:
       for (const auto system : event.AsNotified()->systems) std::erase(state.not_notified, system);

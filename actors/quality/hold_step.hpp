@@ -83,6 +83,11 @@ struct report {
 /// Notes that a system was asked to place or to release, here or in another plant.
 void note_asked(step& s, const std::string& plant, const std::string& batch, System system,
                 bool release, bool by_platform);
+/// A person has declared that the plant no longer has the system.
+[[nodiscard]] bool is_abandoned(context& ctx, System system);
+/// The system was abandoned before it got the latest request. If it never had the hold, it counts
+/// as unbound at this time, so that it is sent the hold when it is bound again.
+void note_abandoned(step& s, const std::string& batch, System system);
 /// Asks the plant's systems for the lot; those that are bound.
 [[nodiscard]] std::vector<System> ask_systems(step& s, const report& r);
 /// Asks the plant's systems to undo it for the lot; those that are asked.

@@ -6,6 +6,8 @@
 #include "actors/inventory/stock.hpp"
 #include "actors/inventory/stock_lines.hpp"
 #include "actors/quality/hold_step.hpp"
+#include "cluster/api/bindings.hpp"
+#include "schemas/platform/endpoint_set_kind.hpp"
 #include "schemas/quality/hold_limits.hpp"
 #include "schemas/quality/hold_reading.hpp"
 
@@ -191,7 +193,41 @@ void send_missed_release(step& s, System system, const process::LotRowT& lot) {
   send_lift(s, system, lift, request_name(s, "lift", lift.batch, system));
 }
 
+const millrace::endpoint_set::StateT* endpoints_of(context& ctx) {
+  return in_force(ctx, feature::expected_systems)
+             ? ctx.look_up_state<millrace::endpoint_set::schema>(bindings::set_id)
+             : nullptr;
+}
+
+/// Nothing shows that a system without an output still has the hold, and a repeat would only wait
+/// in the outbox. So the hold waits until the system is back or abandoned. False if it is bound.
+bool follow_missing_system(step& s, const process::AcknowledgerT& one) {
+  const auto* set = endpoints_of(s.ctx);
+  if (set == nullptr || bindings::is_bound(*set, one.system)) return false;
+  process::HeedT word;
+  word.batch = one.batch;
+  word.system = one.system;
+  if (is_abandoned(s.ctx, one.system) && is_awaited(one.status)) {
+    note_abandoned(s, one.batch, one.system);
+    word.status = AckStatus::acknowledged;
+    word.not_sent = true;
+  } else if (s.ctx.bound(one.system) && !is_awaited(one.status) && !one.by_platform) {
+    word.status = AckStatus::failed;
+    word.reason = "it has no endpoint any more";
+  } else {
+    return true;
+  }
+  take_word(s, word, {});
+  tell_homes(s, one.batch, word);
+  return true;
+}
+
 }  // namespace
+
+bool is_abandoned(context& ctx, System system) {
+  const auto* set = endpoints_of(ctx);
+  return set != nullptr && std::ranges::count(set->abandoned, system) != 0;
+}
 
 std::vector<System> unbound_systems(const context& ctx) {
   std::vector<System> out;
@@ -215,6 +251,14 @@ void note_asked(step& s, const std::string& plant, const std::string& batch, Sys
   if (s.any_size && !release && plant.empty())
     if (const auto round = round_of(s, batch, system)) event.round = *round + 1;
   s.emit(std::move(event));
+}
+
+void note_abandoned(step& s, const std::string& batch, System system) {
+  const auto lot = find_lot(s.lots, {}, batch);
+  const auto* known = lot ? find_system(*lot, system) : nullptr;
+  if (known == nullptr || known->status >= AckStatus::release_asked) return;
+  note_asked(s, {}, batch, system, false, !known->acknowledged_at.given());
+  if (process::needs_reading(*known)) waive_reading(s, *known);
 }
 
 std::vector<System> ask_systems(step& s, const report& r) {
@@ -307,6 +351,10 @@ void send_again(step& s, const process::SendAgainT& c) {
       }
       if (lot->member->lifted) continue;
       if (one.system == System::none || one.status >= AckStatus::release_asked) continue;
+      if (follow_missing_system(s, one)) {
+        left_out.insert(one.system);
+        continue;
+      }
       // For an unbound system the platform acknowledges at once. A later acknowledgement is that of
       // a delivery that onboarding or a mapping kept back on purpose.
       const bool missed =

@@ -481,6 +481,15 @@ made release_hold(step& s, const pr::ReleaseHoldT& c) {
   return end_containment(s, c);
 }
 
+made report_doubts(step& s, const pr::ReportDoubtsT& c) {
+  if (!in_force(s.ctx, feature::doubts) || over(s.next) || c.causes == s.next.doubt_causes)
+    return std::move(s.d);
+  pr::DoubtsChangedT event;
+  event.causes = c.causes;
+  s.emit(std::move(event));
+  return std::move(s.d);
+}
+
 }  // namespace
 }  // namespace supplier_containments
 
@@ -510,6 +519,8 @@ decision<supplier_containment::schema> supplier_containment::decide(const schema
       return supplier_containments::place_hold(s, *command.AsPlaceHold());
     case Command::ReleaseHold:
       return supplier_containments::release_hold(s, *command.AsReleaseHold());
+    case Command::ReportDoubts:
+      return supplier_containments::report_doubts(s, *command.AsReportDoubts());
   }
   return decision<schema>::fault("a containment has no such command");
 }

@@ -163,6 +163,10 @@ void take(pr::StateT& state, const pr::EventUnion& event, timestamp at) {
     case pr::Event::Withdrawn:
       state.status = pr::Status::withdrawn;
       state.withdrawn_at = at;
+      state.doubt_causes.clear();
+      return;
+    case pr::Event::DoubtsChanged:
+      state.doubt_causes = event.AsDoubtsChanged()->causes;
       return;
   }
 }

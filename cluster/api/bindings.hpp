@@ -1,5 +1,5 @@
 // Queries on a plant's replicated endpoints, shared by the engine, the actor and the connectors'
-// runtime. A system is bound if deliveries have to be queued for it.
+// runtime. A system is bound if an endpoint or a node's file delivers to it.
 #pragma once
 
 #include <algorithm>
@@ -53,6 +53,13 @@ inline constexpr const char* upgrade_advice =
 
 [[nodiscard]] inline bool is_bound(const endpoint_set::StateT& set, System system) {
   return bound_by_file(set, system) || output_for(set, system) != nullptr;
+}
+
+/// Deliveries are queued for the system: it is bound, or was and has not been abandoned.
+[[nodiscard]] inline bool is_expected(const endpoint_set::StateT& set, System system) {
+  return is_bound(set, system) || std::ranges::any_of(set.missing, [system](const auto& one) {
+           return one.output && one.system == system;
+         });
 }
 
 }  // namespace millrace::bindings

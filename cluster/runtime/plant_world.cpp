@@ -23,7 +23,7 @@ bool stays_in_memory(std::string_view local) { return local.starts_with("endpoin
 bool plant_world::bound(System system) const {
   if ((bound_ >> static_cast<unsigned>(system)) & 1u) return true;
   const auto set = endpoints();
-  return set && *set && bindings::is_bound(**set, system);
+  return set && *set && bindings::is_expected(**set, system);
 }
 
 result<endpoint_set_ptr> plant_world::endpoints() const {

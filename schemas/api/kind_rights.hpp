@@ -40,6 +40,8 @@ enum class readers : std::uint8_t {
   constexpr std::array names{
       name{"branch", "report"},
       name{"endpoint_set", "report-node"},
+      name{"hold", "report-doubts"},
+      name{"supplier_containment", "report-doubts"},
       name{"ownership", "note-violation"},
       name{"plant", "adopt-rules"},
       name{"service_level", "clear-alert"},

@@ -28,7 +28,7 @@ QUERY = {"supplier_lot": "SL", "material": "M", "q": "SECRE", "level": "enterpri
 # Commands in which a node records its own work.
 RUNTIME = {"endpoint-inputs": ["settle", "settle-all", "store-content", "move-cursor", "report-failure", "look-up"],
            "endpoint-sets": ["report-node"], "branches": ["report"], "ownerships": ["note-violation"], "plants": ["adopt-rules"],
-           "service-levels": ["raise-alert", "clear-alert"]}
+           "holds": ["report-doubts"], "supplier-containments": ["report-doubts"], "service-levels": ["raise-alert", "clear-alert"]}
 # Every other command of a platform kind that `ops` owns alone. Before you add one, check what a plant's operator can do with it.
 OPERATOR_COMMANDS = {
     "branch": "resolve", "endpoint_set": "put remove unbind abandon", "ownership": "delegate end-delegation", "rule_set": "set",

@@ -100,6 +100,7 @@ class OneNode(unittest.TestCase):
             preview = cluster.request("POST", "/v1/endpoints/hamburg/erp/preview", {"type": new.requests[0].json["type"]})
             self.assertEqual(preview.json["path"], "/inbox")
             self.succeeds(endpoint(cluster, "remove", "sap"))
+            cluster.must("ops", "hamburg", "endpoint-sets/all/abandon", {"system": "erp", "reason": "retired"})
             enforce(cluster, "H-4")
             self.assertEqual((holds_at(old), holds_at(new)), (["H-1"], ["H-1", "H-2", "H-3"]))
             history = json.loads(self.succeeds(endpoint(cluster, "show", "sap", "--history", "-o", "json")))["items"]
@@ -151,7 +152,7 @@ class OneNode(unittest.TestCase):
             self.assertNotIn("hunter-", refused.stderr + doctor.stdout + endpoint(cluster, "show", "sap").stdout)
             self.assert_no_secret_is_stored(cluster, cluster.directory)
 
-    def test_deleting_the_last_file_entry_unbinds_the_system(self):
+    def test_a_system_whose_last_file_entry_is_deleted_is_expected_until_it_is_abandoned(self):
         with Stub(booking) as erp, tempfile.NamedTemporaryFile("w") as token:
             print("from-file", file=token, flush=True)
             entry = file_entry(erp.url) + f'token_file = "{token.name}"\ntimeout_ms = 60000\n'
@@ -167,6 +168,9 @@ class OneNode(unittest.TestCase):
                 node.stop()
                 node.config.write_text(node.config.read_text().replace(entry, ""))
                 cluster.start()
+                doctor_says(cluster, "nothing has been sent to erp")
+                eventually("H-1 waits for the ERP", lambda: not enforced(cluster, "H-1"))
+                cluster.must("ops", "hamburg", "endpoint-sets/all/abandon", {"system": "erp", "reason": "retired"})
                 enforce(cluster, "H-2")
                 self.assertIsNone(cluster.get(BASE + "/config-erp"))
                 self.assertEqual(holds_at(erp), ["H-1"])
@@ -192,7 +196,7 @@ class OneNode(unittest.TestCase):
             eventually("both are dead letters", lambda: len(dead_letters()) == 2)
             letters = {letter["body"]["hold"]: "/v1/deadletters/" + letter["id"] for letter in dead_letters()}
             self.assertEqual(cluster.request("POST", letters["H-1"] + "/discard", {}).status, 200)
-            self.assertFalse(enforced(cluster, "H-1") or enforced(cluster, "H-2"))
+            self.assertEqual([cluster.state("hamburg", f"holds/{hold}")["not_notified"][0] for hold in letters], ["erp", "erp"])
             erp.respond = booking
             self.succeeds(add(cluster, "sap", erp.url))
             self.assertFalse(cluster.state("hamburg", "endpoint-sets/all").get("abandoned"))
@@ -271,6 +275,7 @@ class ThreeNodes(unittest.TestCase):
                 cluster.commission("bremen")
                 self.assertEqual(cluster.state("bremen", "endpoint-sets/all"), {})
                 eventually("the node counts as down", lambda: cluster.request("DELETE", BASE + "/config-erp").status == 200)
+                cluster.must("ops", "hamburg", "endpoint-sets/all/abandon", {"system": "erp", "reason": "retired"})
                 enforce(cluster, "H-1")
 
     def test_releases_confirmations_and_movements_wait_for_the_system(self):

@@ -66,6 +66,10 @@ class ThreeNodes(Warnings):
         self.third.stop()
         self.third.start()
 
+    def retire(self, endpoint):
+        self.cluster.request("DELETE", f"/v1/plants/hamburg/endpoints/{endpoint}")
+        self.cluster.must("ops", "hamburg", "endpoint-sets/all/abandon", {"system": "erp", "reason": "retired"})
+
     def test_a_node_warns_before_its_disk_reserve_and_is_a_fault_at_it(self):
         self.configure(f"[limits]\njournal_map_bytes = {1024 * MIB}\n", restart=True)
         self.assertEqual(self.announced(self.cluster, "disk_low", 0)["node"], 3)
@@ -104,7 +108,7 @@ class ThreeNodes(Warnings):
             eventually("each node is named", lambda: len(lacking()) == 3)
             file.touch()
             eventually("the findings end", lambda: not lacking())
-            self.cluster.request("DELETE", "/v1/plants/hamburg/endpoints/tls")
+            self.retire("tls")
 
     def test_a_secret_that_was_rotated_on_two_of_three_nodes(self):
         def write(value, nodes):
@@ -124,7 +128,7 @@ class ThreeNodes(Warnings):
             self.assertNotRegex(self.cluster.request("GET", "/v1/cluster/health").body.decode(), "-value|[0-9a-f]{32}")
             write("new-value", [self.third])
             self.all_is_well(self.cluster)
-            run("endpoint", "remove", "sap", *endpoint).check_returncode()
+            self.retire("sap")
 
 
 class OneNode(Warnings):

@@ -63,6 +63,9 @@ class OpenHolds(unittest.TestCase):
         self.bind()
         self.hold()
         self.cluster.request("DELETE", f"/v1/plants/{PLANT}/endpoints/erp")
+        self.wait_for("partially_enforced")
+        self.cluster.must("ops", PLANT, "endpoint-sets/all/abandon", {"system": "erp", "reason": "retired"})
+        self.wait_for("enforced")
         self.cluster.must("qms", PLANT, "batches/B/release-hold", {"hold": "H", "reason": "fine"})
         self.wait_for("released")
         self.assertEqual(self.cluster.state(PLANT, "holds/H")["not_notified"], ["erp", "mes", "wms"])
@@ -72,6 +75,16 @@ class OpenHolds(unittest.TestCase):
         eventually("it is acknowledged", lambda: not self.cluster.state(PLANT, "holds/H").get("systems_open"))
         state = self.cluster.state(PLANT, "holds/H")
         self.assertEqual((state["status"], state["not_notified"]), ("released", ["mes", "wms"]))
+
+    def test_release_waits_for_a_system_whose_endpoint_is_removed(self):
+        self.bind()
+        self.hold()
+        self.cluster.request("DELETE", f"/v1/plants/{PLANT}/endpoints/erp")
+        self.cluster.must("qms", PLANT, "batches/B/release-hold", {"hold": "H", "reason": "fine"})
+        self.wait_for("releasing")
+        self.bind()
+        self.wait_for("released")
+        self.assertEqual(self.sent()[-1], "lift")
 
     def test_hold_whose_release_a_restore_has_lost_is_placed_again(self):
         self.bind()
@@ -163,9 +176,10 @@ class FileEntries(unittest.TestCase):
         self.start(1)
         self.restart(self.cluster.live, self.entry, "# no entry")
         self.cluster.must("qms", PLANT, "batches/X/release-hold", {"hold": "H", "reason": "fine"})
-        self.wait_for("released")
+        self.wait_for("releasing")
         self.restart(self.cluster.live, "# no entry", self.entry)
         eventually("the ERP has the release", lambda: self.sent(self.old) == ["lift"])
+        self.wait_for("released")
 
 
 if __name__ == "__main__":

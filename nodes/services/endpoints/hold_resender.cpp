@@ -26,7 +26,7 @@ void hold_resender::step(const std::vector<std::string>& plants) {
       const auto set = unpack_table<endpoint_set::StateT>(view->state);
       auto now = std::to_string(view->generation) + ' ' + std::to_string(set.revision);
       for (const auto system : set.file_systems) now += EnumNameSystem(system);
-      now += file_targets(set, node_);
+      now += file_targets(set, node_) + missing_targets(set);
       // The second scan finds a hold that was being decided while the system became bound.
       if (now != work.bindings) work = {now, 2, {}, {}, {}};
     }
@@ -44,9 +44,10 @@ result<void> hold_resender::scan(const std::string& plant, const actor_view& set
   const auto ledger = resend_ledger(engine_, plant).state();
   if (!ledger) return ledger.error();
   const auto last = resend_cursor::parse(ledger->cursor);
-  const resend_cursor now{
-      std::to_string(set_view.generation) + (*changed > 0 ? ' ' + std::to_string(*changed) : ""),
-      file_targets(set, node_)};
+  const resend_cursor now{std::to_string(set_view.generation) +
+                              (*changed > 0 ? ' ' + std::to_string(*changed) : "") +
+                              missing_targets(set),
+                          file_targets(set, node_)};
   const bool files_differ =
       ledger->cursor.empty() ? replaces_file_entry(set) : last.files != now.files;
   // A leader that lacks an entry has no new target. The holds would only wait.

@@ -1,6 +1,7 @@
 // Sends a plant's open holds again when its external systems may not have them: in a new
 // generation, which may have lost a release that they carried out, when a system becomes bound,
-// and when its endpoint gets another target. Also sends the releases that an unbound system missed.
+// and when its endpoint gets another target or is removed. Also sends the releases that an unbound
+// system missed.
 #pragma once
 
 #include <deque>

@@ -110,6 +110,14 @@ std::string file_targets(const endpoint_set::StateT& set, std::uint64_t node) {
   return out;
 }
 
+std::string missing_targets(const endpoint_set::StateT& set) {
+  std::string out;
+  for (const auto& one : set.missing)
+    if (one.output) out += std::string(" -") + EnumNameSystem(one.system);
+  if (set.missing_abandoned > 0) out += " !" + std::to_string(set.missing_abandoned);
+  return out;
+}
+
 bool lacks_file_entry(const endpoint_set::StateT& set, std::uint64_t node) {
   const auto report = std::ranges::find(set.nodes, node, &endpoint_set::NodeReportT::node);
   return std::ranges::any_of(set.file_systems, [&](System system) {

@@ -17,6 +17,9 @@ namespace millrace::endpoints {
 
 /// The fingerprints of the [[endpoints]] entries through which `node` delivers.
 [[nodiscard]] std::string file_targets(const endpoint_set::StateT& set, std::uint64_t node);
+/// The systems that have lost their output, and how often one was abandoned. Open holds start or
+/// stop waiting for them. Empty below feature level 5.
+[[nodiscard]] std::string missing_targets(const endpoint_set::StateT& set);
 /// Whether a system is bound only by the entries of other nodes.
 [[nodiscard]] bool lacks_file_entry(const endpoint_set::StateT& set, std::uint64_t node);
 /// Whether an endpoint takes the place of an [[endpoints]] entry.
@@ -24,7 +27,7 @@ namespace millrace::endpoints {
 
 /// The targets that last got all open holds, stored as "replicated|files".
 struct resend_cursor {
-  std::string replicated = "1";  // the generation, and last_target_change unless that is 0
+  std::string replicated = "1";  // the generation, last_target_change unless 0, missing_targets
   std::string files;             // file_targets
 
   [[nodiscard]] static resend_cursor parse(const std::string& text);

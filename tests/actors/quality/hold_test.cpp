@@ -497,7 +497,10 @@ BOOST_AUTO_TEST_CASE(every_status_by_every_command_and_delivery) {
   escape.batch = "A";
   escape.quantity = decimal::from_units(1);
   escape.document = "COUNT-1";
+  process::ReportDoubtsT doubts;
+  doubts.causes = {"count_loss"};
   t.rows = {
+      {Command::ReportDoubts, by<hold_kind>(System::ops, doubts), cells("= = = = = . . .")},
       {Command::SendAgain, by<hold_kind>(System::ops, process::SendAgainT()),
        cells(".")},  // no lot has it
       {Command::ReportLapse, by<hold_kind>(System::erp, lapse),

@@ -296,7 +296,10 @@ BOOST_AUTO_TEST_CASE(every_status_by_every_command) {
   pr::ReleaseHoldT release;
   release.reason = "tested";
   const std::string over = "-withdrawn";
+  pr::ReportDoubtsT doubts;
+  doubts.causes = {"no_receipt"};
   t.rows = {
+      {Command::ReportDoubts, by<subject>(System::ops, doubts), cells("= = = = . .")},
       {Command::Start, from<subject>("supplier/ACME", start()), cells("placing")},
       // A plant that the supplier has begun to deliver to is contained as well.
       {Command::PlantJoined, from<subject>("supplier/ACME", joined),
