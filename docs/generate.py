@@ -119,8 +119,28 @@ def rules() -> str:
     return text
 
 
+def doubts() -> str:
+    with Cluster() as cluster:
+        causes = cluster.get("/v1/doubt-causes")["items"]
+    text = (
+        "# Causes of doubt\n\nA recall or a hold is incomplete while it has one of these [doubts](../guides/trace-and-recall.md#doubts)."
+        " A word in capitals stands for a value.\n"
+    )
+
+    def plain(template: str) -> str:
+        return re.sub(r"\{(\w+)\}", lambda name: name[1].upper(), re.sub(r"[][]", "", template))
+
+    def ending(cause: dict[str, str]) -> str:
+        return "by itself" if cause["passes"] else "by a signature" if cause["can_be_signed"] else ""
+
+    for name in dict.fromkeys(cause["class"] for cause in causes):
+        rows = [(f"`{one['cause']}`", plain(one["finding"]), plain(one["remedy"]), ending(one)) for one in causes if one["class"] == name]
+        text += f"\n## `{name}`\n\n" + table(("Cause", "Reason", "Remedy", "Also ends"), rows)
+    return text
+
+
 def main() -> None:
-    for page in (cli, errors, configuration, rules):
+    for page in (cli, errors, configuration, rules, doubts):
         path, text = ROOT / f"docs/reference/{page.__name__}.md", NOTICE + page()
         if "--check" not in sys.argv:
             path.write_text(text, encoding="utf-8")

@@ -24,6 +24,9 @@ class genealogy_index {
     });
   }
 
+  /// By position.
+  [[nodiscard]] const std::vector<genealogy_node>& nodes() const { return *nodes_; }
+
   /// The nodes of one lot: the whole lot first, if it is in the trace, then its units.
   [[nodiscard]] positions nodes_of(const std::string& site, const std::string& id) const {
     const auto found = std::ranges::equal_range(

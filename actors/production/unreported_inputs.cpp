@@ -182,13 +182,17 @@ period production_period(const order_state& state, const millrace::order::Moveme
   return out;
 }
 
-std::string reason_for(const unreported_input& gap, const std::string& site,
-                       const std::string& order_id, const std::string& material_id) {
-  return "lot " + site + '/' + gap.output + " may contain recalled " + material_id + ": order " +
-         order_id + " did not report " + gap.quantity.to_string() + ' ' + gap.unit + " of " +
-         gap.planned_material +
-         "; report the consumption, or sign explain-difference with material " + material_id +
-         " at that lot";
+std::vector<over_issue> over_issues(const order_state& state, bool finished) {
+  std::vector<over_issue> out;
+  const auto made = std::max<decimal>(state.delivered, state.yield) + state.scrap;
+  for (const auto& line : state.components) {
+    const auto needed =
+        finished && !line.fixed ? needed_for(state, line.planned, made) : decimal(line.planned);
+    if (!line.planned.is_positive() || line.consumed <= needed) continue;
+    out.push_back({line.material, needed, line.consumed});
+    for (const auto& other : line.alternatives) out.push_back({other, needed, line.consumed});
+  }
+  return out;
 }
 
 }  // namespace millrace::actors

@@ -49,6 +49,15 @@ struct unreported_input {
                                  const std::vector<millrace::order::InputLotT>& pending,
                                  const std::string& material_id, decimal tolerance_percent);
 
+/// An order was issued more of a material than it needs. The rest may still lie on the shop floor.
+struct over_issue {
+  std::string material;
+  decimal needed, consumed;
+};
+/// An unfinished order needs what it plans, and a finished one what it has made.
+[[nodiscard]] std::vector<over_issue> over_issues(const millrace::order::StateT& state,
+                                                  bool finished);
+
 /// A period of time. Without `to` it has not ended.
 struct period {
   timestamp from, to;

@@ -128,6 +128,16 @@ class known_destinations {
 
 }  // namespace
 
+lot_past::lot_past(const millrace::batch::State& state)
+    : booked_at(value_of(state.received_at())),
+      arrived_at(value_of(state.in_plant_since())),
+      opening_stock(state.opening_stock()),
+      counted_in(state.counted_in()),
+      has_found_stock(counted_in || value_of(state.counted()).is_positive()),
+      is_made(state.inputs() != 0 || !flatbuffers::GetStringView(state.order()).empty()) {
+  if (!arrived_at.given()) arrived_at = booked_at;
+}
+
 lot_account::lot_account(const millrace::batch::State& state, timestamp stamp)
     : arrived(value_of(state.arrived())),
       counted(value_of(state.counted())),
@@ -160,6 +170,7 @@ void lot_account::add_movement(std::string_view key, const millrace::batch::Move
     const auto id = key.substr(0, key.find('\x1f'));
     if (orders.empty() || orders.back().order != id) orders.push_back({std::string(id), {}});
     orders.back().quantity += quantity;
+    orders.back().at = std::max(orders.back().at, at);
     return;
   }
   if (constexpr std::string_view of_erp = "post\x1f\x1f"; key.starts_with(of_erp)) {
@@ -176,7 +187,10 @@ void lot_account::add_movement(std::string_view key, const millrace::batch::Move
 
 void lot_account::add_explanation(const millrace::batch::ExplanationRowT& row) {
   const auto use = std::ranges::lower_bound(orders, row.order, {}, &order_use::order);
-  if (use != orders.end() && use->order == row.order) use->explained = true;
+  if (use != orders.end() && use->order == row.order) {
+    use->explained |= !row.at.given() || use->at <= row.at;
+    use->signed_at = std::max<timestamp>(use->signed_at, row.at);
+  }
   for (auto& issue : erp_issues) issue.explained |= issue.order == row.order && issue.at <= row.at;
 }
 
@@ -298,32 +312,24 @@ balance_judgement judge_unit(unit_fate fate, const std::string& used_by,
   return out;
 }
 
+doubts::reason reason_of(const stock_gap& gap, const genealogy_node& node) {
+  constexpr std::array<doubts::cause, 4> causes{"count_loss", "unaccounted", "no_output",
+                                                "erp_issue"};
+  const bool is_of_unit = gap.why == stock_gap::cause::count && gap.quantity == one_unit;
+  const bool has_no_order = gap.why == stock_gap::cause::no_link && gap.order == no_erp_order;
+  return {.why = has_no_order ? doubts::cause("erp_issue_without_order")
+                              : causes.at(static_cast<std::size_t>(gap.why)),
+          .plant = node.plant,
+          .batch = node.batch,
+          .material = node.material,
+          .order = gap.order,
+          .subject = is_of_unit ? node.serial : std::string(),
+          .quantity = gap.quantity,
+          .unit = node.unit};
+}
+
 std::string reason_for(const stock_gap& gap, const genealogy_node& node) {
-  const auto amount =
-      gap.quantity.to_string() + ' ' + node.unit + " of lot " + node.plant + '/' + node.batch;
-  switch (gap.why) {
-    case stock_gap::cause::count:
-      return "a count found " + amount +
-             " missing; report where the stock went with made-from, or sign explain-difference at "
-             "that lot";
-    case stock_gap::cause::unaccounted:
-      return "no movement accounts for " + amount +
-             "; repeat the recall, and check the lot's history if this remains";
-    case stock_gap::cause::no_output:
-      return "order " + node.plant + '/' + gap.order + " consumed " + amount +
-             " and finished without an output lot or scrap for it; report the production or "
-             "scrap, reverse the consumption, or sign explain-difference with that order at the "
-             "lot";
-    case stock_gap::cause::no_link:
-      return "the ERP issued " + amount +
-             (gap.order == no_erp_order
-                  ? " to production without an order"
-                  : " to order " + gap.order + ", and no output lot is linked to it") +
-             "; book the output in the ERP, send made-from with already_issued to the lot that it "
-             "went into, or sign explain-difference with order " +
-             gap.order + " at the lot";
-  }
-  return {};
+  return doubts::text_of(reason_of(gap, node));
 }
 
 }  // namespace millrace::actors

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "actors/inventory/genealogy.hpp"
+#include "actors/quality/doubts/doubt.hpp"
 
 namespace millrace::order {
 struct StateT;
@@ -20,7 +21,9 @@ struct order_use {
   std::string order;
   decimal quantity;
   bool running = false;
-  bool explained = false;  // a person has signed that it went into no product
+  bool explained = false;    // a person has signed that it went into no product
+  timestamp at = {};         // of the last consumption
+  timestamp signed_at = {};  // of the last signature for the order
 };
 
 /// What users have issued to one order in the ERP. See actors/common/written_off_inputs.hpp.
@@ -29,6 +32,19 @@ struct erp_issue {
   decimal quantity;
   timestamp at = {};       // of the last issue
   bool explained = false;  // a person has signed for it since
+};
+
+/// How and when a lot first entered its plant.
+struct lot_past {
+  timestamp booked_at;
+  timestamp arrived_at;  // earlier if a report dates it so
+  bool opening_stock = false, counted_in = false;
+  bool has_found_stock = false;  // it was counted in, or counts have found more than they missed
+  bool is_made = false;          // by an order, or from another lot
+
+  lot_past() = default;
+  explicit lot_past(const millrace::batch::State& state);
+  [[nodiscard]] bool is_undated_receipt() const { return !is_made && arrived_at == booked_at; }
 };
 
 /// What a lot's state and rows say about its quantities.
@@ -127,6 +143,8 @@ using outcome_lookup = std::function<order_outcome(const std::string& order)>;
 [[nodiscard]] balance_judgement judge_unit(unit_fate fate, const std::string& used_by,
                                            const balance_judgement& whole);
 
+/// Without the time of its evidence.
+[[nodiscard]] doubts::reason reason_of(const stock_gap& gap, const genealogy_node& node);
 /// The reason for `incomplete`, with the action that removes it.
 [[nodiscard]] std::string reason_for(const stock_gap& gap, const genealogy_node& node);
 

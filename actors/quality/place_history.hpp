@@ -1,4 +1,5 @@
-// When a lot had usable stock at each location. Pure: the caller passes the lot's events in order.
+// When a lot had usable stock at each location, and what counts found there. Pure: the caller
+// passes the lot's events in order.
 #pragma once
 
 #include <map>
@@ -10,6 +11,12 @@ namespace millrace::actors {
 
 class place_history {
  public:
+  struct count {
+    std::string document, location;
+    decimal quantity;  // negative if stock was missing
+    timestamp at;
+  };
+
   /// `now` is the lot's present state. It tells whether the events cover the lot's whole life.
   explicit place_history(const millrace::batch::StateT& now);
 
@@ -17,13 +24,25 @@ class place_history {
   /// An empty `location` means any. If events are missing, the lot may have been
   /// anywhere.
   [[nodiscard]] bool may_have_been_at(const std::string& location, const period& when) const;
+  /// Likewise, but held and blocked stock counts too. `changed_at` is the time of the lot's last
+  /// change.
+  [[nodiscard]] std::vector<period> stays_at(const std::string& location,
+                                             timestamp changed_at) const;
+  /// The events cover the lot's whole life.
+  [[nodiscard]] bool is_whole() const;
+  [[nodiscard]] const std::vector<count>& counts() const { return counts_; }
 
  private:
+  using stays_by_place = std::map<std::string, std::vector<period>>;  // oldest first
+  void note_places(stays_by_place& all, const std::set<std::string>& places, timestamp at) const;
+
   timestamp received_at_, in_plant_since_;
   std::uint64_t movements_;
+  bool has_stock_;
   millrace::batch::StateT replayed_;
   bool replayable_ = true;
-  std::map<std::string, std::vector<period>> stays_;  // by location, oldest first
+  stays_by_place stays_, stays_of_any_stock_;
+  std::vector<count> counts_;
 };
 
 }  // namespace millrace::actors

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "actors/common/percent.hpp"
 #include "actors/common/row_keys.hpp"
 #include "actors/common/written_off_inputs.hpp"
 #include "actors/inventory/made_from.hpp"
@@ -44,6 +45,32 @@ std::set<recall_orders::key_type> add_open_reports(recall_ledger& ledger,
   return producing;
 }
 
+/// A lot that is empty on paper may have a rest at an order that did not need all of it, until
+/// somebody signs for that order as it is now.
+bool may_be_left_over(const lot_account& account, const genealogy_node& node,
+                      const recall_orders& orders, decimal tolerance_percent) {
+  return std::ranges::any_of(account.orders, [&](const order_use& use) {
+    const auto order = orders.find({node.plant, use.order});
+    return order != orders.end() && use.signed_at <= order->second.changed_at &&
+           std::ranges::any_of(order->second.over_issued, [&](const over_issue& one) {
+             return one.material == node.material &&
+                    one.consumed - one.needed > percent_of(one.needed, tolerance_percent);
+           });
+  });
+}
+
+doubts::reason dated_reason(const stock_gap& gap, const genealogy_node& node,
+                            const lot_account& account) {
+  auto out = reason_of(gap, node);
+  const auto date_by = [&](const auto& uses) {
+    for (const auto& use : uses)
+      if (use.order == gap.order) out.when = {account.received_at, use.at};
+  };
+  if (gap.why == stock_gap::cause::no_output) date_by(account.orders);
+  if (gap.why == stock_gap::cause::no_link) date_by(account.erp_issues);
+  return out;
+}
+
 }  // namespace
 
 std::set<std::string> recall_ledger::settle(
@@ -52,7 +79,6 @@ std::set<std::string> recall_ledger::settle(
     const std::map<std::string, recall_tolerances>& tolerances) {
   add_made_from_links(*this, traced);
   const auto producing = add_open_reports(*this, traced, index, open_reports);
-  std::set<std::string> reasons;
   index.for_each_lot([&](genealogy_index::positions nodes) {
     const auto& first = traced.nodes[nodes[0]];
     if (!entries[nodes[0]].known) return;
@@ -67,14 +93,17 @@ std::set<std::string> recall_ledger::settle(
     };
     auto& account = accounts[nodes[0]];
     const auto whole = judge_lot(account, outcome_of, tolerances.at(first.plant).count_percent);
-    const period stocked{account.received_at, account.emptied_at()};
+    period stocked{account.received_at, account.emptied_at()};
+    if (may_be_left_over(account, first, orders, tolerances.at(first.plant).input_percent))
+      stocked.to = {};
     for (const auto n : nodes) {
       auto& entry = entries[n];
       const bool is_unit = !traced.nodes[n].serial.empty();
       const auto user = users.contains(n) ? users.at(n) : std::string();
       const auto judged = is_unit ? judge_unit(entry.fate, user, whole) : whole;
       entry.balance = judged.balance;
-      for (const auto& gap : judged.gaps) reasons.insert(reason_for(gap, first));
+      for (const auto& gap : judged.gaps)
+        reasons.push_back(dated_reason(gap, traced.nodes[n], account));
       if (entry.fate == unit_fate::in_stock || entry.fate == unit_fate::missing)
         in_plant[first.plant].try_emplace(first.material, stocked).first->second.extend(stocked);
       if (!is_unit) {
@@ -88,7 +117,7 @@ std::set<std::string> recall_ledger::settle(
     }
   });
   accounts = std::vector<lot_account>();
-  return reasons;
+  return doubts::texts_of(reasons);
 }
 
 }  // namespace millrace::actors

@@ -20,6 +20,7 @@ struct ledger_entry {
   decimal unposted;
   std::vector<millrace::batch::StockLineT> stock;
   std::vector<order_use> orders;
+  lot_past past = {};  // not by `settle`
 };
 
 struct recall_tolerances {
@@ -36,11 +37,13 @@ struct recall_ledger {
   /// By plant and material: when recalled stock was there. Filled by `settle`.
   std::map<std::string, std::map<std::string, period>> in_plant;
 
+  doubts::reasons reasons;  // filled by `settle`
+
   void resize(std::size_t nodes) {
     entries.resize(nodes);
     accounts.resize(nodes);
   }
-  /// Computes the balances and marks the running orders. Returns the reasons for `incomplete`.
+  /// Computes the balances and marks the running orders. Returns the texts of `reasons`.
   /// `orders` must have every order in the accounts, and `tolerances` every plant.
   [[nodiscard]] std::set<std::string> settle(
       const genealogy_result& traced, const genealogy_index& index, const recall_orders& orders,

@@ -2,11 +2,13 @@
 #include "actors/quality/recall_scope.hpp"
 
 #include <algorithm>
-#include <unordered_set>
+#include <array>
 
 #include "actors/common/row_keys.hpp"
 #include "actors/inventory/genealogy_index.hpp"
 #include "actors/inventory/made_from.hpp"
+#include "actors/quality/doubts/misfits.hpp"
+#include "cluster/approval.hpp"
 #include "cluster/decision.hpp"
 #include "schemas/production/batch_run_generated.h"
 #include "schemas/production/order_generated.h"
@@ -82,23 +84,15 @@ class recall_scope {
  public:
   recall_scope(const genealogy_result& traced, const recall_orders& orders)
       : orders_(orders), lots_(traced) {
-    for (const auto& n : traced.nodes) {
-      materials_.insert(key_of(n.plant, n.material));
-      plants_.insert(n.plant);
-      numbers_.insert(n.batch);
-    }
+    for (const auto& n : traced.nodes) materials_.insert(key_of(n.plant, n.material));
     for (const auto& e : traced.edges) links_.insert(key_of(e.from_plant, e.order, e.report, e.to));
   }
 
   void add_consumption(const parked_flow& f) {
     if (f.input.empty()) {
-      if (materials_.contains(key_of(f.plant, f.material)))
-        add_gap(f, "reports a consumption of " + f.material + " without a lot");
+      if (materials_.contains(key_of(f.plant, f.material))) add_gap(f, "consumption_without_lot");
       return;
     }
-    if (f.input_unknown) add_unknown_input(f);
-    add_swapped_unit(f);
-    add_stock_without_lot(f);
     if (!is_recalled(f.input_plant.empty() ? f.plant : f.input_plant, f.input, f.serials)) return;
     const bool is_parked = !f.exception.empty();
     if (is_parked) found.parked.push_back(&f);
@@ -122,13 +116,9 @@ class recall_scope {
   /// Call after all consumptions.
   void add_other(const parked_flow& f) {
     if (f.what == flow_type::departure) {
-      if (f.input_unknown) add_unknown_input(f);
-      add_swapped_unit(f);
-      add_stock_without_lot(f);
       if (f.input.empty() || is_recalled(f.plant, f.input, f.serials)) found.parked.push_back(&f);
       return;
     }
-    if (f.input_unknown && !f.output.empty()) add_unknown_input(f);
     const auto& of = order_of(f);
     const bool consumed = of.used_recalled_lot || consumers_.contains(key_of(f.plant, f.order));
     const auto recalled = [&](const std::string& id) { return is_recalled(f.plant, id, {}); };
@@ -139,73 +129,31 @@ class recall_scope {
     if (f.exception.empty()) {
       const bool may_add_lot =
           f.what == flow_type::production && consumed && !lots_.contains({f.plant, f.output});
-      if (may_backflush || may_add_lot) add_gap(f, {});
+      if (may_backflush || may_add_lot) add_gap(f, "report_under_way");
       return;
     }
     if (!consumed && !may_backflush && !recalled(f.input)) return;
     if (!f.output.empty()) add_lot({f.plant, f.output});
-    if (f.what == flow_type::unreadable) return add_gap(f, "may hide a link between lots");
-    if (may_backflush) return add_gap(f, "may backflush a recalled lot");
+    if (f.what == flow_type::unreadable) return add_gap(f, "hidden_link");
+    if (may_backflush) return add_gap(f, "parked_backflush");
     if (f.what == flow_type::production && f.output.empty())
-      return add_gap(f, "reports a production without a lot");
+      return add_gap(f, "production_without_lot");
     found.parked.push_back(&f);
+  }
+
+  void add_misfits(const std::vector<parked_flow>& reports) {
+    std::set<std::string> exceptions;
+    for (auto& one : doubts::misfits(lots_, reports, orders_)) {
+      exceptions.insert(one.subject);
+      found.reasons.push_back(std::move(one));
+    }
+    for (const auto& f : reports)
+      if (exceptions.contains(f.exception)) found.parked.push_back(&f);
   }
 
   recall_additions found;
 
  private:
-  /// A typo, or two lots in one field, may stand for any lot of the material. A made-from report
-  /// names no material, so it concerns every recall in that plant that lacks its output. A recalled
-  /// lot's number in another plant may be stock whose transfer is not reported yet.
-  void add_unknown_input(const parked_flow& f) {
-    const auto& site = f.input_plant.empty() ? f.plant : f.input_plant;
-    const bool may_be_recalled =
-        f.material.empty() ? plants_.contains(site) && !lots_.contains({f.plant, f.output})
-                           : materials_.contains(key_of(site, f.material));
-    if ((may_be_recalled || numbers_.contains(f.input)) && !is_recalled(site, f.input, {}))
-      add_gap(f, "names the unknown lot " + site + '/' + f.input +
-                     ", which may be a recalled lot; receive that lot, or discard the exception "
-                     "and report the right lot" +
-                     unreached_products(f));
-  }
-
-  /// The part of a reason that names what was made from an unknown lot, so that it can be held.
-  [[nodiscard]] std::string unreached_products(const parked_flow& f) const {
-    constexpr std::size_t named_max = 10;
-    const std::set named{f.output};
-    std::string names;
-    std::size_t count = 0;
-    for (const auto& id : f.output.empty() ? order_of(f).outputs : named)
-      if (!lots_.contains({f.plant, id}) && ++count <= named_max)
-        names += (names.empty() ? "" : ", ") + f.plant + '/' + id;
-    if (count > named_max) names += " and " + std::to_string(count - named_max) + " more";
-    return count == 0 ? names : "; until then no hold reaches what was made from it: " + names;
-  }
-
-  /// A unit that is reported twice was swapped once, so any report of the lot may mean another
-  /// unit.
-  void add_swapped_unit(const parked_flow& f) {
-    if (f.code == "batch.serials_mismatch" && !lots_.nodes_of(f.plant, f.input).empty() &&
-        !lots_.contains({f.plant, f.input}))
-      add_gap(f, "names a unit that lot " + f.plant + '/' + f.input +
-                     " did not have, so an earlier report may have taken a recalled unit in its "
-                     "place; correct the wrong report, or recall the whole lot");
-  }
-
-  /// Stock without a lot is kept under its material's id. If a report takes more of it than there
-  /// is, the rest came from the material's lots. The reverse holds too.
-  void add_stock_without_lot(const parked_flow& f) {
-    if (f.code != "batch.short_stock" || !lots_.nodes_of(f.plant, f.input).empty()) return;
-    if (f.input == f.material && materials_.contains(key_of(f.plant, f.material)))
-      add_gap(f, "reports more " + f.material +
-                     " without a lot than the plant has, which may have come from a recalled lot; "
-                     "report the lot that was taken, or receive the stock that is lacking");
-    else if (!lots_.nodes_of(f.plant, f.material).empty())
-      add_gap(f, "reports more of lot " + f.plant + '/' + f.input +
-                     " than it has, which may have been recalled stock without a lot; report that "
-                     "stock with made-from, or receive the stock that is lacking");
-  }
-
   [[nodiscard]] bool is_recalled(const std::string& site, const std::string& id,
                                  const std::vector<std::string>& units) const {
     if (lots_.nodes_of(site, id).empty()) return false;
@@ -220,18 +168,20 @@ class recall_scope {
   void add_lot(const lot_id& id) {
     if (!lots_.contains(id) && !lots_.contains({id.plant, id.batch})) found.lots.insert(id);
   }
-  void add_gap(const parked_flow& f, const std::string& why) {
+  void add_gap(const parked_flow& f, doubts::cause why) {
     if (f.exception.empty())
-      return found.gaps.push_back("a report of order " + f.plant + '/' + f.order +
-                                  " is still being posted");
+      return found.reasons.push_back(
+          {.why = "report_under_way", .plant = f.plant, .order = f.order});
     found.parked.push_back(&f);
-    found.gaps.push_back("exception " + f.exception + ' ' + why);
+    auto& added = found.reasons.emplace_back(doubts::reason{
+        .why = why, .plant = f.plant, .material = f.material, .subject = f.exception});
+    for (const auto& output : order_of(f).outputs)
+      if (!lots_.contains({f.plant, output})) added.lots.push_back({f.plant, output});
   }
 
   const recall_orders& orders_;
   genealogy_index lots_;
-  std::set<std::string> plants_, materials_, links_, consumers_;
-  std::unordered_set<std::string_view> numbers_;  // of the lots, in any plant
+  std::set<std::string> materials_, links_, consumers_;
 };
 
 }  // namespace
@@ -288,6 +238,27 @@ std::vector<parked_flow> parked_flows_of(std::string_view actor, std::string_vie
   return out;
 }
 
+std::vector<parked_flow> flows_of_exception(std::string_view actor, std::string_view command,
+                                            bytes_view body, std::string_view code) {
+  // These add no material to any lot. Some take a report back, and until then it counts.
+  constexpr auto harmless = std::to_array<std::string_view>(
+      {"reverse-consume",     "reverse-produce",     "unlink-output",
+       "unlink-input",        "inherit-hold",        "lift-hold",
+       "clear-input",         "made-from",           "release",
+       "cancel-confirmation", "reverse-consumption", "return-consumption",
+       "reverse-production",  "report-dispatch",     "report-state",
+       "report-phase",        "report-parameter",    "report-deviation",
+       "report-milestone",    "record-window",       "note-material"});
+  auto out = parked_flows_of(actor, command, body);
+  if (!out.empty() || code == approval_needed || std::ranges::count(harmless, command) != 0)
+    return out;
+  const auto [kind_name, id] = split_local(actor);
+  if (kind_name == "batch") out.emplace_back().input = id;
+  if (kind_name == "order") out.emplace_back().order = id;
+  if (kind_name == "batch_run") out.emplace_back().run = id;
+  return out;
+}
+
 parked_flow movement_flow_of(const address& of_order, const millrace::order::MovementT& m) {
   const bool consumes = m.kind == millrace::order::ReportKind::consumption;
   parked_flow out;
@@ -295,6 +266,7 @@ parked_flow movement_flow_of(const address& of_order, const millrace::order::Mov
   out.plant = of_order.plant;
   out.order = of_order.id;
   out.report = m.report;
+  out.reported_at = m.received_at;
   out.material = m.material;
   if (consumes) {
     out.input = m.batch;
@@ -316,6 +288,8 @@ recall_additions additions_to(const genealogy_result& traced,
     if (f.what == flow_type::consumption) scope.add_consumption(f);
   for (const auto& f : parked)
     if (f.what != flow_type::consumption) scope.add_other(f);
+  scope.add_misfits(parked);
+  for (const auto& one : scope.found.reasons) scope.found.gaps.push_back(doubts::text_of(one));
   return std::move(scope.found);
 }
 

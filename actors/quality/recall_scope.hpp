@@ -30,6 +30,8 @@ struct parked_flow {
   std::string shipment = {}, item = {};  // of a departure
   std::string code = {};                 // of the exception
   bool input_unknown = false;            // it is parked, and its plant has no lot `input`
+  std::string input_material = {};       // of that lot, if the report is parked
+  timestamp reported_at = {};
 };
 
 /// nullopt if the command has no bearing on genealogy. `actor` is "kind/id".
@@ -38,6 +40,11 @@ struct parked_flow {
 /// The same for any command. A made-from report has one flow for each input.
 [[nodiscard]] std::vector<parked_flow> parked_flows_of(std::string_view actor,
                                                        std::string_view command, bytes_view body);
+/// The same for an open exception. A command that no rule knows may hide a link, if it is for a
+/// kind that moves material.
+[[nodiscard]] std::vector<parked_flow> flows_of_exception(std::string_view actor,
+                                                          std::string_view command, bytes_view body,
+                                                          std::string_view code);
 [[nodiscard]] parked_flow movement_flow_of(const address& of_order,
                                            const millrace::order::MovementT& m);
 
@@ -47,6 +54,8 @@ struct order_lots {
   std::set<std::string> backflushed;  // materials: a backflush can take any of their lots
   order_outcome outcome = {};
   std::vector<std::string> side_outputs = {};  // of `outputs`: by-products that no input names
+  std::vector<over_issue> over_issued = {};
+  timestamp changed_at = {};
 };
 /// By plant and order.
 using recall_orders = std::map<std::pair<std::string, std::string>, order_lots>;
@@ -54,10 +63,11 @@ using recall_orders = std::map<std::pair<std::string, std::string>, order_lots>;
 struct recall_additions {
   std::set<lot_id> lots;                   // not yet in the genealogy
   std::vector<const parked_flow*> parked;  // that concern the recall
-  std::vector<std::string> gaps;
+  std::vector<std::string> gaps;           // the texts of `reasons`
   /// Uses of recalled stock that name an output of an unfinished order. They go nowhere else until
   /// the order is finished, even if that output never comes.
   std::vector<const parked_flow*> named_outputs;
+  doubts::reasons reasons;
 };
 
 /// `orders` must have the orders of `parked` and those that consumed a lot of `traced`.

@@ -114,6 +114,13 @@ groups:
         annotations:
           summary: A hold in plant {{ $labels.plant }} is not enforced
           runbook: docs/operations/runbooks.md#millraceholdoverdue
+      - alert: MillraceHoldInDoubt
+        expr: max by (job, plant) (millrace_doctor_findings{code=~"hold_in_doubt|hold_unproven"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: A hold in plant {{ $labels.plant }} may not stop all its stock
+          runbook: docs/operations/runbooks.md#millraceholdindoubt
       - alert: MillraceHoldLapsed
         expr: sum by (job, plant) (increase(millrace_hold_lapses_total[1h])) > 0
         labels: {severity: critical}

@@ -137,7 +137,8 @@ int endpoint_remove(const endpoint_flags& f) {
   return f.show(f.send("DELETE", f.path(), json_value::make_object({{"reason", f.reason}})),
                 [&](const auto&) {
                   return "Removed " + f.name +
-                         ". Its queued deliveries and rejected records are kept.\n";
+                         ". Its queued deliveries and rejected records are kept.\n"
+                         "`millrace endpoint list` says what still waits for its system.\n";
                 });
 }
 

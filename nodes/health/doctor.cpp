@@ -100,6 +100,10 @@ void examination::read_cluster(const std::string&, const json_value& response) {
     probes_.push_back({"/v1/cluster/endpoints", {}, &examination::read_endpoints});
   probes_.push_back({"/v1/endpoints", {}, &examination::read_queues});
   probes_.push_back({"/v1/plants", {}, &examination::read_plants});
+  if (integer(response, "level") >= static_cast<level_number>(feature::doubts))  // `unknown` first
+    probes_.push_back({"/v1/views/holds?problem=in_doubt&limit=100&sort=-status",
+                       {},
+                       &examination::read_open_holds});
   for (const auto& p : items(response, "plants")) {
     const auto name = p.text("plant");
     const bool silent =
@@ -227,6 +231,26 @@ void examination::read_holds(const std::string& name, const json_value& response
   if (!response.text("next").empty())
     found_.push_back(diagnose("hold_unenforced", name, name + ": more holds are not enforced",
                               "millrace hold list --plant " + name + " status=partially_enforced"));
+}
+
+void examination::read_open_holds(const std::string&, const json_value& response) {
+  for (const auto& item : items(response, "items")) {
+    const auto name = item.text("plant"), id = item.text("hold");
+    std::string causes;
+    for (const auto& one : items(item, "doubt_causes"))
+      causes += (causes.empty() ? "" : ", ") + one.text();
+    if (causes == "no_receipt") continue;  // a supplier lot may be held before it arrives
+    const bool unknown = item.text("status") == "unknown";
+    found_.push_back(
+        diagnose(unknown ? finding_code("hold_unproven") : finding_code("hold_in_doubt"), name,
+                 name + ": hold " + id +
+                     (unknown ? " is not known to be enforced (" : " may not reach everything (") +
+                     causes + ')',
+                 "millrace hold show " + shell_word(name + '/' + id)));
+  }
+  if (!response.text("next").empty())
+    found_.push_back(diagnose("hold_in_doubt", {}, "more holds may not reach everything",
+                              "millrace hold list problem=in_doubt"));
 }
 
 void examination::read_branches(const std::string& name, const json_value& response) {

@@ -45,6 +45,8 @@ inline constexpr auto finding_types = std::to_array<finding_type>({
     {"endpoint_misconfigured", "endpoint", severity::fault, "MillraceMisconfigured"},
     {"dead_letters", "deadletter", severity::fault, "MillraceDeadLetters"},
     {"hold_unenforced", "hold", severity::fault, "MillraceHoldOverdue"},
+    {"hold_unproven", "hold", severity::fault, "MillraceHoldInDoubt"},
+    {"hold_in_doubt", "hold", severity::warning, "MillraceHoldInDoubt"},
     {"conflicts_open", "conflict", severity::fault, "MillraceConflictsOpen"},
     {"time_zone_unknown", "configuration", severity::fault, "MillraceMisconfigured"},
     {"certificate_expired", "credential", severity::fault, "MillraceCertificateExpiring"},

@@ -20,6 +20,7 @@ inline constexpr auto list_problems = std::to_array<list_problem>({
     {"batch", "expired", "expired"},
     {"hold", "recall_open", "recall"},
     {"hold", "system_failed", "systems_failed"},
+    {"hold", "in_doubt", "doubt_causes"},
     {"stock_reconciliation", "differences", "open"},
 });
 

@@ -84,10 +84,20 @@ void declare_recall(description& out) {
       unposted?: DecimalString "Reported as consumed, but parked",
       stock: {location?, type, quantity: DecimalString}[],
       running_orders: {order, quantity: DecimalString "Part of consumed"}[]})";
+  out.types["Doubt"] =
+      R"({id, cause, class: `unread`|`unknown_destination`|`unknown_origin`|`misfit`,
+      plant?, material?, quantity?: DecimalString, unit?, from?: Time, until?: Time,
+      lots: {plant, batch}[] "May contain the material, although no link says so",
+      reasons: string[] "Its entries of `incomplete`", remedy?,
+      sign_at?: {plant, batch} "The lot at which explain-difference takes the doubt's id"})";
   out.types["Recall"] = R"({supplier?, supplier_lot?, batches: {batch, serial?, plant,
       material, quantity: DecimalString, unit?, carried: DecimalString, received: boolean,
       held: boolean, linked: boolean, balance?: Balance}[], shipments: {...ShippedItem, quantity: DecimalString}[],
-      inputs: {plant, endpoint, read_until?: Time, current: boolean}[],
+      possible_batches: {batch, serial?, plant, material, quantity: DecimalString, unit?,
+        held: boolean}[] "The doubts' lots and what was made from them; on the first page",
+      possible_shipments: {...ShippedItem, quantity: DecimalString}[] "Of those lots",
+      searched: {plant, history_from?: Time}[] "The plants that were searched for receipts",
+      inputs: {plant, endpoint, read_until?: Time, current: boolean}[], doubts: Doubt[],
       parked: string[], received: integer, made_of_it: integer, next?, complete: boolean,
       incomplete: string[]})";
   out.add({.route = "GET /v1/views/recall",

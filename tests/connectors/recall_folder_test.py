@@ -14,6 +14,8 @@ class RecallFolder(unittest.TestCase):
         (folder := cluster.directory / "in").mkdir()
         settings = {"directory": str(folder), "ready": "stable", "settle_ms": "60000", "poll_interval_ms": "60000"}
         cluster.must("ops", PLANT, "endpoints", {"name": "erp", "system": "erp", "connector": "b2mml", "settings": settings})
+        cluster.must("erp", PLANT, "materials/M/define", {"revision": "A", "base_unit": "EA"})
+        cluster.must("erp", PLANT, "batches/A/receive", {"material": "M", "quantity": "1", "unit": "EA", "supplier_lot": "L"})
 
         def recall():
             return cluster.get(f"/v1/views/recall?plant={PLANT}&supplier_lot=L")
@@ -23,8 +25,6 @@ class RecallFolder(unittest.TestCase):
         got = recall()
         self.assertEqual((got["complete"], got["inputs"][0]["current"]), (False, False))
         self.assertIn("has read its source only up to", got["incomplete"][0])
-        cluster.must("erp", PLANT, "materials/M/define", {"revision": "A", "base_unit": "EA"})
-        cluster.must("erp", PLANT, "batches/A/receive", {"material": "M", "quantity": "1", "unit": "EA"})
         cluster.must("qms", PLANT, "batches/A/place-hold", {"hold": "H", "reason": "Wet"})
         view = eventually("the hold has started", lambda: cluster.get("/v1/views/holds/H"))
         self.assertEqual(view["incomplete"], [], "the view of a hold accepts an input that was current in the last minute")

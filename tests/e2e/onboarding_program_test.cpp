@@ -120,6 +120,10 @@ BOOST_FIXTURE_TEST_CASE(a_plant_comes_in_step_by_step, with_systems) {
   p.eventually("the released order is dispatched in shadow",
                [&] { return p.get("/orders/1000042").at("/state/dispatch") == "dispatched"; });
   BOOST_TEST(outside->taken().empty());
+  const auto hold = p.get("/batches/HSG-0002").at("/state/holds/0/hold");
+  p.eventually("the hold on opening stock is in doubt", [&] {
+    return p.get("/holds/" + hold).at("/state/doubt_causes/0") == "before_history";
+  });
 
   // Again: nothing changes.
   const auto before = events_of("gdansk");

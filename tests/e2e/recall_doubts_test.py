@@ -3,6 +3,7 @@
 import datetime
 import itertools
 import unittest
+import urllib.parse
 
 from millrace_cluster import eventually
 from recall_case import Recalls
@@ -107,8 +108,14 @@ class BackflushedLots(Recalls):
 class Spellings(Recalls):
     OTHER = "lot @{} was received as supplier lot {}, which differs only in letter case or leading zeros"
 
+    def unreceived(self, *others, query):
+        """The reasons of a recall that finds no receipt in its own spelling."""
+        asked = dict(urllib.parse.parse_qsl(query))
+        source = f" from {asked['supplier']}" if "supplier" in asked else ""
+        self.gaps(*others, f"no receipt of supplier lot {asked['supplier_lot']}{source} was found in {self.plant}", query=query)
+
     def test_another_letter_case_is_a_gap_until_it_is_added_or_explained(self):
-        self.gaps(self.OTHER.format("L", "X"), query="supplier_lot=x")
+        self.unreceived(self.OTHER.format("L", "X"), query="supplier_lot=x")
         self.shop.receive("SAME", 5, supplier_lot="x")
         self.shop.receive("UNRELATED", 5, supplier_lot="x")
         self.gaps(self.OTHER.format("SAME", "x"), self.OTHER.format("UNRELATED", "x"))
@@ -119,22 +126,22 @@ class Spellings(Recalls):
 
     def test_other_alphabets_and_the_supplier_count_too(self):
         self.shop.receive("OIL", 5, supplier="Acme", supplier_lot="öl-1")
-        self.gaps(self.OTHER.format("OIL", "öl-1"), query="supplier_lot=%C3%96L-1")
-        self.gaps(self.OTHER.format("OIL", "öl-1 of Acme"), query="supplier_lot=%C3%B6l-1&supplier=ACME")
-        self.gaps(query="supplier_lot=%C3%96L-1&supplier=OTHER")
+        self.unreceived(self.OTHER.format("OIL", "öl-1"), query="supplier_lot=%C3%96L-1")
+        self.unreceived(self.OTHER.format("OIL", "öl-1 of Acme"), query="supplier_lot=%C3%B6l-1&supplier=ACME")
+        self.unreceived(query="supplier_lot=%C3%96L-1&supplier=OTHER")
 
     def test_mixed_case_and_leading_zeros_count_too(self):
         self.shop.receive("MIXED", 5, supplier_lot="Ab-7x")
-        self.gaps(self.OTHER.format("MIXED", "Ab-7x"), query="supplier_lot=AB-7X")
+        self.unreceived(self.OTHER.format("MIXED", "Ab-7x"), query="supplier_lot=AB-7X")
         self.shop.receive("SHORT", 5, supplier="100023", supplier_lot="555")
-        self.gaps(self.OTHER.format("SHORT", "555"), query="supplier_lot=000555")
-        self.gaps(self.OTHER.format("SHORT", "555 of 100023"), query="supplier_lot=555&supplier=0000100023")
+        self.unreceived(self.OTHER.format("SHORT", "555"), query="supplier_lot=000555")
+        self.unreceived(self.OTHER.format("SHORT", "555 of 100023"), query="supplier_lot=555&supplier=0000100023")
         self.shop.receive("PADDED", 5, supplier_lot="0000000556")
-        self.gaps(self.OTHER.format("PADDED", "0000000556"), query="supplier_lot=556")
-        self.gaps(query="supplier_lot=5560")
+        self.unreceived(self.OTHER.format("PADDED", "0000000556"), query="supplier_lot=556")
+        self.unreceived(query="supplier_lot=5560")
         for lot, number, wanted in ("INNER", "S-017/2", "S-17/2"), ("LATER", "T-5/2", "T-5/002"), ("ODD", "Ab12cD", "ab12cd"):
             self.shop.receive(lot, 5, supplier_lot=number)
-            self.gaps(self.OTHER.format(lot, number), query="supplier_lot=" + wanted)
+            self.unreceived(self.OTHER.format(lot, number), query="supplier_lot=" + wanted)
 
 
 class LateUses(Recalls):

@@ -108,7 +108,9 @@ class RecallDrill(unittest.TestCase):
         report = self.recall("--lot hamburg/A --drill --wait 1 --report silent", 1)
         self.assertEqual((report["passed"], self.results(report)["hamburg", "mes"]), (False, "no_answer"))
         eventually("the run has ended", lambda: self.cluster.state("hamburg", "stock-reconciliations/drill-M")["status"] == "incomplete")
-        self.assertEqual(self.recall("L-99 --drill --report nothing", 1)["findings"], ["No lot was found, so nothing was checked."])
+        doubt, empty = self.recall("L-99 --drill --report nothing", 1)["findings"]
+        self.assertIn("no receipt of supplier lot L-99 was found", doubt)
+        self.assertEqual(empty, "No lot was found, so nothing was checked.")
 
     def test_a_lot_whose_receipt_is_parked_fails_the_drill(self):
         self.cluster.must("erp", "lyon", "materials/P/define", {"revision": "A", "base_unit": "EA"})

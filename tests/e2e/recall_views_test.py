@@ -101,8 +101,8 @@ class RecallAndViews(unittest.TestCase):
         self.receive("L", supplier="S2", supplier_lot=" X\xa0")
         self.receive("M", supplier_lot="A")
         self.receive("M")
-        self.assertEqual(self.recalled("&supplier=S2"), ["L"])
-        self.assertEqual(self.recalled("&supplier=S1"), [])
+        self.assertEqual(self.recalled("&supplier=S2"), ["L", "M"])
+        self.assertEqual(self.recalled("&supplier=S1"), ["M"], "a receipt without a supplier may be any supplier's")
         self.assertEqual(self.recalled(), ["L", "M"])
 
     def test_a_parked_consumption_leads_to_the_output(self):

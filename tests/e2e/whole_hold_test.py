@@ -134,8 +134,10 @@ class WholeHold(World):
         self.receive("hamburg", "B", supplier_lot="l-17")
         self.cli("hold place oslo/H supplier_lot=L-18 reason=Porous")
         self.receive("oslo", "C", supplier_lot="l-18")
-        eventually("both supplier lots are searched", lambda: ["hamburg/B", "oslo/C"] == [
-            reason.split()[1] for reason in self.view("enforced")["incomplete"]])
+        wanted = ["lot hamburg/B was received as supplier lot l-17", "lot oslo/C was received as supplier lot l-18",
+                  "no receipt of supplier lot L-18 was found in oslo; check the number"]
+        eventually("both supplier lots are searched", lambda: wanted == [
+            reason.split(",")[0] for reason in self.view("enforced")["incomplete"]])
 
     def test_a_hold_on_units_has_only_the_gaps_of_those_units(self):
         self.cluster.must("erp", "hamburg", "materials/U/define", {"revision": "A", "base_unit": "EA", "serial_managed": True})

@@ -524,6 +524,19 @@ tests:
       - {eval_time: 200m, alertname: MillraceMisconfigured}
   - interval: 1m
     input_series:
+      - {series: 'millrace_doctor_findings{job="millrace",code="hold_in_doubt",plant="hamburg"}', values: 0x9 1x99 0x99}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: MillraceHoldInDoubt}
+      - eval_time: 17m
+        alertname: MillraceHoldInDoubt
+        exp_alerts:
+          - exp_labels: {job: millrace, plant: hamburg, severity: warning}
+            exp_annotations:
+              summary: A hold in plant hamburg may not stop all its stock
+              runbook: docs/operations/runbooks.md#millraceholdindoubt
+      - {eval_time: 200m, alertname: MillraceHoldInDoubt}
+  - interval: 1m
+    input_series:
       - {series: 'millrace_doctor_findings{job="millrace",code="certificate_expired",plant="hamburg",node="2"}', values: 0x9 1x99 0x99}
     alert_rule_test:
       - {eval_time: 14m, alertname: MillraceCertificateExpiring}

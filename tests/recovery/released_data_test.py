@@ -9,7 +9,7 @@ import unittest
 import busy_plant
 from damage import INDEXES, damage
 from millrace_cluster import Cluster, Stub, eventually, run
-from stocked_plant import LOT, answers, history
+from stocked_plant import LOT, answers, history, without_doubts
 
 
 def without_additions(new, old):
@@ -33,6 +33,13 @@ def without_acknowledgements(path, items):
         return [{"address": one["address"], "state": {key: one["state"][key] for key in lasting if key in one["state"]}} for one in items]
     if path.startswith("/v1/plants/bremen/holds/") and path.endswith("/lots"):
         return [{"key": one["key"], "row": {"member": one["row"]["member"]}} for one in items]
+    return items
+
+
+def without_reviews(path, items):
+    """At any time after the upgrade, the leader may record the doubts of an open hold as an event of its process."""
+    if path.split("/")[4:] in (["holds"], ["supplier-containments"]):
+        return [{"address": one["address"], "state": without_doubts(one["state"])} for one in items]
     return items
 
 
@@ -101,6 +108,7 @@ class SecondRelease(ReleasedData, unittest.TestCase):
         expected = self.expected["actors"][source]
         for path, items in busy_plant.contents(self.cluster, expected).items():
             wanted = without_acknowledgements(path, expected[path]) if source == "backup" else expected[path]
+            wanted = without_reviews(path, wanted)
             self.assertEqual(without_additions(items, wanted), wanted, path)
 
     def test_replay_fills_no_field_that_the_checkpoint_lacks(self):
@@ -112,7 +120,8 @@ class SecondRelease(ReleasedData, unittest.TestCase):
         shutil.rmtree(self.node.data)
         replayed.rename(self.node.data)
         for path, items in busy_plant.contents(self.cluster.start(), paths).items():
-            self.assertEqual(without_zeros(items), without_zeros(from_checkpoint[path]), path)
+            after_replay, stored = (without_zeros(without_reviews(path, one)) for one in (items, from_checkpoint[path]))
+            self.assertEqual(after_replay, stored, path)
 
     def test_queued_postings_are_delivered(self):
         self.erp.down.clear()

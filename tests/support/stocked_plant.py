@@ -31,11 +31,16 @@ def answer(node: Node, path: str) -> Any:
     return eventually(f"node {node.number} answers {path}", attempt)[0]
 
 
+def without_doubts(state: dict[str, Any]) -> dict[str, Any]:
+    """The leader derives a hold's doubts in the background, so they lag behind a repair."""
+    return {key: value for key, value in state.items() if key != "doubt_causes"}
+
+
 def answers(node: Node, plant: str) -> dict[str, Any]:
     """Reads through actor rows and indexes."""
     paths = ["batches?limit=1000", "batches?material=M&limit=1000", "holds?status=enforced", "materials"]
     paths += [f"batches?supplier_lot=LOT-{lot}" for lot in (0, 1, 2, 4711, 5711)]
-    found = {p: [[i["address"], i["state"]] for i in answer(node, f"/v1/plants/{plant}/{p}")["items"]] for p in paths}
+    found = {p: [[i["address"], without_doubts(i["state"])] for i in answer(node, f"/v1/plants/{plant}/{p}")["items"]] for p in paths}
     return found | {"recall": answer(node, "/v1/views/recall?supplier=ACME&supplier_lot=LOT-4711")["batches"]}
 
 

@@ -32,6 +32,8 @@ struct setting {
   std::vector<std::string> choices = {};  // empty = any value
   std::int64_t min = 0;                   // integers only
   std::int64_t max = std::numeric_limits<std::int32_t>::max();
+  /// A date or time before which the input reads no stock movement. Recalls then doubt older lots.
+  bool starts_history = false;
 };
 
 /// The settings of one endpoint. An absent setting reads as empty, 0 or false.

@@ -25,7 +25,8 @@ std::vector<setting> erp_settings(const std::string& erp_name) {
        .help = "UN/ECE codes for further unit symbols, each as SYMBOL=CODE."},
       {.name = "moves_from",
        .help = "Ignore stock moves before this date (YYYY-MM-DD). Set it if the plant's opening "
-               "stock was imported."},
+               "stock was imported.",
+       .starts_history = true},
       {.name = "poll_interval_ms",
        .type = type::integer,
        .default_value = "5000",

@@ -6,6 +6,7 @@
 
 #include "nodes/cli/everyday/actions.hpp"
 #include "nodes/cli/everyday/quality_verbs.hpp"
+#include "nodes/cli/everyday/recall_hold.hpp"
 #include "nodes/cli/everyday/terminal.hpp"
 #include "nodes/cli/plant_parts.hpp"
 #include "nodes/client/environment.hpp"
@@ -28,6 +29,7 @@ struct everyday_options {
   std::string subject, data, serial, after;
   bool help = false, all = false, follow = false;
   drill_options drill;
+  recall_hold hold;
 
   [[nodiscard]] query_parameters parameters() const {
     query_parameters out(query.begin(), query.end());
@@ -174,6 +176,7 @@ result<int> run_recall(api_session& api, everyday_options o) {
   } else if (o.query["supplier_lot"].empty()) {
     return wrong_usage("Give a supplier lot, or a lot with --lot PLANT/LOT.");
   }
+  if (!o.hold.id.empty()) return hold_recalled_lots(api, o.parameters(), o.hold);
   return o.drill.run ? run_drill(o) : show_recall(api, "recall", o.parameters());
 }
 
@@ -207,6 +210,13 @@ void add_view_commands(const everyday_builder& builder) {
       ->excludes(by_lot);
   recall.add_option("--serial", o.query["serial"], "one unit of the lot")->needs(by_lot);
   add_drill_options(recall, o);
+  auto* hold = recall
+                   .add_option("--hold", o.hold.id,
+                               "place this hold on all lots that are or may be affected")
+                   ->check(check_not_empty)
+                   ->excludes("--drill", "--verify");
+  hold->needs(recall.add_option("--reason", o.hold.reason, "of the hold")->needs(hold));
+  recall.add_option("--type", o.hold.type, "of the hold")->capture_default_str()->needs(hold);
 
   auto& events = builder.add("events", "Print events, one a line", [&o](api_session& api) {
     return show_events(api, o.parameters(), o.after.empty() && o.follow ? "now" : o.after,

@@ -60,6 +60,8 @@ void print_whole_hold(const json_value& view) {
                     {"plant", "batch", "material", "origin", "status", "erp", "mes", "wms", "qms"});
   print_section(view, "escaped", "Shipped",
                 {"customer", "plant", "shipment", "batch", "quantity", "at"});
+  terminal::section("Doubts", terminal::doubt_rows(value_at(view, "/doubts").items()),
+                    terminal::doubt_columns());
 }
 
 void note_release_effects(const json_value& preview) {
@@ -104,7 +106,8 @@ result<int> show_whole_hold(api_session& api, word_span words) {
   const auto target = whole_hold_target(api, words);
   if (!target) return target.error();
   if (words.size() > 1) return wrong_usage("show takes only the hold's id.");
-  auto view = api.get_pages(with_query(*target, {{"limit", "1000"}, {"fresh", "true"}}), {"lots"});
+  auto view = api.get_pages(with_query(*target, {{"limit", "1000"}, {"fresh", "true"}}),
+                            {"lots", "doubts"});
   if (!view) return view.error();
   view->set("complete", value_at(*view, "/incomplete").items().empty());  // the first page checked
   api.wants_json() ? terminal::json(*view) : print_whole_hold(*view);

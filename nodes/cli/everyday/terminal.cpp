@@ -105,6 +105,21 @@ void record(const json_value& object) {
     if (is_object_list(one.value)) section(one.key, one.value.items());
 }
 
+columns doubt_columns() {
+  return {"id", "cause", "material", "quantity", "unit", "lots", "sign_at"};
+}
+
+json_value::array doubt_rows(const json_value::array& doubts) {
+  json_value::array out;
+  for (const auto& one : doubts) {
+    auto& row = out.emplace_back(one);
+    row.set("lots", value_at(one, "/lots").items().size());
+    if (const auto* lot = one.find("sign_at"))
+      row.set("sign_at", lot->text("plant") + '/' + lot->text("batch"));
+  }
+  return out;
+}
+
 int report_gaps(const json_value& document) {
   const auto gaps = value_at(document, "/incomplete").items();
   for (const auto& one : gaps) note("Incomplete: " + one.text());

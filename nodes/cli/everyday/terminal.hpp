@@ -22,6 +22,9 @@ void section(const std::string& title, const json_value::array& items, const col
 /// One member a line, then each list of objects as a section.
 void record(const json_value& object);
 
+/// For a table of a response's `doubts`.
+[[nodiscard]] columns doubt_columns();
+[[nodiscard]] json_value::array doubt_rows(const json_value::array& doubts);
 /// Notes the reasons in a response's `incomplete`. Returns the exit code.
 [[nodiscard]] int report_gaps(const json_value& document);
 /// On standard error, as text or JSON. Returns the exit code.

@@ -14,30 +14,19 @@ class doubted_backflushes {
   doubted_backflushes(read_group& reads, const unreported_query& query)
       : reads_(reads), query_(query) {}
 
-  /// Adds the reads of the order's backflushes. False if the order cannot be in doubt. `state` must
-  /// outlive this object.
+  /// False if the order cannot be in doubt. `state` must outlive this object.
   bool read_order(const std::string& id, const order::StateT& state);
-  /// Adds the reads of where the recalled lots have been.
+  /// Adds the reads of the orders' backflushes, and of where the recalled lots have been.
   void read_places();
   /// One suspect for each output and material, with the first backflush as the example.
   void add_suspects(std::vector<suspect_output>& out);
 
  private:
-  struct doubted_order {
-    const order::StateT* state = nullptr;
-    std::set<std::string> outputs;              // that are not in the recall
-    std::vector<order::MovementT> backflushes;  // that may have taken a recalled lot
-  };
-
-  void take_consumption(doubted_order& of, const row_view& r) const;
-  /// The recalled materials that the shop floor may have taken for a backflush.
-  [[nodiscard]] std::set<std::string> stand_ins(const order::StateT& state,
-                                                const order::MovementT& m) const;
-
   read_group& reads_;
   const unreported_query& query_;
-  std::map<std::string, doubted_order> orders_;
-  std::map<std::string, place_histories> places_;  // of recalled lots, by material
+  std::map<std::string, const order::StateT*> orders_;
+  actors::doubts::records known_;
+  std::vector<suspect_output> found_;
 };
 
 }  // namespace millrace::gateway

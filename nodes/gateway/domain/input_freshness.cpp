@@ -5,8 +5,6 @@
 
 #include "cluster/api/bindings.hpp"
 #include "nodes/gateway/upkeep/upkeep.hpp"
-#include "nodes/services/endpoints/hold_verifier.hpp"
-#include "schemas/platform/endpoint_input_generated.h"
 
 namespace millrace::gateway {
 namespace {
@@ -16,10 +14,9 @@ namespace {
 constexpr std::chrono::milliseconds catch_up_wait{5'000}, catch_up_wait_min{1'000};
 constexpr int unawaited_age_ms_max = 60'000;
 
-bool is_concerned(System sender, input_freshness::concern what) {
-  if (sender == System::erp || sender == System::wms) return true;
-  return what == input_freshness::concern::all_movements &&
-         (sender == System::mes || sender == System::tms);
+actors::doubts::question question_of(input_freshness::concern what) {
+  return what == input_freshness::concern::receipts ? actors::doubts::question::receipts
+                                                    : actors::doubts::question::movements;
 }
 
 }  // namespace
@@ -62,8 +59,8 @@ void input_freshness::ask_leaders(const std::shared_ptr<round>& r) {
   for (const auto& [site, set] : r->sets) {
     json_value names;
     for (const auto& one : set.endpoints)
-      if (const auto& d = *one.definition;
-          d.input && is_concerned(d.system, r->what) && !readings_.contains(site + '/' + d.name))
+      if (const auto& d = *one.definition; d.input && concerns(d.system, question_of(r->what)) &&
+                                           !readings_.contains(site + '/' + d.name))
         names.push(d.name);
     if (names.is_null() || service == nullptr) continue;
     ++r->unanswered;
@@ -88,47 +85,48 @@ void input_freshness::take_answer(const std::string& site, const json_value& nam
   // An older leader cannot be asked. Its ledger still shows failures and kept records.
   if (!answer && answer.error().code == "command.unknown") return;
   for (const auto& name : names.items()) {
-    const auto key = site + '/' + name.text();
-    auto& reading = readings_[key] = {site, name.text()};
+    auto& reading = readings_[site + '/' + name.text()] = {site, name.text()};
     if (const auto* known = answer ? answer->find(name.text()) : nullptr) {
       reading.read_until = known->text("read_until");
       reading.current = known->text("current") == "true";
     }
-    if (reading.current) continue;
-    gaps_.insert("endpoint " + key +
-                 (reading.read_until.empty()
-                      ? " has not read its source to the end yet"
-                      : " has read its source only up to " + reading.read_until) +
-                 "; repeat the recall when it has caught up");
   }
 }
 
-/// A removed endpoint keeps its rejected records, but no longer says which system sent them.
 void input_freshness::read_ledgers(const std::shared_ptr<round>& r) {
   const auto reads = std::move(r->reads);
-  const auto check_ledger = [this, r](const actor_view& v) {
-    const auto* defined = bindings::named(r->sets.at(v.where.plant), v.where.id);
-    if (defined != nullptr && !is_concerned(defined->definition->system, r->what)) return;
-    const auto state = unpack_table<endpoint_input::StateT>(v.state);
-    const auto name = "endpoint " + v.where.plant + '/' + v.where.id;
-    if (state.rejected > state.discarded)
-      gaps_.insert(name + " has rejected or waiting records (" +
-                   std::to_string(state.rejected - state.discarded) +
-                   "); correct, retry or discard them");
-    if (defined != nullptr && defined->definition->input && !state.failure.empty() &&
-        !state.failure.starts_with(endpoints::verifier_failure_prefix))
-      gaps_.insert(name + " has failed to read its source since " +
-                   state.failing_since.to_string() + "; repeat the recall when it has caught up");
-  };
   for (const auto& [site, set] : r->sets) {
     if (reads->is_unavailable(site)) continue;
-    if (set.revision ==
-        0)  // it never had an endpoint, so only the built-in input can have a ledger
-      reads->actor({site, bindings::input_kind, endpoints::documents_endpoint}, check_ledger);
-    else
-      reads->list({site, bindings::input_kind, {}, {}}, check_ledger);
+    const auto [entry, is_new] = seen_.try_emplace(site);
+    auto& [systems, asked] = entry->second;
+    systems = {.plant = site, .history = systems.history};
+    asked = question_of(r->what);
+    read_systems(*reads, systems);
+    if (is_new && set.revision != 0) read_history_start(*reads, systems);
   }
-  reads->run([self = shared_from_this(), r] { r->then(); });
+  reads->run([self = shared_from_this(), r] {
+    for (const auto& [name, reading] : self->readings_)
+      if (const auto site = self->seen_.find(reading.plant); site != self->seen_.end()) {
+        auto& input = input_named(site->second.first, reading.endpoint);
+        input.current = reading.current;
+        input.read_until = reading.read_until;
+      }
+    self->gaps_ = actors::doubts::texts_of(self->reasons());
+    r->then();
+  });
+}
+
+actors::doubts::reasons input_freshness::reasons() const {
+  actors::doubts::reasons out;
+  for (const auto& [site, seen] : seen_)
+    std::ranges::move(uncovered(seen.first, seen.second), std::back_inserter(out));
+  return out;
+}
+
+std::map<std::string, actors::doubts::history_start> input_freshness::history_starts() const {
+  std::map<std::string, actors::doubts::history_start> out;
+  for (const auto& [site, seen] : seen_) out[site] = seen.first.history;
+  return out;
 }
 
 std::vector<input_reading> input_freshness::readings() const {

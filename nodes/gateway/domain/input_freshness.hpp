@@ -4,7 +4,7 @@
 
 #include <map>
 
-#include "nodes/gateway/domain/read_group.hpp"
+#include "nodes/gateway/domain/read_systems.hpp"
 
 namespace millrace::gateway {
 
@@ -29,7 +29,10 @@ class input_freshness : public std::enable_shared_from_this<input_freshness> {
   void check(const std::shared_ptr<read_group>& reads, const std::set<std::string>& plants,
              concern what, std::function<void()> then);
 
+  [[nodiscard]] actors::doubts::reasons reasons() const;
+  /// The texts of the reasons.
   [[nodiscard]] const std::set<std::string>& gaps() const { return gaps_; }
+  [[nodiscard]] std::map<std::string, actors::doubts::history_start> history_starts() const;
   [[nodiscard]] std::vector<input_reading> readings() const;
 
  private:
@@ -43,6 +46,8 @@ class input_freshness : public std::enable_shared_from_this<input_freshness> {
   call_ptr call_;
   std::map<std::string, std::uint64_t> leaders_;
   std::map<std::string, input_reading> readings_;  // by "plant/endpoint"
+  /// By plant: what its last check has read, and asked.
+  std::map<std::string, std::pair<actors::doubts::plant_systems, actors::doubts::question>> seen_;
   std::set<std::string> gaps_;
   bool waits_ = true;
 };

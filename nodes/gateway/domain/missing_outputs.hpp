@@ -2,20 +2,13 @@
 // unfinished order has not reported. The name may be wrong, and the stock in what was delivered.
 #pragma once
 
-#include "actors/quality/recall_ledger.hpp"
+#include "actors/quality/doubts/misnamed_outputs.hpp"
 #include "nodes/gateway/domain/read_group.hpp"
 
 namespace millrace::gateway {
 
 /// The referenced values must outlive the reads.
-struct missing_output_query {
-  const std::vector<const actors::parked_flow*>& uses;  // see recall_additions::named_outputs
-  const actors::recall_orders& orders;
-  const std::map<std::string, actors::recall_tolerances>& tolerances;  // by plant
-  const actors::genealogy_result& traced;
-  const actors::genealogy_index& index;
-  const actors::recall_ledger& ledger;
-};
+using missing_output_query = actors::doubts::missing_output_query;
 
 /// Adds a reason to `gaps` for each such output and material, then calls `then`. `reads` must be
 /// idle.

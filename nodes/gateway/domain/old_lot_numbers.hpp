@@ -12,8 +12,8 @@
 
 namespace millrace::gateway {
 
-/// Adds a reason to `gaps` for each report that its lot lacks the stock for, if stock of that lot
-/// has moved to a traced lot. All arguments must live until the reads have run.
+/// Adds a reason to `gaps` for each report that its lot lacks the stock for, if it may mean a
+/// traced lot. All arguments must live until the reads have run.
 void find_old_lot_numbers(read_group& reads, const std::vector<actors::parked_flow>& reports,
                           const actors::genealogy_index& traced, std::set<std::string>& gaps);
 

@@ -68,12 +68,13 @@ class report_search : public std::enable_shared_from_this<report_search> {
   void read_exceptions(read_group& reads, const std::string& site) {
     reads.exceptions(site, [this, &reads](const exception_view& x) {
       const auto id = public_exception_id(x.plant, x.id);
-      auto flows = actors::parked_flows_of(x.actor, x.command, x.body);
+      auto flows = actors::flows_of_exception(x.actor, x.command, x.body, x.code);
       if (flows.empty() || is_later(x.raised_at) || !exceptions_.insert(id).second) return;
       for (auto& flow : flows) {
         flow.exception = id;
         flow.plant = x.plant;
         flow.code = x.code;
+        flow.reported_at = x.raised_at;
         found_.push_back(std::move(flow));
       }
       if (found_.back().run.empty()) return;

@@ -175,11 +175,20 @@ void read_group::note(const std::string& plant, const error& failure) {
 }
 
 void read_group::pump() {
-  while (!failed_ && running_ < group_reads_max && !waiting_.empty()) {
-    const auto start = std::move(waiting_.front());
-    waiting_.pop_front();
-    ++running_;
-    start();
+  const auto take_first = [](auto& queue) {
+    auto first = std::move(queue.front());
+    queue.pop_front();
+    return first;
+  };
+  while (!failed_) {
+    if (running_ < group_reads_max && !waiting_.empty()) {
+      ++running_;
+      take_first(waiting_)();
+    } else if (running_ == 0 && !after_.empty()) {
+      take_first(after_)();
+    } else {
+      break;
+    }
   }
   if (!failed_ && running_ == 0 && then_) std::exchange(then_, nullptr)();
 }

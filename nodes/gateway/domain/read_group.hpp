@@ -52,6 +52,12 @@ class read_group : public std::enable_shared_from_this<read_group> {
     return unavailable_ != nullptr && unavailable_->contains(plant);
   }
 
+  [[nodiscard]] bool has_unreadable() const {
+    return unreadable_ != nullptr && !unreadable_->empty();
+  }
+
+  /// Calls `next` when no read is under way any more, and before `then`. It may add reads.
+  void after(std::function<void()> next) { after_.push_back(std::move(next)); }
   /// Starts the reads. `then` is kept until all have ended, so it can own the visitors' data.
   void run(std::function<void()> then);
 
@@ -67,7 +73,7 @@ class read_group : public std::enable_shared_from_this<read_group> {
   call_ptr call_;
   std::set<std::string>* unavailable_;
   std::set<std::string>* unreadable_ = nullptr;
-  std::deque<std::function<void()>> waiting_;
+  std::deque<std::function<void()>> waiting_, after_;
   std::size_t running_ = 0;
   std::function<void()> then_;
   bool failed_ = false;

@@ -1,5 +1,6 @@
 // GET /v1/views/recall: finds the lots that received a supplier lot, traces them downwards, and
-// traces again as long as reports without a link lead to further lots. Then it balances the lots.
+// traces again as long as reports without a link lead to further lots. Then it balances the lots,
+// and reads whatever `assess` needs to find the doubts.
 #include "nodes/gateway/domain/recall.hpp"
 
 #include <algorithm>
@@ -10,15 +11,15 @@
 
 #include "actors/inventory/made_from.hpp"
 #include "actors/policy/rules.hpp"
+#include "actors/quality/doubts/assess.hpp"
 #include "nodes/adapters/kit/erp_commands.hpp"
 #include "nodes/common/json_text.hpp"
-#include "nodes/gateway/domain/missing_outputs.hpp"
-#include "nodes/gateway/domain/old_lot_numbers.hpp"
 #include "nodes/gateway/domain/open_reports.hpp"
+#include "nodes/gateway/domain/read_records.hpp"
+#include "nodes/gateway/domain/spellings.hpp"
 #include "nodes/gateway/domain/supplier_receipts.hpp"
 #include "nodes/gateway/domain/tracing.hpp"
-#include "nodes/gateway/domain/unlinked_returns.hpp"
-#include "nodes/gateway/domain/unreported_outputs.hpp"
+#include "nodes/gateway/domain/unbooked_inputs.hpp"
 #include "schemas/production/order_generated.h"
 #include "schemas/text.hpp"
 
@@ -59,6 +60,7 @@ class recall : public std::enable_shared_from_this<recall> {
     received_ = std::move(hold.held);
     skipped_ = std::move(hold.unavailable);
     waits_for_inputs_ = hold.waits_for_inputs;
+    lists_possible_ = false;
     start(hold.receipts);
   }
 
@@ -86,29 +88,34 @@ class recall : public std::enable_shared_from_this<recall> {
     const auto reads = new_reads();
     if (!from.lot.batch.empty()) received_.push_back(from.lot);
     if (!from.lot.serial.empty())
-      unknown_unit_ =
-          "serial number " + from.lot.serial + " was not found in lot " + from.lot.batch;
+      unknown_unit_ = {.why = "unit_unknown",
+                       .plant = from.lot.plant,
+                       .batch = from.lot.batch,
+                       .subject = from.lot.serial};
+    receipts_ = {from.supplier, std::string(trim_blanks(from.supplier_lot))};
     for (const auto& site : plants) {
       all_plants_.push_back(site.plant);
       for (const auto& [name, why] : site.quarantined_actors)
         if (call_->who.may_access(site.plant) &&
             (name.starts_with("batch/") || name.starts_with("order/") ||
              name.starts_with("batch_run/")))
-          quarantined_[site.plant].insert(site.plant + '/' + name + " is quarantined");
+          quarantined_[site.plant].insert(site.plant + '/' + name);
       if (!is_searched(from, site.plant)) continue;
       const auto take = [this, name = site.plant](const std::string& lot_name, const std::string&) {
         received_.push_back({name, lot_name});
       };
-      find_recalled_receipts(*reads, {site.plant, from.supplier, from.supplier_lot}, take,
-                             other_spellings_[site.plant]);
-      gaps_.merge(quarantined_[site.plant]);
+      find_near_receipts(*reads, {site.plant, from.supplier, from.supplier_lot}, take,
+                         receipts_.near);
+      receipts_.searched[site.plant];
+      unreadable_.merge(quarantined_[site.plant]);
     }
-    reads->run([self = shared_from_this()] {
+    reads->run([self = shared_from_this(), given = received_.size()] {
+      auto& receipts = self->receipts_;
+      if (!receipts.searched.empty() && self->received_.size() == given)
+        receipts.spellings = spellings_of(receipts.supplier_lot);
+      std::erase_if(receipts.searched,
+                    [&](const auto& one) { return self->unavailable_.contains(one.first); });
       std::ranges::sort(self->received_);
-      for (const auto& [site, reasons] : self->other_spellings_)
-        for (const auto& [lot_name, reason] : reasons)
-          if (!std::ranges::binary_search(self->received_, actors::lot_id{site, lot_name}))
-            self->gaps_.insert(reason);
       self->find_parked_links();
     });
   }
@@ -157,7 +164,7 @@ class recall : public std::enable_shared_from_this<recall> {
 
   /// Before the links: a report that is posted meanwhile is then seen at least once.
   void read_reports(const std::set<std::string>& plants) {
-    for (const auto& site : plants) gaps_.merge(quarantined_[site]);
+    for (const auto& site : plants) unreadable_.merge(quarantined_[site]);
     const auto what = input_freshness::concern::all_movements;
     inputs_->check(new_reads(), plants, what, [self = shared_from_this(), plants] {
       read_open_reports(self->new_reads(), plants, self->options_.at, [self](auto found) {
@@ -175,6 +182,8 @@ class recall : public std::enable_shared_from_this<recall> {
     reads.actor({site, "order", id}, [&reads, &lots](const actor_view& v) {
       const auto state = unpack_table<order::StateT>(v.state);
       lots.outcome = actors::order_outcome(state);
+      lots.over_issued = actors::over_issues(state, lots.outcome.finished);
+      lots.changed_at = v.stamp;
       for (const auto& one : state.components) {
         if (one.issue != material::Issue::backflush_platform) continue;
         lots.backflushed.insert(one.material);
@@ -237,13 +246,17 @@ class recall : public std::enable_shared_from_this<recall> {
   }
 
   void trace() {
-    if (received_.empty() && found_.origin_count == 0) return respond();
+    if (received_.empty() && found_.origin_count == 0) {
+      index_.emplace(found_.traced);
+      return read_evidence();
+    }
     const auto take_lot = [this](std::size_t n, const actor_view& v) {
       auto& ledger = found_.ledger;
       if (n >= ledger.entries.size()) ledger.resize(n + 1);
       const auto& state = *flatbuffers::GetRoot<batch::State>(v.state.data());
       ledger.entries[n].known = true;
       ledger.entries[n].lot_lists_units = state.places_units();
+      ledger.entries[n].past = actors::lot_past(state);
       ledger.accounts[n] = {state, v.stamp};
     };
     const auto take_trace = [self = shared_from_this()](auto& traced, auto& shipped) {
@@ -288,7 +301,7 @@ class recall : public std::enable_shared_from_this<recall> {
     const auto& n = found_.traced.nodes[position];
     auto& account = found_.ledger.accounts[position];
     const address where{n.plant, "batch", n.batch};
-    if (n.in_transit) gaps_.insert("stock of lot " + n.batch + " is in transit to another lot");
+    if (n.in_transit) met_.push_back({.why = "in_transit", .plant = n.plant, .batch = n.batch});
     if (!n.serial.empty()) account.departed = account.shipped;  // the trace has only its own rows
     const auto add = [&account](const row_view& r) {
       account.add_movement(r.key, *flatbuffers::GetRoot<batch::MovementRow>(r.row.data()));
@@ -310,7 +323,7 @@ class recall : public std::enable_shared_from_this<recall> {
                 found_.ledger.entries[position].fate = actors::fate_of(stored);
                 found_.ledger.entries[position].unit_listed = true;
                 if (!stored.order.empty()) found_.ledger.users[position] = stored.order;
-                if (position == 0) unknown_unit_.clear();
+                if (position == 0) unknown_unit_.reset();
               });
   }
 
@@ -338,6 +351,7 @@ class recall : public std::enable_shared_from_this<recall> {
       const auto known = input_materials_.find(input_of(one));
       if (known == input_materials_.end()) continue;
       one.input_unknown = !one.exception.empty() && known->second.empty();
+      one.input_material = known->second;
       if (one.what == actors::parked_flow::type::departure && one.material.empty())
         one.material = known->second;
     }
@@ -347,14 +361,14 @@ class recall : public std::enable_shared_from_this<recall> {
       for (const auto& n : found_.traced.nodes) linked_.insert({n.plant, n.batch, n.serial});
     reported_.insert(additions.lots.begin(), additions.lots.end());
     if (reported_.size() != before) return trace();
-    gaps_.insert(additions.gaps.begin(), additions.gaps.end());
+    met_.insert(met_.end(), additions.reasons.begin(), additions.reasons.end());
     named_outputs_ = additions.named_outputs;
     std::set<std::string> listed;
     for (const auto* one : additions.parked) {
       if (listed.insert(one->exception).second) found_.parked.push_back(one->exception);
       if (one->what == actors::parked_flow::type::departure) check_departure(*one);
     }
-    if (!unknown_unit_.empty()) gaps_.insert(unknown_unit_);
+    if (unknown_unit_) met_.push_back(*unknown_unit_);
     settle_balances();
   }
 
@@ -366,10 +380,13 @@ class recall : public std::enable_shared_from_this<recall> {
              s.row.report == flow.report;
     };
     if (std::ranges::none_of(found_.shipments, is_recorded))
-      gaps_.insert("exception " + flow.exception + " reports a departure of shipment " +
-                   flow.shipment + " that is not recorded yet");
+      met_.push_back({.why = "departure_unrecorded",
+                      .plant = flow.plant,
+                      .order = flow.shipment,
+                      .subject = flow.exception});
   }
 
+  /// What an order has taken for no product is part of the lot's balance.
   void read_explanations(read_group& reads) {
     for (std::size_t n = 0; n < found_.traced.nodes.size(); ++n) {
       auto& account = found_.ledger.accounts[n];
@@ -377,35 +394,32 @@ class recall : public std::enable_shared_from_this<recall> {
         continue;
       const auto& node = found_.traced.nodes[n];
       reads.rows({node.plant, "batch", node.batch}, "explanations", {},
-                 [&account](const row_view& r) {
-                   account.add_explanation(unpack_table<batch::ExplanationRowT>(r.row));
+                 [&reads, &node, &account](const row_view& r) {
+                   const auto given = unpack_table<batch::ExplanationRowT>(r.row);
+                   for (auto& use : account.orders)
+                     if (use.order == given.order) date_by_reports(reads, node, use);
+                   reads.after([&account, given] { account.add_explanation(given); });
                  });
     }
   }
 
-  /// The trace ends where stock went to a site whose movements no plant reads.
-  void find_unfollowed_departures(read_group& reads) {
-    for (const auto& s : found_.shipments) {
-      if (!s.row.customer.starts_with(connectors::other_site_prefix)) continue;
-      const auto lot_name = s.lot.plant + '/' + s.lot.batch;
-      unfollowed_[lot_name + '\n' + s.row.shipment] =
-          s.row.quantity.to_string() + " of lot " + lot_name + " went to " + s.row.customer +
-          ", where this plant does not follow it; trace it there, then sign explain-difference "
-          "with order " +
-          s.row.shipment + " at the lot";
-      reads.rows(
-          {s.lot.plant, "batch", s.lot.batch}, "explanations", {},
-          [this, lot_name](const row_view& r) {
-            unfollowed_.erase(lot_name + '\n' + unpack_table<batch::ExplanationRowT>(r.row).order);
-          });
-    }
+  /// A consumption that was parked reached the lot later than its signer could see it. A backflush
+  /// may get its lot at any time after its report, so it keeps the lot's date.
+  static void date_by_reports(read_group& reads, const actors::genealogy_node& lot,
+                              actors::order_use& use) {
+    reads.rows(
+        {lot.plant, "order", use.order}, "consumptions", {},
+        [&lot, &use, posted = use.at, latest = std::make_shared<timestamp>()](const row_view& r) {
+          const auto m = unpack_table<order::ConsumptionRowT>(r.row).movement;
+          if (!m || m->batch != lot.batch) return;
+          *latest = std::max(*latest, m->backflush ? posted : timestamp(m->received_at));
+          use.at = *latest;
+        });
   }
 
   void settle_balances() {
     const auto reads = new_reads();
-    find_unfollowed_departures(*reads);
     read_explanations(*reads);
-    find_old_lot_numbers(*reads, flows_, *index_, gaps_);
     for (const auto& site : plants_read_) {
       auto& tolerances = tolerances_[site] = tolerances_of(g_, {});
       if (!can_read(site)) continue;
@@ -414,42 +428,84 @@ class recall : public std::enable_shared_from_this<recall> {
       });
     }
     reads->run([self = shared_from_this()] {
-      self->gaps_.merge(self->found_.ledger.settle(self->found_.traced, *self->index_,
-                                                   self->orders_, self->flows_, self->tolerances_));
-      self->search_missing_outputs();
+      auto& found = self->found_;
+      static_cast<void>(found.ledger.settle(found.traced, *self->index_, self->orders_,
+                                            self->flows_, self->tolerances_));
+      self->read_evidence();
     });
   }
 
-  void search_missing_outputs() {
-    find_missing_outputs(
-        new_reads(), {named_outputs_, orders_, tolerances_, found_.traced, *index_, found_.ledger},
-        gaps_, [self = shared_from_this()] { self->search_next_plant(); });
-  }
-
-  void search_next_plant() {
-    auto& plants = found_.ledger.in_plant;
-    if (plants.empty()) return search_returns();
-    auto next = plants.extract(plants.begin());
-    const auto& rules = tolerances_.at(next.key());
-    find_unreported_outputs(
-        new_reads(),
-        {next.key(), std::move(next.mapped()), rules.input_percent, rules.doubt_backflush,
-         options_.at, *index_, found_.traced.nodes, flows_},
-        gaps_, [self = shared_from_this()] { self->search_next_plant(); });
-  }
-
-  void search_returns() {
-    return_query query{all_plants_, {}, options_.at, *index_};
+  void add_departures(actors::doubts::recall_evidence& evidence) const {
     for (const auto& s : found_.shipments) {
       const auto& node = found_.traced.nodes[index_->nodes_of(s.lot.plant, s.lot.batch)[0]];
-      auto& first = query.first_departures.try_emplace(node.material, s.row.at).first->second;
+      auto& first =
+          evidence.returns.first_departures.try_emplace(node.material, s.row.at).first->second;
       first = std::min<timestamp>(first, s.row.at);
+      // The trace ends where stock went to a site whose movements no plant reads.
+      if (s.row.customer.starts_with(connectors::other_site_prefix))
+        evidence.met.push_back({.why = "other_site",
+                                .plant = s.lot.plant,
+                                .batch = s.lot.batch,
+                                .material = node.material,
+                                .order = s.row.shipment,
+                                .subject = s.row.customer,
+                                .quantity = s.row.quantity,
+                                .unit = node.unit,
+                                .when = {s.row.at, s.row.at}});
     }
-    find_unlinked_returns(unlinked_reads(), query, gaps_,
-                          [self = shared_from_this()] { self->respond(); });
+  }
+
+  void read_evidence() {
+    auto& evidence = evidence_.emplace(actors::doubts::recall_evidence{
+        .trace = {named_outputs_, orders_, tolerances_, found_.traced, *index_, found_.ledger},
+        .origin_count = found_.origin_count,
+        .reports = flows_,
+        .receipts = std::move(receipts_),
+        .starts = inputs_->history_starts(),
+        .returns = {all_plants_, {}, options_.at, *index_},
+        .met = std::move(met_)});
+    std::ranges::move(found_.ledger.reasons, std::back_inserter(evidence.met));
+    std::ranges::move(inputs_->reasons(), std::back_inserter(evidence.met));
+    add_departures(evidence);
+    for (const auto& [site, materials] : found_.ledger.in_plant) {
+      const auto& rules = tolerances_.at(site);
+      evidence.plants.push_back({site, materials, rules.input_percent, rules.doubt_backflush,
+                                 options_.at, *index_, found_.traced.nodes, flows_});
+    }
+    const auto reads = unlinked_reads();
+    reads->collect_unreadable(unreadable_);
+    for (const auto& query : evidence.plants) unbooked_.emplace_back(*reads, query).read();
+    reads->after([this, &evidence, &group = *reads] {
+      for (std::size_t i = 0; i < unbooked_.size(); ++i)
+        unbooked_[i].add_suspects(evidence.booked_in_erp[evidence.plants[i].plant]);
+      feed_search(group, known_, [this] { assessed_ = assess(known_, *evidence_); });
+    });
+    reads->run([self = shared_from_this()] { self->trace_possible(); });
+  }
+
+  void trace_possible() {
+    for (const auto& site : unlinked_unavailable_)
+      if (plants_read_.contains(site) || assessed_.searched.contains(site))
+        unavailable_.insert(site);
+    std::set<actors::lot_id> roots;
+    if (lists_possible_ && call_->target.get("cursor").empty())
+      for (const auto& one : assessed_.open) roots.insert(one.lots.begin(), one.lots.end());
+    if (roots.empty()) return respond();
+    actors::genealogy_walk walk(*roots.begin(), actors::walk_direction::down, 0, options_.at,
+                                g_.options.genealogy_nodes_max);
+    for (const auto& root : roots) walk.also(root);
+    std::make_shared<tracing>(g_, call_, std::move(walk), actors::walk_direction::down, true)
+        ->run(false, [self = shared_from_this()](auto& traced, auto& shipped) {
+          if (traced.cut_by_size || !traced.missing.empty())
+            self->assessed_.open.push_back({.why = "possible_cut"});
+          self->found_.possible = std::move(traced);
+          self->found_.possible_shipments = std::move(shipped);
+          self->respond();
+        });
   }
 
   void respond() {
+    evidence_.reset();
     index_.reset();
     auto& traced = found_.traced;
     for (const auto& one : traced.missing) unavailable_.erase(one.plant);
@@ -468,11 +524,15 @@ class recall : public std::enable_shared_from_this<recall> {
     for (const auto& n : found_.traced.nodes)
       if (!reported_.empty() && !linked_.contains({n.plant, n.batch, n.serial}))
         found_.unlinked.insert({n.plant, n.batch, n.serial});
-    for (const auto& entry : unfollowed_) gaps_.insert(entry.second);
     found_.inputs = inputs_->readings();
-    gaps_.insert(inputs_->gaps().begin(), inputs_->gaps().end());
-    found_.gaps = actors::gaps_of(found_.traced, found_.page);
-    found_.gaps.insert(found_.gaps.end(), gaps_.begin(), gaps_.end());
+    found_.searched = std::move(assessed_.searched);
+    for (const auto& text : actors::gaps_of(found_.traced))
+      found_.add({.why = "trace_cut", .text = text});
+    if (!found_.page.next.empty()) found_.add({.why = "more_pages"});
+    auto& open = assessed_.open;
+    for (const auto& name : unreadable_) open.push_back({.why = "quarantined", .subject = name});
+    std::ranges::copy(actors::doubts::texts_of(open), std::back_inserter(found_.gaps));
+    std::ranges::move(open, std::back_inserter(found_.reasons));
     then_(std::move(found_));
   }
 
@@ -482,25 +542,30 @@ class recall : public std::enable_shared_from_this<recall> {
   recall_handler then_;
   recall_result found_;
   std::shared_ptr<input_freshness> inputs_;
-  std::map<std::string, std::string> unfollowed_;  // gaps, by plant, lot and shipment
-  std::optional<actors::genealogy_index> index_;   // of `found_.traced`
-  std::vector<actors::lot_id> received_;           // the origins, until the trace has them
-  std::set<actors::lot_id> linked_;                // the trace before `reported_` extended it
-  std::set<actors::lot_id> reported_;              // reached only through `flows_`
-  std::set<std::string> unavailable_, unlinked_unavailable_, skipped_, plants_read_, gaps_;
-  bool waits_for_inputs_ = true;
+  std::optional<actors::genealogy_index> index_;  // of `found_.traced`
+  std::vector<actors::lot_id> received_;          // the origins, until the trace has them
+  std::set<actors::lot_id> linked_;               // the trace before `reported_` extended it
+  std::set<actors::lot_id> reported_;             // reached only through `flows_`
+  std::set<std::string> unavailable_, unlinked_unavailable_, skipped_, plants_read_;
+  bool waits_for_inputs_ = true, lists_possible_ = true;
   std::vector<std::pair<actors::lot_id, std::string>>
       parked_links_;  // input, and the report's plant
   std::vector<std::string> all_plants_;
-  std::map<std::string, std::map<std::string, std::string>> other_spellings_;  // by plant and lot
-  std::string unknown_unit_;  // a gap, unless the recalled unit is found
+  actors::doubts::receipt_search receipts_;
+  std::optional<actors::doubts::reason> unknown_unit_;  // unless the recalled unit is found
   std::vector<actors::parked_flow> flows_;
   std::vector<const actors::parked_flow*> named_outputs_;     // of `flows_`; see recall_additions
   std::map<actors::lot_id, std::string> input_materials_;     // of parked ones; empty if unknown
-  std::map<std::string, std::set<std::string>> quarantined_;  // gaps, by plant
+  std::map<std::string, std::set<std::string>> quarantined_;  // addresses, by plant
+  std::set<std::string> unreadable_;                          // of those, the ones that matter
   std::map<std::string, actors::recall_tolerances> tolerances_;
   actors::recall_orders orders_;
   std::set<actors::recall_orders::key_type> orders_checked_;
+  actors::doubts::reasons met_;
+  std::optional<actors::doubts::recall_evidence> evidence_;
+  std::deque<unbooked_inputs> unbooked_;  // one for each of its plants
+  actors::doubts::records known_;
+  actors::doubts::assessment assessed_;
 };
 
 }  // namespace
@@ -530,23 +595,29 @@ void trace_recall(core& g, const call_ptr& c, const recall_origin& from, recall_
   });
 }
 
-void find_hold_gaps(core& g, const call_ptr& c, hold_reach hold,
-                    std::function<void(std::vector<std::string>)> then) {
+void find_hold_doubts(core& g, const call_ptr& c, hold_reach hold,
+                      std::function<void(actors::doubts::reasons)> then) {
   const auto take = [reached = std::exchange(hold.reached, {}),
                      then = std::move(then)](recall_result found) {
+    const auto add = [&found](actors::doubts::cause why, const actors::lot_id& lot) {
+      found.reasons.push_back({.why = why, .plant = lot.plant, .batch = lot.batch, .lots = {lot}});
+    };
     for (const auto& one : std::span(found.traced.nodes).first(found.origin_count))
       if (!reached.contains({one.plant, one.batch}))
-        found.gaps.push_back(
-            "lot " + one.plant + '/' + one.batch +
-            " has the held supplier lot, but not the hold; place the hold on that lot");
-    for (const auto& one : found.unlinked)
-      found.gaps.push_back("lot " + one.plant + '/' + one.batch +
-                           " may contain held material by a report that is not posted; resolve "
-                           "its exception, or place the hold on that lot");
-    then(std::move(found.gaps));
+        add("receipt_not_held", {one.plant, one.batch});
+    for (const auto& one : found.unlinked) add("link_unposted", {one.plant, one.batch});
+    then(std::move(found.reasons));
   };
   std::make_shared<recall>(g, c, trace_options{0, {}, traced_lots_max(g)}, take)
       ->start_at(std::move(hold));
+}
+
+void find_hold_gaps(core& g, const call_ptr& c, hold_reach hold,
+                    std::function<void(std::vector<std::string>)> then) {
+  find_hold_doubts(g, c, std::move(hold), [then = std::move(then)](const auto& found) {
+    const auto texts = actors::doubts::texts_of(found);
+    then({texts.begin(), texts.end()});
+  });
 }
 
 recall_origin supplier_lot_in(const target& query) {

@@ -28,6 +28,16 @@ struct recall_result {
   std::size_t origin_count = 0;  // the origins are the first nodes
   actors::recall_ledger ledger = {};
   std::vector<input_reading> inputs = {};
+  actors::doubts::reasons reasons = {};            // behind `gaps`
+  std::map<std::string, timestamp> searched = {};  // for receipts, with the start of the history
+  /// The lots of the reasons and what was made from them. It may include lots of `traced`.
+  actors::genealogy_result possible = {};
+  std::vector<tracing::shipped> possible_shipments = {};
+
+  void add(actors::doubts::reason one) {
+    gaps.push_back(text_of(one));
+    reasons.push_back(std::move(one));
+  }
 };
 
 struct hold_reach {
@@ -52,6 +62,9 @@ void trace_compact_recall(core& g, const call_ptr& c, const recall_origin& from,
                           recall_handler then);
 /// Why a hold may not reach all its material: the reasons of a recall, the lots that only unposted
 /// reports lead to, and the receipts that it lacks.
+void find_hold_doubts(core& g, const call_ptr& c, hold_reach hold,
+                      std::function<void(actors::doubts::reasons)> then);
+/// The same as texts.
 void find_hold_gaps(core& g, const call_ptr& c, hold_reach hold,
                     std::function<void(std::vector<std::string>)> then);
 void write_recall(json_object& o, const recall_origin& from, const recall_result& found);

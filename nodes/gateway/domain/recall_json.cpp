@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "nodes/gateway/domain/recall.hpp"
+#include "nodes/gateway/quality/doubt_json.hpp"
 #include "schemas/text.hpp"
 
 namespace millrace::gateway {
@@ -17,15 +18,17 @@ bool is_origin(const recall_result& found, std::size_t position) {
 }
 
 /// Where units have left and nobody said which, `certain` is false.
-void write_shipments(json_object& o, const recall_result& found) {
+void write_shipments(std::string& out, const std::vector<tracing::shipped>& shipments,
+                     const actors::genealogy_result& traced,
+                     const std::vector<std::size_t>& positions) {
   std::set<actors::lot_id> shipped_lots, listed;
-  for (const auto& s : found.shipments) shipped_lots.insert(s.lot);
-  for (const auto number : found.page.nodes) {
-    const auto& n = found.traced.nodes[number];
+  for (const auto& s : shipments) shipped_lots.insert(s.lot);
+  for (const auto number : positions) {
+    const auto& n = traced.nodes[number];
     listed.insert(shipped_lots.extract({n.plant, n.batch, n.serial}));
   }
   std::vector<const tracing::shipped*> shown;
-  for (const auto& s : found.shipments) {
+  for (const auto& s : shipments) {
     const bool in_whole_lot = !s.lot.serial.empty() && listed.contains({s.lot.plant, s.lot.batch});
     if (listed.contains(s.lot) && !in_whole_lot) shown.push_back(&s);
   }
@@ -40,7 +43,7 @@ void write_shipments(json_object& o, const recall_result& found) {
   std::ranges::stable_sort(shown, {}, key);
   const auto twice = std::ranges::unique(shown, {}, key);
   shown.erase(twice.begin(), twice.end());
-  json_array all(o.key("shipments"));
+  json_array all(out);
   for (const auto* s : shown) {
     json_object i(all.next());
     i.text("shipment", s->row.shipment).text("item", s->row.item).text("plant", s->lot.plant);
@@ -99,12 +102,38 @@ void write_lots(json_object& o, const recall_result& found) {
   }
 }
 
+void write_possible(json_object& o, const recall_result& found) {
+  std::vector<std::size_t> positions;
+  {
+    json_array batches(o.key("possible_batches"));
+    std::optional<actors::genealogy_index> certain;
+    for (std::size_t i = 0; i < found.possible.nodes.size(); ++i) {
+      const auto& n = found.possible.nodes[i];
+      if (!certain) certain.emplace(found.traced);
+      if (certain->contains({n.plant, n.batch}) || certain->contains({n.plant, n.batch, n.serial}))
+        continue;
+      positions.push_back(i);
+      json_object lot(batches.next());
+      lot.text("batch", n.batch).some("serial", n.serial).text("plant", n.plant);
+      lot.text("material", n.material).text("quantity", n.arrived.to_string());
+      lot.some("unit", n.unit).flag("held", n.held);
+    }
+  }
+  write_shipments(o.key("possible_shipments"), found.possible_shipments, found.possible, positions);
+}
+
 }  // namespace
 
 void write_recall(json_object& o, const recall_origin& from, const recall_result& found) {
   o.some("supplier", from.supplier).some("supplier_lot", trim_blanks(from.supplier_lot));
   write_lots(o, found);
-  write_shipments(o, found);
+  write_shipments(o.key("shipments"), found.shipments, found.traced, found.page.nodes);
+  write_possible(o, found);
+  {
+    json_array plants(o.key("searched"));
+    for (const auto& [site, start] : found.searched)
+      json_object(plants.next()).text("plant", site).when("history_from", start);
+  }
   {
     json_array ids(o.key("parked"));
     for (const auto& one : found.parked) append_json_string(one, ids.next());
@@ -122,6 +151,7 @@ void write_recall(json_object& o, const recall_origin& from, const recall_result
   o.number("received", origins);
   o.number("made_of_it", found.traced.nodes.size() - origins);
   o.some("next", found.page.next);
+  doubts_json(found.reasons).dump_to(o.key("doubts"));
   write_completeness(o, found.gaps);
 }
 

@@ -83,26 +83,19 @@ void find_receipts(read_group& reads, const receipt_query& wanted, const receipt
   });
 }
 
-void find_recalled_receipts(read_group& reads, const receipt_query& wanted,
-                            const receipt_visitor& visit,
-                            std::map<std::string, std::string>& doubts) {
+void find_near_receipts(read_group& reads, const receipt_query& wanted,
+                        const receipt_visitor& visit,
+                        std::vector<actors::doubts::near_receipt>& near) {
   const std::string number(trim_blanks(wanted.supplier_lot));
   for (const auto& spelling : spellings_of(number)) {
-    const auto take = [&reads, &doubts, visit, wanted, spelling, number](const std::string& id,
-                                                                         const std::string& from) {
-      const bool other_supplier = !wanted.supplier.empty() && from != wanted.supplier;
-      if (!other_supplier && spelling == number) return visit(id, from);
-      if (other_supplier && spelling_key(from) != spelling_key(wanted.supplier)) return;
-      const auto reason =
-          "lot " + wanted.plant + '/' + id + " was received as supplier lot " + spelling +
-          (other_supplier ? " of " + from : "") +
-          ", which differs only in letter case or leading zeros; send add-supplier-lot with " +
-          number + (other_supplier ? " and supplier " + wanted.supplier : "") +
-          " to that lot, or sign explain-difference with its material there";
-      if (!doubts.try_emplace(id, reason).second) return;
-      reads.rows({wanted.plant, "batch", id}, "explanations", {}, [&doubts, id](const row_view& r) {
-        if (!unpack_table<batch::ExplanationRowT>(r.row).material.empty()) doubts.erase(id);
-      });
+    const auto take = [&near, visit, wanted, spelling, number](const std::string& id,
+                                                               const std::string& from) {
+      const bool same_supplier = wanted.supplier.empty() || from.empty() || from == wanted.supplier;
+      if (same_supplier && spelling == number) return visit(id, from);
+      near.push_back({{wanted.plant, id},
+                      from,
+                      spelling,
+                      same_supplier || spelling_key(from) == spelling_key(wanted.supplier)});
     };
     find_receipts(reads, {wanted.plant, {}, spelling == number ? wanted.supplier_lot : spelling},
                   take);

@@ -2,6 +2,7 @@
 // The search and the recall both use it, so they agree.
 #pragma once
 
+#include "actors/quality/doubts/receipts.hpp"
 #include "nodes/gateway/domain/read_group.hpp"
 
 namespace millrace::gateway {
@@ -16,8 +17,12 @@ using receipt_visitor = std::function<void(const std::string& lot, const std::st
 /// A lot may be visited more than once. `enough` can end the search early.
 void find_receipts(read_group& reads, const receipt_query& wanted, const receipt_visitor& visit,
                    const std::function<bool()>& enough = {});
-/// As `find_receipts`. Lots with another spelling of the supplier lot or the supplier get a reason
-/// in `doubts`, unless a signed explanation at the lot says that it is another lot.
+/// As `find_receipts`, and like a hold it takes a receipt that names no supplier. Receipts from
+/// other suppliers, and those with another spelling of the number, are added to `near`.
+void find_near_receipts(read_group& reads, const receipt_query& wanted,
+                        const receipt_visitor& visit,
+                        std::vector<actors::doubts::near_receipt>& near);
+/// The same with a reason in `doubts` for each lot with another spelling, unless it is signed for.
 void find_recalled_receipts(read_group& reads, const receipt_query& wanted,
                             const receipt_visitor& visit,
                             std::map<std::string, std::string>& doubts);

@@ -2,19 +2,12 @@
 // itself: by an explanation, or by made-from links to the component.
 #pragma once
 
-#include "actors/production/unreported_inputs.hpp"
+#include "actors/quality/doubts/unreported_outputs.hpp"
 #include "nodes/gateway/domain/read_group.hpp"
 
 namespace millrace::gateway {
 
-struct suspect_output {
-  actors::unreported_input gap;
-  std::string order_id, material_id;
-  decimal tolerated = {};
-  std::string reason = {};  // if empty, that of the gap
-  /// The output is a user's in the ERP, so the gap does not yet count what the MES has reported.
-  bool booked_in_erp = false;
-};
+using suspect_output = actors::doubts::suspect_output;
 
 /// Adds a reason to `gaps` for each suspect that its lot does not clear, then calls `then`.
 /// `reads` must be idle.

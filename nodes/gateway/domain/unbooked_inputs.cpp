@@ -50,6 +50,7 @@ void unbooked_inputs::take_entry(const json_value& entry, const std::string& mat
           material_id,
           actors::percent_of(*needed, query_.tolerance_percent)};
   kept.booked_in_erp = true;
+  kept.when = when;
 }
 
 void unbooked_inputs::add_suspects(std::vector<suspect_output>& out) const {

@@ -6,17 +6,12 @@
 #include <string>
 #include <vector>
 
-#include "actors/inventory/genealogy_index.hpp"
+#include "actors/quality/doubts/returns.hpp"
 #include "nodes/gateway/domain/read_group.hpp"
 
 namespace millrace::gateway {
 
-struct return_query {
-  std::vector<std::string> plants;
-  std::map<std::string, timestamp> first_departures;  // of recalled stock, by material
-  timestamp at;                                       // not given = now
-  const actors::genealogy_index& traced;
-};
+using return_query = actors::doubts::return_query;
 
 /// Adds a reason to `gaps` for each such lot that has neither an input nor an explanation.
 /// `traced` and `gaps` must live until `then` is called.

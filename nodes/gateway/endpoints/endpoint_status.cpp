@@ -113,8 +113,19 @@ class plant_endpoints {
     return {};
   }
 
-  /// Deliveries that are left over from a removed endpoint.
+  /// What is left over from a removed endpoint.
   void append_orphans(json_value& problems) const {
+    for (const auto& one : set_.missing) {
+      const std::string system = EnumNameSystem(one.system);
+      problems.push(site_.plant + ": " +
+                    (one.output
+                         ? "nothing has been sent to " + system
+                         : "the input " + one.endpoint + " of " + system + " has been gone") +
+                    " since " + one.since.to_string() +
+                    ". Connect it again, or declare that it is gone for good with `millrace kind "
+                    "endpoint_set abandon " +
+                    site_.plant + "/all system=" + system + " reason=TEXT`");
+    }
     for (const auto& queue : queues_)
       if (queue.plant == site_.plant && queue.waiting > 0 &&
           !bindings::is_bound(set_, queue.system))

@@ -3,8 +3,9 @@
 
 #include <algorithm>
 
-#include "nodes/gateway/domain/read_group.hpp"
+#include "nodes/gateway/domain/read_systems.hpp"
 #include "nodes/gateway/quality/acknowledgers.hpp"
+#include "nodes/gateway/quality/whole_hold.hpp"
 #include "nodes/gateway/routes/route_table.hpp"
 #include "nodes/gateway/upkeep/upkeep.hpp"
 #include "schemas/quality/hold_generated.h"
@@ -24,7 +25,8 @@ struct system_acknowledgements {
 struct hold_proofs {
   json_value from_leader;  // by system
   std::string why_unread = "No running endpoint can read this system's holds back.";
-  std::string status;
+  std::optional<hold_part> part;
+  actors::doubts::plant_systems known;
   std::map<System, system_acknowledgements> systems;
 
   void add(const millrace::hold::AcknowledgerT& one) {
@@ -64,9 +66,11 @@ void respond_with_proofs(core& g, const call_ptr& c, const result<json_value>& a
   else
     found->why_unread = answer.error().detail;
   const auto reads = std::make_shared<read_group>(g, c);
+  found->known.plant = where.plant;
+  read_systems(*reads, found->known);
   reads->actor(where, [found, &group = *reads](const actor_view& v) {
     const auto state = unpack_table<millrace::hold::StateT>(v.state);
-    found->status = EnumNameStatus(state.status);
+    found->part = hold_part_of(v);
     for (const auto& one : state.acknowledgers) found->add(one);
     if (state.lots > state.closure.size())
       group.rows(v.where, "lots", {}, [found](const row_view& r) {
@@ -75,12 +79,15 @@ void respond_with_proofs(core& g, const call_ptr& c, const result<json_value>& a
       });
   });
   reads->run([c, found, id = where.id] {
-    if (found->status.empty()) return c->fail({"actor.unknown", "There is no such hold."});
+    if (!found->part) return c->fail({"actor.unknown", "There is no such hold."});
     auto systems = json_value::make_array();
-    for (const auto& [system, all] : found->systems) systems.push(found->describe(system, all));
-    c->json(200,
-            json_value::make_object({{"hold", id}, {"status", found->status}, {"systems", systems}})
-                .dump());
+    for (const auto& [system, all] : found->systems)
+      if (!all.not_notified || found->known.may_have(system))
+        systems.push(found->describe(system, all));
+    found->part->judge(found->known);
+    c->json(200, json_value::make_object(
+                     {{"hold", id}, {"status", found->part->status_name()}, {"systems", systems}})
+                     .dump());
   });
 }
 

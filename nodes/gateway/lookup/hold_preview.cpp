@@ -50,6 +50,7 @@ struct previewed_plant {
   std::set<System> bound;
   std::set<System> without_holds;  // bound, but the mapping does not send holds
   bool in_shadow = false;
+  actors::doubts::plant_systems systems;
 };
 
 /// Of the endpoint that delivers to a bound system. Empty if it has none.
@@ -126,6 +127,8 @@ class hold_preview : public std::enable_shared_from_this<hold_preview> {
   void read_plants(read_group& reads) {
     for (auto& entry : plants_) {
       auto& site = entry.second;
+      site.systems.plant = entry.first;
+      read_systems(reads, site.systems);
       reads.actor({entry.first, "onboarding", std::string(actors::onboarding::its_id)},
                   [&site](const actor_view& v) {
                     site.in_shadow =
@@ -166,12 +169,8 @@ class hold_preview : public std::enable_shared_from_this<hold_preview> {
   }
 
   void respond() {
-    for (const auto& site : unavailable_)
-      found_.gaps.push_back("reservations and allocations of plant " + site + " could not be read");
-    if (!found_.unlinked.empty())
-      found_.gaps.emplace_back(
-          "the hold reaches lots that are not linked only after their reports are posted; hold "
-          "them separately");
+    for (const auto& site : unavailable_) found_.add({.why = "grants_unread", .plant = site});
+    if (!found_.unlinked.empty()) found_.add({.why = "links_unposted"});
     std::string out;
     {
       json_object o(out);
@@ -232,7 +231,7 @@ class hold_preview : public std::enable_shared_from_this<hold_preview> {
     for (const auto& [name, site] : plants_)
       for (const auto system : {System::erp, System::mes, System::wms, System::qms})
         if (site.bound.contains(system) ? site.in_shadow || site.without_holds.contains(system)
-                                        : system != System::qms)
+                                        : system != System::qms && site.systems.may_have(system))
           json_object(all.next()).text("plant", name).text("system", EnumNameSystem(system));
   }
 

@@ -11,7 +11,8 @@ namespace millrace::gateway {
 namespace {
 
 constexpr std::string_view hold_problem_names =
-    "`not_enforced`|`recall_open`|`not_notified`|`release_unfinished`|`plant_unavailable`";
+    "`not_enforced`|`recall_open`|`not_notified`|`release_unfinished`|`plant_unavailable`|"
+    "`in_doubt`";
 constexpr std::string_view hold_selections = "`open`|`closed`|`all`";
 constexpr std::string_view hold_sort_fields = "`placed_at`|`hold`|`status`|`reason`";
 
@@ -77,6 +78,7 @@ void add_hold_list_route(route_table& routes) {
       `partially_enforced`|`partly_released`|`releasing`|`released`|`unknown`,
       problems: HoldProblem[], type, reason, placed_by?, placed_at?: Time, supplier_lot?, supplier?,
       plants: string[] "Those with lots of the hold", waits_for: string[], not_notified: string[],
+      doubt_causes: string[] "Why it may not reach everything; see GET /v1/doubt-causes",
       by_plant: {plant, problems: HoldProblem[], waits_for: string[], not_notified: string[]}[]
         "The same for each readable plant on its own"})");
   routes.add({.route = "GET /v1/views/holds",

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 
+#include "nodes/gateway/domain/read_systems.hpp"
 #include "schemas/quality/supplier_containment_generated.h"
 
 namespace millrace::gateway {
@@ -102,7 +103,7 @@ class hold_search : public std::enable_shared_from_this<hold_search> {
         for (const auto* kind : hold_part_kinds)
           reads->actor({site.plant, kind, id}, [this](const actor_view& v) { take_part(v); });
     }
-    reads->run([self = shared_from_this()] { self->finish(); });
+    reads->run([self = shared_from_this()] { self->read_evidence(); });
   }
 
   void read_all() {
@@ -121,7 +122,7 @@ class hold_search : public std::enable_shared_from_this<hold_search> {
           take_part(v);
         });
     }
-    reads->run([self = shared_from_this()] { self->finish(); });
+    reads->run([self = shared_from_this()] { self->read_evidence(); });
   }
 
   void take_part(const actor_view& v) {
@@ -131,9 +132,21 @@ class hold_search : public std::enable_shared_from_this<hold_search> {
       found_.unavailable.insert(v.where.plant);
   }
 
+  void read_evidence() {
+    const auto reads = new_reads();
+    for (const auto& [id, parts] : parts_)
+      for (const auto& part : parts)
+        if (const auto [entry, is_new] = found_.systems.try_emplace(part.plant); is_new) {
+          entry->second.plant = part.plant;
+          read_systems(*reads, entry->second);
+        }
+    reads->run([self = shared_from_this()] { self->finish(); });
+  }
+
   void finish() {
     known_.open.clear();
     for (auto& [id, parts] : parts_) {
+      for (auto& part : parts) part.judge(found_.systems.at(part.plant));
       if (std::ranges::any_of(parts, &hold_part::is_open)) known_.open.insert(id);
       for (auto& whole : join_hold_parts(std::move(parts)))
         if (whole.first_for(call_->who) != nullptr) found_.holds.push_back(std::move(whole));

@@ -12,6 +12,7 @@ namespace millrace::gateway {
 struct found_holds {
   std::vector<whole_hold> holds;  // those with a part that the client may read
   std::set<std::string> unavailable;
+  std::map<std::string, actors::doubts::plant_systems> systems = {};  // of the parts' plants
 };
 
 /// The result of the last search for open holds that could read every plant.

@@ -7,6 +7,7 @@
 #include "actors/policy/rules.hpp"
 #include "nodes/gateway/domain/recall.hpp"
 #include "nodes/gateway/quality/acknowledgers.hpp"
+#include "nodes/gateway/quality/doubt_json.hpp"
 #include "nodes/gateway/quality/hold_search.hpp"
 #include "nodes/gateway/quality/quality_routes.hpp"
 #include "nodes/gateway/upkeep/internal_call.hpp"
@@ -43,10 +44,11 @@ void set_time(json_value& to, std::string_view name, timestamp at) {
   if (at.given()) to.set(name, at.to_string());
 }
 
-json_value lot_json(const held_lot& one) {
+json_value lot_json(const held_lot& one, const actors::doubts::plant_systems& known) {
   auto systems = json_value::make_array();
   for (const auto& ack : one.systems) {
-    if (ack.system == System::none) continue;
+    if (ack.system == System::none || (was_not_notified(ack) && !known.may_have(ack.system)))
+      continue;
     auto entry = json_value::make_object(
         {{"system", EnumNameSystem(ack.system)}, {"status", acknowledgement_of(ack)}});
     set_text(entry, "document", ack.document);
@@ -66,11 +68,12 @@ json_value lot_json(const held_lot& one) {
 
 class hold_view : public std::enable_shared_from_this<hold_view> {
  public:
-  hold_view(core& g, call_ptr c, whole_hold whole, std::set<std::string> unavailable)
+  hold_view(core& g, call_ptr c, whole_hold whole, found_holds found)
       : g_(g),
         call_(std::move(c)),
         whole_(std::move(whole)),
-        unavailable_(std::move(unavailable)) {}
+        unavailable_(std::move(found.unavailable)),
+        systems_(std::move(found.systems)) {}
 
   void show() {
     const auto reads = read_lots();
@@ -232,8 +235,8 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
     if (reach.held.empty() && reach.receipts.supplier_lot.empty()) return respond();
     reach.unavailable = unavailable_;
     reach.waits_for_inputs = call_->target.get("fresh") == "true";
-    find_hold_gaps(g_, call_, std::move(reach), [self = shared_from_this()](const auto& found) {
-      self->recall_gaps_.insert(found.begin(), found.end());
+    find_hold_doubts(g_, call_, std::move(reach), [self = shared_from_this()](const auto& found) {
+      self->reasons_.insert(self->reasons_.end(), found.begin(), found.end());
       self->supplier_lots_.empty() ? self->respond() : self->run_next_recall();
     });
   }
@@ -241,7 +244,7 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
   json_value part_json(const hold_part& part) {
     auto out = json_value::make_object({{"plant", part.plant},
                                         {"readable", may_read(part.plant)},
-                                        {"status", EnumNameStatus(part.status)}});
+                                        {"status", part.status_name()}});
     if (may_read(part.plant)) {
       out.set("recall", part.recall);
       set_time(out, "enforced_at", part.enforced_at);
@@ -255,13 +258,14 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
     return out;
   }
 
-  [[nodiscard]] std::vector<std::string> gaps() const {
-    auto out = recall_gaps_;
-    for (const auto& site : unavailable_) out.insert("plant " + site + " is unavailable");
+  void add_unread_parts() {
+    for (const auto& site : unavailable_)
+      reasons_.push_back({.why = "plant_unavailable", .plant = site});
     for (const auto& part : whole_.parts)
-      if (!may_read(part.plant))
-        out.insert("plant " + part.plant + " is outside this client's rights");
-    return {out.begin(), out.end()};
+      if (may_read(part.plant))
+        reasons_.insert(reasons_.end(), part.unproven.begin(), part.unproven.end());
+      else
+        reasons_.push_back({.why = "plant_forbidden", .plant = part.plant});
   }
 
   void add_lots(json_value& out) {
@@ -274,7 +278,7 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
     const auto end = first + limit_of(call_->target);
     json_value::array page, origins;
     for (long long at = 0; const auto& one : lots_) {
-      if (at >= first && at < end) page.push_back(lot_json(one));
+      if (at >= first && at < end) page.push_back(lot_json(one, systems_[one.plant]));
       if (one.was_origin())
         origins.push_back(
             json_value::make_object({{"plant", one.plant}, {"batch", one.member.batch}}));
@@ -289,6 +293,8 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
   }
 
   void respond() {
+    if (runs_recall())  // it is newer than the last review
+      for (auto& part : whole_.parts) part.doubt_causes = actors::doubts::lasting_causes(reasons_);
     auto out = whole_.summary(call_->who, unavailable_);
     json_value::array parts, containments;
     std::ranges::stable_sort(whole_.parts, {}, &hold_part::plant);
@@ -299,7 +305,9 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
       set_text(one, "unit", units_[{one.text("plant"), one.text("batch")}]);
     out.set("containments", std::move(containments)).set("escaped", std::move(escaped_));
     add_lots(out);
-    const auto missing = gaps();
+    add_unread_parts();
+    const auto missing = actors::doubts::texts_of(reasons_);
+    out.set("doubts", doubts_json(reasons_));
     out.set("unavailable", json_texts(unavailable_));
     if (runs_recall() || !missing.empty()) out.set("complete", missing.empty());
     call_->json(200, out.set("incomplete", json_texts(missing)).dump());
@@ -399,7 +407,9 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
   core& g_;
   call_ptr call_;
   whole_hold whole_;
-  std::set<std::string> unavailable_, recall_gaps_;
+  std::set<std::string> unavailable_;
+  std::map<std::string, actors::doubts::plant_systems> systems_;
+  actors::doubts::reasons reasons_;
   /// The plant to search, or empty for all, by supplier and supplier lot.
   std::map<std::pair<std::string, std::string>, std::string> supplier_lots_;
   std::vector<held_lot> lots_;
@@ -431,8 +441,7 @@ void serve_hold(core& g, const call_ptr& c, void (hold_view::*serve)()) {
   find_holds(g, c, id, [&g, c, id, site, serve](found_holds found) {
     auto whole = choose_hold(found, id, site);
     if (!whole) return c->fail(whole.error());
-    const auto view =
-        std::make_shared<hold_view>(g, c, std::move(*whole), std::move(found.unavailable));
+    const auto view = std::make_shared<hold_view>(g, c, std::move(*whole), std::move(found));
     ((*view).*serve)();
   });
 }
@@ -451,7 +460,7 @@ void add_hold_view_routes(route_table& routes) {
       escaped: {plant, shipment, batch, quantity: DecimalString, unit?, customer?, at?: Time}[],
       unavailable: string[], next?,
       complete?: boolean "Never true on a later page, or with reasons=false",
-      incomplete: string[] "Why the hold may not reach everything"})");
+      doubts: Doubt[], incomplete: string[] "Why the hold may not reach everything"})");
   routes.add({.route = "GET /v1/views/holds/{id}",
               .summary = "Show one hold with all its plants, lots and systems",
               .needs = api::access::read,

@@ -79,9 +79,10 @@ class recall_drill : public std::enable_shared_from_this<recall_drill> {
     if (r.status != 200) return call_->fail({page->text("code"), page->text("detail")});
     std::ranges::copy(page->find("batches")->items(), std::back_inserter(lots_));
     std::ranges::copy(page->find("shipments")->items(), std::back_inserter(shipments_));
-    for (const auto& gap : page->find("incomplete")->items())
-      if (!gap.text().starts_with("more lots follow") && std::ranges::count(gaps_, gap) == 0)
-        gaps_.push_back(gap);
+    for (const auto& doubt : page->find("doubts")->items())
+      for (const auto& gap : doubt.find("reasons")->items())
+        if (doubt.text("cause") != "more_pages" && std::ranges::count(gaps_, gap) == 0)
+          gaps_.push_back(gap);
     for (const auto& id : page->find("parked")->items())
       if (std::ranges::count(parked_, id) == 0) parked_.push_back(id);
     if (const auto cursor = page->text("next"); !cursor.empty()) return trace(cursor);

@@ -48,6 +48,7 @@ void take_process(hold_part& out, const millrace::hold::StateT& state) {
   out.by_process = state.source.find('/') != std::string::npos;
   out.waits_for = state.waits_for;
   out.not_notified = state.not_notified;
+  out.doubt_causes = state.doubt_causes;
   out.linked.insert(state.homes.begin(), state.homes.end());
   for (const auto& one : state.heard) out.reached.insert(one.plant);
   for (const auto& one : state.closure) out.reached.insert(one.plant);
@@ -62,6 +63,7 @@ void take_containment(hold_part& out, const millrace::supplier_containment::Stat
   out.placed_at = state.asked_at;
   out.enforced_at = state.enforced_at;
   out.released_at = state.withdrawn_at;
+  out.doubt_causes = state.doubt_causes;
   out.supplier = state.hold ? state.hold->supplier : state.supplier;
   if (state.supplier_lots.size() == 1) out.supplier_lot = state.supplier_lots.front();
   out.waits_for = state.waits_for;
@@ -74,6 +76,22 @@ bool belong_together(const hold_part& a, const hold_part& b) {
   if (a.plant == b.plant || a.linked.contains(b.plant) || b.linked.contains(a.plant)) return true;
   const bool generated = of_lots(a) && of_lots(b) && (a.by_process || b.by_process);
   return !generated && a.type == b.type && a.reason == b.reason;
+}
+
+bool is_enforced(const hold_part& one) {
+  return one.status == hold_status::enforced || one.status == hold_status::enforced_with_escapes;
+}
+
+bool is_unproven(const hold_part& one) { return is_enforced(one) && !one.unproven.empty(); }
+
+std::set<std::string> doubt_causes_of(const whole_hold& whole, const identity& client) {
+  std::set<std::string> out;
+  for (const auto& one : whole.parts) {
+    if (!one.in_force() || !client.may_access(one.plant)) continue;
+    out.insert(one.doubt_causes.begin(), one.doubt_causes.end());
+    for (const auto& reason : one.unproven) out.emplace(reason.why->code);
+  }
+  return out;
 }
 
 bool has_status(const whole_hold& whole, hold_status status) {
@@ -96,7 +114,8 @@ json_value plant_summary(whole_hold own, const std::string& plant, const identit
 
 bool reaches_any(const whole_hold& whole, const std::set<std::string>& plants) {
   return std::ranges::any_of(whole.parts, [&](const hold_part& part) {
-    return std::ranges::any_of(plants, [&](const auto& one) { return part.linked.contains(one); });
+    return plants.contains(part.plant) ||
+           std::ranges::any_of(plants, [&](const auto& one) { return part.linked.contains(one); });
   });
 }
 
@@ -113,6 +132,15 @@ hold_part hold_part_of(const actor_view& view) {
   out.linked.insert(out.reached.begin(), out.reached.end());
   out.linked.erase("");
   return out;
+}
+
+void hold_part::judge(const actors::doubts::plant_systems& systems) {
+  std::erase_if(not_notified, [&](System one) { return !systems.may_have(one); });
+  if (in_force()) unproven = uncovered(systems, actors::doubts::question::blocks);
+}
+
+std::string hold_part::status_name() const {
+  return is_unproven(*this) ? "unknown" : EnumNameStatus(status);
 }
 
 std::vector<whole_hold> join_hold_parts(std::vector<hold_part> with_one_id) {
@@ -167,10 +195,12 @@ std::string whole_hold::status(const std::set<std::string>& unavailable) const {
   if (held != std::ssize(parts) && (held != 0 || lacks_part)) return "partly_released";
   if (lacks_part) return "unknown";
   if (has_status(*this, hold_status::release_requested)) return "releasing";
+  for (const auto worst : {hold_status::partially_enforced, hold_status::requested,
+                           hold_status::placing, hold_status::contained})
+    if (has_status(*this, worst)) return EnumNameStatus(worst);
+  if (std::ranges::any_of(parts, is_unproven)) return "unknown";
   for (const auto worst :
-       {hold_status::partially_enforced, hold_status::requested, hold_status::placing,
-        hold_status::contained, hold_status::enforced_with_escapes, hold_status::enforced,
-        hold_status::releasing})
+       {hold_status::enforced_with_escapes, hold_status::enforced, hold_status::releasing})
     if (has_status(*this, worst)) return EnumNameStatus(worst);
   return unavailable.empty() ? "released" : "unknown";
 }
@@ -182,9 +212,9 @@ std::vector<std::string> whole_hold::problems(const identity& client,
     if (std::ranges::any_of(parts, has_it)) out.emplace_back(name);
   };
   add_if_any("not_enforced", [](const hold_part& one) {
-    return one.in_force() && one.status != hold_status::enforced &&
-           one.status != hold_status::enforced_with_escapes;
+    return one.in_force() && (!is_enforced(one) || is_unproven(one));
   });
+  if (!doubt_causes_of(*this, client).empty()) out.emplace_back("in_doubt");
   if (has_recall(client)) out.emplace_back("recall_open");
   add_if_any("not_notified", [&](const hold_part& one) {
     return client.may_access(one.plant) && one.in_force() && !one.not_notified.empty();
@@ -219,6 +249,7 @@ json_value whole_hold::summary(const identity& client,
     if (!one.supplier_lot.empty()) out.set("supplier_lot", one.supplier_lot);
     if (!one.supplier.empty()) out.set("supplier", one.supplier);
   }
+  out.set("doubt_causes", json_texts(doubt_causes_of(*this, client)));
   out.set("plants", json_texts(plants)).set("waits_for", json_texts(awaited));
   return out.set("not_notified", json_texts(skipped)).set("by_plant", std::move(by_plant));
 }

@@ -4,6 +4,7 @@
 
 #include <set>
 
+#include "actors/quality/doubts/systems.hpp"
 #include "cluster/api/engine.hpp"
 #include "nodes/common/json_value.hpp"
 #include "nodes/ingress/auth.hpp"
@@ -26,7 +27,13 @@ struct hold_part {
   std::set<std::string> reached;  // those of them whose lots it records
   std::vector<std::string> waits_for;
   std::vector<System> not_notified;
+  std::vector<std::string> doubt_causes;  // as the last review found them
+  actors::doubts::reasons unproven;       // why its plant's systems may no longer have the hold
 
+  /// Takes what is known about the systems of its plant.
+  void judge(const actors::doubts::plant_systems& systems);
+  /// That of `status`, or "unknown" if the evidence does not support it.
+  [[nodiscard]] std::string status_name() const;
   [[nodiscard]] bool in_force() const { return status < millrace::hold::Status::release_requested; }
   [[nodiscard]] bool is_open() const {
     return recall || status != millrace::hold::Status::released;

@@ -9,6 +9,7 @@
 #include "nodes/gateway/endpoints/endpoint_routes.hpp"
 #include "nodes/gateway/lookup/lookup_routes.hpp"
 #include "nodes/gateway/messages/message_search.hpp"
+#include "nodes/gateway/quality/doubt_json.hpp"
 #include "nodes/gateway/quality/quality_routes.hpp"
 #include "nodes/gateway/routes/console_routes.hpp"
 #include "nodes/gateway/routes/core_routes.hpp"
@@ -25,6 +26,7 @@ route_table all_routes(const schema_model& model, const settings& options) {
   bind_platform_routes(routes);
   add_search_route(routes);
   add_hold_preview_route(routes);
+  add_doubt_cause_route(routes);
   add_hold_list_route(routes);
   add_hold_view_routes(routes);
   add_recall_drill_route(routes);

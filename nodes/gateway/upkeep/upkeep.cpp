@@ -56,7 +56,10 @@ upkeep::upkeep(core& g, node_engine& local, const node_config& config)
              [this](const json_value& request, const done<std::string>& respond) {
                serve(request, respond);
              }),
-      resender_(engine_, local.self()) {
+      resender_(engine_, local.self()),
+      review_(engine_, [this](const std::string& path) {
+        return api_of(local_.self()).call("GET", path, {});
+      }) {
   configure(config);
   engine_.attach(g.engine);
   g.services.set(this);
@@ -66,6 +69,7 @@ upkeep::upkeep(core& g, node_engine& local, const node_config& config)
     resend_open_holds();
     return resend_check_interval;
   });
+  review_task_.start([this] { return review_open_holds(); });
   if (g.cluster == nullptr) return;
   standby_task_.start([this] {
     keep_enterprise_standby();
@@ -78,6 +82,7 @@ void upkeep::stop() {
   engine_.stop();
   schedule_.stop();
   resend_task_.join();
+  review_task_.join();
   standby_task_.join();
   peers_.stop();
   loop_->stop();
@@ -223,13 +228,24 @@ void upkeep::serve(const json_value& request, const done<std::string>& respond) 
   if (!started) respond(started.error());
 }
 
-void upkeep::resend_open_holds() {
-  if (local_.levels().in_force() < static_cast<level_number>(feature::stock_facts)) return;
-  if (!g_.endpoint_runtime->ready()) return;  // the plants may have this node's former entries
+std::vector<std::string> upkeep::led_plants() const {
   auto plants = local_.plant_names();
   std::erase_if(plants,
                 [this](const auto& name) { return name == system_plant || !local_.leads(name); });
-  resender_.step(plants);
+  return plants;
+}
+
+void upkeep::resend_open_holds() {
+  if (local_.levels().in_force() < static_cast<level_number>(feature::stock_facts)) return;
+  if (!g_.endpoint_runtime->ready()) return;  // the plants may have this node's former entries
+  resender_.step(led_plants());
+}
+
+std::chrono::milliseconds upkeep::review_open_holds() {
+  if (local_.levels().in_force() < static_cast<level_number>(feature::doubts) ||
+      !g_.endpoint_runtime->ready())
+    return resend_check_interval;
+  return review_.step(led_plants());
 }
 
 json_value upkeep::last_backups() {

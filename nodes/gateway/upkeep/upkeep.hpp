@@ -1,9 +1,10 @@
 // The work that keeps a cluster safe without an operator: health reports, the doctor's metrics,
-// scheduled backups and the standby of `enterprise`.
+// scheduled backups, the open holds and the standby of `enterprise`.
 #pragma once
 
 #include "nodes/backup/backup_records.hpp"
 #include "nodes/gateway/upkeep/backup_schedule.hpp"
+#include "nodes/gateway/upkeep/hold_review.hpp"
 #include "nodes/gateway/upkeep/internal_call.hpp"
 #include "nodes/gateway/upkeep/node_report.hpp"
 #include "nodes/services/endpoints/blocking_engine.hpp"
@@ -57,7 +58,9 @@ class upkeep {
   [[nodiscard]] backup::api_node api_of(node_number node);
   [[nodiscard]] backup_schedule::seams schedule_seams();
   void keep_enterprise_standby();
+  [[nodiscard]] std::vector<std::string> led_plants() const;
   void resend_open_holds();
+  std::chrono::milliseconds review_open_holds();
   [[nodiscard]] json_value last_backups();
   void merge_records(const json_value& entries);
 
@@ -77,7 +80,8 @@ class upkeep {
   backup_schedule schedule_;
   peer_calls peers_;
   endpoints::hold_resender resender_;
-  endpoints::repeating_task resend_task_;
+  hold_review review_;
+  endpoints::repeating_task resend_task_, review_task_;
   endpoints::repeating_task standby_task_;
 };
 

@@ -73,6 +73,16 @@ std::chrono::seconds hold_verifier::overdue_after(const resolved_endpoint& endpo
   return 2 * interval_of(endpoint) + overdue_margin;
 }
 
+std::optional<std::chrono::seconds> hold_verifier::proof_lifetime(const definition& endpoint) {
+  if (!applies_to(endpoint)) return std::nullopt;
+  const auto& declared = connectors::find_connector(endpoint.connector)->settings;
+  const auto& interval =
+      *std::ranges::find(declared, "verify_interval_s", &connectors::setting::name);
+  auto values = values_of(endpoint);
+  values.values.try_emplace(interval.name, std::vector{interval.default_value});
+  return 2 * std::chrono::seconds(values.integer(interval.name)) + overdue_margin;
+}
+
 void hold_verifier::step(connectors::input& source, const resolved_endpoint& endpoint,
                          steady::time_point read_until) {
   {

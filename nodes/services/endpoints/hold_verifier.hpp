@@ -65,6 +65,9 @@ class hold_verifier {
   [[nodiscard]] std::string failure() const;
   /// The age at which a verification proves nothing any more.
   [[nodiscard]] static std::chrono::seconds overdue_after(const resolved_endpoint& endpoint);
+  /// The same for a definition; nothing if the endpoint does not read holds back.
+  [[nodiscard]] static std::optional<std::chrono::seconds> proof_lifetime(
+      const definition& endpoint);
 
  private:
   struct hold_run {

@@ -9,6 +9,7 @@ import { HoldStatus, holdHref } from "./wholeHold";
 
 const PROBLEMS: Schemas["HoldProblem"][] = [
   "not_enforced",
+  "in_doubt",
   "recall_open",
   "not_notified",
   "release_unfinished",

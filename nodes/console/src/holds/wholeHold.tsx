@@ -19,6 +19,7 @@ export function HoldStatus({ status, problems, not_notified }: HoldSummary) {
   return (
     <span class="row">
       <Status value={status} />
+      {problems.includes("in_doubt") && <Badge tone="warn">In doubt</Badge>}
       {problems.includes("recall_open") && <Badge tone="bad">Recall open</Badge>}
       {problems.includes("not_notified") && not_notified.length > 0 && (
         <Badge tone="warn">{not_notified.map(label).join(", ")} not notified</Badge>

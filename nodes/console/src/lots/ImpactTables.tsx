@@ -78,16 +78,44 @@ export function Totals({ lots, orders, allocated, shipped, customers }: Impact) 
   );
 }
 
+type Shipment = Impact["allocated" | "shipped"][number];
+const shipmentColumns = {
+  Customer: ({ customer }: Shipment) =>
+    customer ? <strong>{customer}</strong> : <Badge tone="bad">Unknown customer</Badge>,
+  Shipment: (row: Shipment) => <ActorLink address={`${row.plant}/shipment/${row.shipment}`} />,
+  Plant: (row: Shipment) => row.plant,
+  Lot: lotLink,
+  Quantity: quantity,
+};
+
+function PossibleTables({ impact, pageSize }: { impact: Impact; pageSize: number }) {
+  return (
+    <>
+      {impact.possiblyShipped.length > 0 && (
+        <Card title="Customers that may be affected" note="These shipments are of lots that are in doubt.">
+          <Table rows={impact.possiblyShipped} pageSize={pageSize} columns={shipmentColumns} />
+        </Card>
+      )}
+      {impact.possibleLots.length > 0 && (
+        <Card title="Lots that may be affected" note="No link leads to these lots, so a hold does not reach them.">
+          <Table
+            rows={impact.possibleLots}
+            pageSize={pageSize}
+            columns={{
+              Lot: lotLink,
+              Plant: (row) => row.plant,
+              Material: (row) => row.material,
+              Entered: quantity,
+              Status: (row) => <Badge tone={row.held ? "bad" : "plain"}>{row.held ? "Held" : "Not held"}</Badge>,
+            }}
+          />
+        </Card>
+      )}
+    </>
+  );
+}
+
 export function ImpactTables({ impact, pageSize }: { impact: Impact; pageSize: number }) {
-  type Shipment = Impact["allocated" | "shipped"][number];
-  const shipment = {
-    Customer: ({ customer }: Shipment) =>
-      customer ? <strong>{customer}</strong> : <Badge tone="bad">Unknown customer</Badge>,
-    Shipment: (row: Shipment) => <ActorLink address={`${row.plant}/shipment/${row.shipment}`} />,
-    Plant: (row: Shipment) => row.plant,
-    Lot: lotLink,
-    Quantity: quantity,
-  };
   return (
     <>
       <Card title="Affected customers" note="These shipments have left. A hold cannot stop them.">
@@ -96,7 +124,7 @@ export function ImpactTables({ impact, pageSize }: { impact: Impact; pageSize: n
           pageSize={pageSize}
           empty={impact.complete ? "Nothing has been shipped" : "No shipment found so far"}
           columns={{
-            ...shipment,
+            ...shipmentColumns,
             Shipped: (row) => (
               <>
                 <Time at={row.at} plant={row.plant} /> {!row.certain && <Badge tone="warn">Units not recorded</Badge>}
@@ -105,9 +133,10 @@ export function ImpactTables({ impact, pageSize }: { impact: Impact; pageSize: n
           }}
         />
       </Card>
+      <PossibleTables impact={impact} pageSize={pageSize} />
       {impact.allocated.length > 0 && (
         <Card title="Shipments that a hold stops">
-          <Table rows={impact.allocated} pageSize={pageSize} columns={shipment} />
+          <Table rows={impact.allocated} pageSize={pageSize} columns={shipmentColumns} />
         </Card>
       )}
       <BalanceTable lots={impact.lots} pageSize={pageSize} lotLink={lotLink} />

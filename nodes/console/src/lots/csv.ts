@@ -38,6 +38,8 @@ export function downloadCsv(name: string, impact: Impact) {
     ...impact.parked.map((note) => ({ record: "exception", note })),
     ...impact.notNotified.map((note) => ({ record: "not_notified", note })),
     ...impact.shipped.map((row) => ({ record: "shipped", ...row, note: row.certain ? "" : "units not recorded" })),
+    ...impact.possiblyShipped.map((row) => ({ record: "possibly_shipped", ...row })),
+    ...impact.possibleLots.map((row) => ({ record: "possible_lot", ...row })),
     ...impact.allocated.map((row) => ({ record: "allocated", ...row })),
     ...impact.lots.map((row) => ({
       record: "lot",

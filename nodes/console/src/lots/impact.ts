@@ -42,11 +42,12 @@ async function traceHold(id: string, plant?: string) {
   return impactOf(traces, incomplete, skipped);
 }
 
+const lotKey = ({ plant, batch, serial }: Subject) => [plant, batch, serial].join("/");
+
 /** Traces can overlap. A lot's rows are taken from the first trace that has the lot. */
 function withoutRepeats(traces: Trace[]) {
   const earlier = new Set<string>();
-  const key = ({ plant, batch, serial }: Subject) => [plant, batch, serial].join("/");
-  const isNew = (row: Subject) => !earlier.has(key(row)) && !earlier.has(key({ ...row, serial: undefined }));
+  const isNew = (row: Subject) => !earlier.has(lotKey(row)) && !earlier.has(lotKey({ ...row, serial: undefined }));
   return traces.flatMap(({ pages }) => {
     const fresh = pages.map((page) => ({
       ...page,
@@ -55,7 +56,7 @@ function withoutRepeats(traces: Trace[]) {
       allocations: page.allocations.filter(isNew),
       orders: page.orders.filter(isNew),
     }));
-    for (const lot of fresh.flatMap((page) => page.batches)) earlier.add(key(lot));
+    for (const lot of fresh.flatMap((page) => page.batches)) earlier.add(lotKey(lot));
     return fresh;
   });
 }
@@ -75,9 +76,18 @@ function impactOf(traces: Trace[], otherGaps: string[] = [], skipped: { plant: s
     name,
     shipments,
   }));
-  const gaps = unique([...otherGaps, ...pages.flatMap((page) => page.incomplete)]).filter(
-    (gap) => !gap.startsWith("more lots follow"),
+  const doubts = pages.flatMap((page) => page.doubts).filter(({ cause }) => cause !== "more_pages");
+  const gaps = unique([...otherGaps, ...doubts.flatMap(({ reasons }) => reasons)]);
+  const certain = new Set(lots.map(lotKey));
+  const once = <T>(rows: T[]) => [...new Map(rows.map((row) => [JSON.stringify(row), row])).values()];
+  const possibleLots = once(pages.flatMap((page) => page.possible_batches)).filter((lot) => !certain.has(lotKey(lot)));
+  const possibleGoods = new Map(
+    possibleLots.map(({ plant, batch, material, unit }) => [`${plant}/${batch}`, { material, unit }]),
   );
+  const possiblyShipped = once(pages.flatMap((page) => page.possible_shipments)).flatMap((row) => {
+    const of = possibleGoods.get(`${row.plant}/${row.batch}`);
+    return of ? [{ ...row, ...of }] : [];
+  });
   return {
     asOf,
     lots,
@@ -86,6 +96,8 @@ function impactOf(traces: Trace[], otherGaps: string[] = [], skipped: { plant: s
     orders: pages.flatMap((page) => page.orders),
     shipped,
     allocated,
+    possibleLots,
+    possiblyShipped,
     customers: customers.sort((a, b) => a.name.localeCompare(b.name)),
     notNotified: unique(
       [...pages.flatMap((page) => page.not_notified), ...skipped].map(

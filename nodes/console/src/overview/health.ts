@@ -57,6 +57,7 @@ async function loadViews(plant: string) {
     queuesMissing: !!queues.missing?.length,
     levels: levels.items,
     endpoints: endpoints.items,
+    disconnected: endpoints.problems,
     problems:
       parked.exceptions.count +
       sum(queues.items.map(({ dead }) => dead)) +
@@ -88,6 +89,7 @@ export function* holdFindings(holds: HoldSummary[], plant: string): Iterable<Fin
     const shippers = parts.filter(({ problems }) => problems.includes("recall_open")).map((part) => part.plant);
     const texts: Record<HoldSummary["problems"][number], [Rank, string, string?]> = {
       not_enforced: [Rank.unenforcedHold, "is not enforced", (own ?? one).waits_for[0]],
+      in_doubt: [Rank.exception, "may not reach everything", one.doubt_causes.map(label).join(", ")],
       plant_unavailable: [Rank.unenforcedHold, "reaches a plant that is unavailable"],
       recall_open: [
         Rank.unenforcedHold,
@@ -107,8 +109,10 @@ export function* holdFindings(holds: HoldSummary[], plant: string): Iterable<Fin
   }
 }
 
-function* endpointFindings({ plant, now, queues, endpoints }: Views): Iterable<Finding> {
-  const [problems, details] = [href("/problems", { plant }), href("/endpoints", { plant })];
+function* connectionFindings({ plant, queues, endpoints, disconnected }: Views): Iterable<Finding> {
+  const details = href("/endpoints", { plant });
+  for (const detail of disconnected)
+    yield { rank: Rank.delivery, title: "A system is no longer connected", detail, href: details };
   if (!queues.length && endpoints.every(({ feed }) => feed) && plant !== "enterprise")
     yield {
       rank: Rank.exception,
@@ -116,6 +120,10 @@ function* endpointFindings({ plant, now, queues, endpoints }: Views): Iterable<F
       detail: "Holds and postings reach no ERP or MES",
       href: details,
     };
+}
+
+function* endpointFindings({ plant, now, queues, endpoints }: Views): Iterable<Finding> {
+  const [problems, details] = [href("/problems", { plant }), href("/endpoints", { plant })];
   const reported = new Set<string | undefined>();
   for (const { system, dead, waiting, oldest, breaker, paused, pause_reason, last_error } of queues) {
     const name = label(system);
@@ -266,7 +274,12 @@ export interface Health {
 async function loadPlant(plant: string): Promise<Health> {
   try {
     const views = await loadViews(plant);
-    const findings = [...endpointFindings(views), ...mappingFindings(views), ...workFindings(views)];
+    const findings = [
+      ...connectionFindings(views),
+      ...endpointFindings(views),
+      ...mappingFindings(views),
+      ...workFindings(views),
+    ];
     return { plant, views, findings };
   } catch (error) {
     if (!(error instanceof ApiError) || [0, 403].includes(error.status)) throw error;

@@ -1,0 +1,71 @@
+// Each search only names its evidence. Signatures are applied once, to all of them.
+#include "actors/quality/doubts/assess.hpp"
+
+#include <algorithm>
+
+#include "actors/quality/doubts/counts.hpp"
+#include "actors/quality/doubts/misfits.hpp"
+#include "actors/quality/doubts/signatures.hpp"
+
+namespace millrace::actors::doubts {
+namespace {
+
+/// The lots that may contain the same recalled stock for the same cause are one doubt.
+void name_recalled_stock(reasons& all, const genealogy_index& traced) {
+  std::map<std::string, recalled_stock> by_material;
+  for (auto& one : all) {
+    const auto [entry, is_new] = by_material.try_emplace(one.material);
+    if (is_new) {
+      std::set<lot_id> lots;
+      for (const auto& node : traced.nodes())
+        if (node.material == one.material) lots.insert({node.plant, node.batch, node.serial});
+      if (!lots.empty()) entry->second = recalled_stock::of(lots);
+    }
+    one.recalled = entry->second;
+  }
+}
+
+void append(reasons& to, reasons more) { std::ranges::move(more, std::back_inserter(to)); }
+
+}  // namespace
+
+assessment assess(records& known, const recall_evidence& evidence) {
+  const auto& traced = evidence.trace.index;
+  const auto& ledger = evidence.trace.ledger;
+  auto receipts = evidence.receipts;
+  std::vector<std::string> searched;
+  for (auto& [plant, start] : receipts.searched) {
+    const auto inputs = evidence.starts.find(plant);
+    start = start_of_history(known, plant,
+                             inputs == evidence.starts.end() ? history_start() : inputs->second);
+    searched.push_back(plant);
+  }
+  auto past =
+      unknown_pasts(known, {traced, ledger, evidence.origin_count, evidence.starts, searched});
+
+  auto all = misnamed_outputs(known, evidence.trace);
+  for (const auto& query : evidence.plants) {
+    auto suspects = suspect_outputs(known, query);
+    if (const auto booked = evidence.booked_in_erp.find(query.plant);
+        booked != evidence.booked_in_erp.end())
+      suspects.insert(suspects.end(), booked->second.begin(), booked->second.end());
+    append(all, unlinked_suspects(known, query.plant, std::move(suspects)));
+  }
+  append(all, unlinked_returns(known, evidence.returns));
+  name_recalled_stock(all, traced);
+
+  append(all, std::move(past));
+  append(all, count_gains(known, traced, ledger));
+  append(all,
+         missed_receipts(known, receipts, [&](const lot_id& lot) { return traced.contains(lot); }));
+  if (!receipts.spellings.empty()) all.push_back(no_receipt(known, receipts));
+  append(all, regraded_stock(known, traced, evidence.reports, evidence.trace.orders));
+  for (auto one : evidence.met) {
+    if (one.why == "count_loss") one.when.to = last_count(known, one.plant, one.batch);
+    all.push_back(std::move(one));
+  }
+  if (!known.suffices()) return {};
+  return {without_signed(known, std::move(all)), std::move(receipts.searched)};
+}
+
+}  // namespace millrace::actors::doubts

@@ -1,0 +1,28 @@
+// A plant's history starts with its opening stock, or where its ERP's input starts to read. Nothing
+// says what was made from an older lot before then, or who got it.
+#pragma once
+
+#include "actors/quality/doubts/records.hpp"
+#include "actors/quality/doubts/systems.hpp"
+#include "actors/quality/recall_ledger.hpp"
+
+namespace millrace::actors::doubts {
+
+struct history_query {
+  const genealogy_index& traced;
+  const recall_ledger& ledger;
+  std::size_t origin_count;  // the origins are the first nodes
+  /// Every plant that the recall has read, with what its inputs say.
+  const std::map<std::string, history_start>& starts;
+  /// Of a recall by supplier lot: the plants that could have received it.
+  const std::vector<std::string>& searched;
+};
+
+/// Not given if the plant's history has no known start.
+[[nodiscard]] timestamp start_of_history(records& known, const std::string& plant,
+                                         const history_start& inputs);
+/// One reason for each origin and plant. It names the stock with an unknown past that may have been
+/// made from the origin, by the bills of materials.
+[[nodiscard]] reasons unknown_pasts(records& known, const history_query& query);
+
+}  // namespace millrace::actors::doubts

@@ -1,0 +1,12 @@
+// The one rule by which a signed explanation settles a reason: it names the reason's doubt, or the
+// lot's material or order, and it is not older than the reason's evidence.
+#pragma once
+
+#include "actors/quality/doubts/doubt.hpp"
+#include "actors/quality/doubts/records.hpp"
+
+namespace millrace::actors::doubts {
+
+[[nodiscard]] reasons without_signed(records& known, reasons all);
+
+}  // namespace millrace::actors::doubts

@@ -1,0 +1,303 @@
+"""A recall names what it cannot know: the time before its history, a shared bin, and stock that changed its number."""
+
+import json
+import shutil
+import unittest
+
+from millrace_cluster import ROOT, run
+from recall_case import Recalls
+from shop import Shop, amount, becomes, flushed, line
+
+SIGNED = {"signature": {"meaning": "approval", "reason": "checked"}}
+
+
+class Doubts(Recalls):
+    def doubts(self, query="supplier_lot=X"):
+        return {one["cause"]: sorted(lot["batch"] for lot in one["lots"]) for one in self.recall(query)["doubts"]}
+
+    def has_doubts(self, query="supplier_lot=X", **wanted):
+        becomes(lambda: self.doubts(query), wanted)
+        self.assertEqual(self.recall(query)["complete"], not wanted)
+
+    def sign(self, cause, query="supplier_lot=X"):
+        [doubt] = [one for one in self.recall(query)["doubts"] if one["cause"] == cause]
+        body = {"explanation": f"E{self.shop.state('batches/' + doubt['sign_at']['batch'])['explanations']}", "reason": "checked"}
+        self.shop.send("qms", f"batches/{doubt['sign_at']['batch']}/explain-difference", body | {"doubt": doubt["id"]} | SIGNED)
+
+    def depart(self, lot, quantity, customer="K", status=200):
+        body = {"report": "D", "customer": customer, "lines": [{"batch": lot} | amount(quantity)]}
+        self.shop.send("wms", f"shipments/{customer}/report-departure", body, status)
+
+    def cli(self, *words):
+        return run(*words, "--url", self.cluster.url, "--token", "qms=dev-qms", "--token", "ops=dev-ops")
+
+
+class HistoryHasAStart(Doubts):
+    def test_opening_stock_may_contain_an_opening_lot_until_somebody_signs(self):
+        self.shop.define("SUB", line("C"))
+        self.shop.define("TOP", line("SUB"))
+        self.shop.receive("OLD", 50, supplier_lot="Y", opening_stock=True)
+        self.shop.receive("OLD-TOP", 30, "TOP", opening_stock=True)
+        self.shop.receive("UNRELATED", 30, "D", opening_stock=True)
+        self.shop.receive("BOUGHT-TOP", 30, "TOP")
+        self.depart("OLD-TOP", 4)
+        self.has_doubts("supplier_lot=Y", before_history=["OLD-TOP"])
+        self.assertEqual([one["customer"] for one in self.recall("supplier_lot=Y")["possible_shipments"]], ["K"])
+        self.has_doubts()  # X arrived after the start
+        self.sign("before_history", "supplier_lot=Y")
+        self.has_doubts("supplier_lot=Y")
+        self.shop.receive("FOUND-SUB", 5, "SUB", counted_in=True)
+        self.has_doubts("supplier_lot=Y", before_history=["FOUND-SUB", "OLD-TOP"])
+
+    def test_the_example_plan_names_its_pumps_and_one_command_holds_them(self):
+        plan = shutil.copytree(ROOT / "config/onboarding", self.cluster.directory / "plan")
+        for name, row in ("lots.csv", "PMP-OLD;000000100200;;;"), ("stock.csv", "PMP-OLD;0001;F;300,000;ST"):
+            (plan / name).write_text((plan / name).read_text() + row + "\n")
+        done = run("plant", "onboard", plan / "gdansk.toml", "--url", self.cluster.url)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.plant, self.shop = "gdansk", Shop(self.cluster, "gdansk")
+        found = self.recall("supplier_lot=L-17")
+        pumps = [one["batch"] for one in found["possible_batches"]]
+        self.assertEqual((pumps, found["complete"], list(found["searched"][0])), (["PMP-OLD"], False, ["plant", "history_from"]))
+        shown = self.cli("recall", "L-17", "--plant", "gdansk")
+        self.assertEqual(shown.returncode, 1)
+        self.assertIn(pumps[0], shown.stdout.partition("Possibly affected")[2])
+        for _ in range(2):
+            held = self.cli("recall", "L-17", "--plant", "gdansk", "--hold", "H-17", "--reason", "porous")
+            self.assertEqual(held.returncode, 0, held.stdout + held.stderr)
+        for lot in [*pumps, found["batches"][0]["batch"]]:
+            becomes(lambda: "H-17" in self.shop.holds(lot), True)
+        self.assertEqual(self.cli("hold", "release", "H-17", "reason=retested").returncode, 0)
+        becomes(lambda: [lot for lot in pumps if "H-17" in self.shop.holds(lot)], [])
+
+    def test_a_lot_is_older_than_what_the_input_reads_unless_it_is_known_to_be_younger(self):
+        settings = {"url": "http://127.0.0.1:9", "database": "db", "username": "u", "warehouse": "WH", "moves_from": "2026-06-01"}
+        definition = {"name": "erp", "system": "erp", "connector": "tryton", "input": True,
+                      "settings": [{"name": name, "values": [value]} for name, value in settings.items()]}
+        self.shop.receive("DATED", 5, supplier_lot="DATED", occurred_at="2026-07-01T00:00:00Z")
+        self.shop.send("ops", "endpoint-sets/all/put", {"definition": definition})
+        self.shop.send("ops", "endpoint-sets/all/remove", {"name": "erp"})
+        pushed = definition | {"connector": "rest", "settings": [{"name": "url", "values": [settings["url"]]}]}
+        self.shop.send("ops", "endpoint-sets/all/put", {"definition": pushed})  # which does not read the earlier source again
+        self.shop.send("ops", "endpoint-sets/all/remove", {"name": "erp"})
+        self.shop.send("ops", "endpoint-sets/all/abandon", {"system": "erp", "reason": "test"})
+        self.shop.receive("LIVE", 5, supplier_lot="LIVE")
+        self.shop.receive("LATE", 5, supplier_lot="LATE", occurred_at="2026-05-01T00:00:00Z")
+        for number, wanted in ("X", True), ("DATED", False), ("LIVE", False), ("LATE", True):
+            self.assertEqual("before_history" in self.doubts(f"supplier_lot={number}"), wanted, number)
+        self.assertIn(f"{self.plant} (history from 2026-06-01T00:00:00", self.recall("supplier_lot=GONE")["incomplete"][0])
+
+    def test_a_counted_lot_is_the_supplier_lot_of_its_number_until_somebody_says_otherwise(self):
+        self.shop.receive("N-7", 100, counted_in=True)
+        self.order(10, line("C"))
+        self.shop.consume("R", "N-7", 10)
+        self.shop.produce("F", 10)
+        self.shop.settles()
+        self.depart("F", 4)
+        self.has_doubts("batch=N-7")
+        self.has_doubts("supplier_lot=N-7", own_number=["N-7"], no_receipt=[])
+        found = self.recall("supplier_lot=N-7")
+        self.assertEqual([one["batch"] for one in found["possible_batches"]], ["N-7", "F"])
+        self.assertEqual([one["customer"] for one in found["possible_shipments"]], ["K"])
+        self.shop.send("qms", "supplier-containments/H/place-hold", {"supplier_lot": "N-7", "reason": "test"})
+        becomes(lambda: self.shop.state("supplier-containments/H").get("doubt_causes"), ["no_receipt", "own_number"])
+        self.shop.send("qms", "batches/N-7/add-supplier-lot", {"supplier_lot": "N-7", "reason": "delivery note"} | SIGNED)
+        self.has_doubts("supplier_lot=N-7")
+        becomes(lambda: (self.shop.holds("F"), self.shop.state("supplier-containments/H").get("doubt_causes", [])), (["H"], []))
+
+    def test_a_recall_without_a_receipt_suggests_near_matches_and_fails(self):
+        self.shop.receive("A-5", 5, supplier="ACME", supplier_lot="Z")
+        for words, suggestion in (["a-5"], f"the lot {self.plant}/A-5"), (["Z", "--supplier", "OTHER"], "supplier lot Z of ACME"):
+            done = self.cli("recall", *words, "--plant", self.plant)
+            self.assertEqual(done.returncode, 1)
+            self.assertIn(f"was found in {self.plant}; check the number, which resembles {suggestion},", done.stderr)
+
+    def test_a_receipt_without_a_supplier_is_listed_for_every_supplier(self):
+        self.assertEqual([lot["batch"] for lot in self.recall("supplier_lot=X&supplier=ACME")["batches"]], ["L"])
+
+
+class SharedBins(Doubts):
+    def assemble(self, order, quantity):
+        self.order(quantity, flushed("C", location="LINE"), order=order)
+        self.shop.confirm("C1", quantity, order=order)
+        self.shop.produce(f"F{order}", quantity, order=order)
+        self.shop.settles(order)
+        becomes(lambda: bool(self.shop.inputs(f"F{order}")), True)
+
+    def fill(self, lot, year):
+        self.shop.receive(lot, 100, location="LINE", supplier_lot=f"S{lot}", expires=f"{year}-01-01T00:00:00Z")
+
+    def test_a_bin_stays_in_doubt_until_it_has_been_empty(self):
+        self.fill("X", 2090)
+        self.fill("Y", 2091)
+        self.assemble("A", 100)
+        self.assemble("B", 50)
+        self.fill("Z", 2092)
+        self.assemble("C", 50)
+        self.assemble("D", 100)
+        self.fill("NEW", 2093)
+        self.assemble("E", 100)
+        self.depart("FD", 1)
+        self.has_doubts("supplier_lot=SX", shared_bin=["FB", "FC", "FD"])
+        self.assertEqual([one["customer"] for one in self.recall("supplier_lot=SX")["possible_shipments"]], ["K"])
+        self.has_doubts("supplier_lot=SNEW")
+
+    def test_a_hold_on_the_other_lot_does_not_empty_the_bin(self):
+        self.fill("X", 2090)
+        self.fill("Y", 2091)
+        self.assemble("A", 100)
+        self.shop.hold("Y")
+        self.shop.send("qms", "batches/Y/release-hold", {"hold": "H", "reason": "fine"})
+        self.assemble("B", 100)
+        self.has_doubts("supplier_lot=SX", shared_bin=["FB"])
+
+    def test_a_lot_that_lay_alone_leaves_nothing_behind(self):
+        self.fill("X", 2090)
+        self.assemble("A", 100)
+        self.fill("Y", 2091)
+        self.assemble("B", 100)
+        self.has_doubts("supplier_lot=SX")
+
+    def test_one_signature_settles_all_outputs_so_far_and_no_later_one(self):
+        self.fill("X", 2090)
+        self.fill("Y", 2091)
+        self.assemble("A", 100)
+        self.assemble("B", 10)
+        self.assemble("C", 10)
+        self.sign("shared_bin", "supplier_lot=SX")
+        self.has_doubts("supplier_lot=SX")
+        self.assemble("D", 10)
+        self.has_doubts("supplier_lot=SX", shared_bin=["FD"])
+
+    def test_what_one_order_did_not_need_may_be_what_another_did_not_report(self):
+        self.order(80, line("C"), order="A")
+        self.shop.consume("R", "L", 100, order="A")
+        self.shop.produce("FA", 80, order="A")
+        self.shop.settles("A")
+        self.shop.receive("Y", 80)
+        self.order(100, line("C"), order="B")
+        self.shop.consume("R", "Y", 80, order="B")
+        self.shop.produce("FB", 100, order="B")
+        self.has_doubts(unreported_input=["FB"])
+        self.explain("L", order="A")
+        self.has_doubts()
+
+    def test_a_signature_for_a_running_order_does_not_cover_what_it_leaves_over(self):
+        self.order(80, line("C"), order="A")
+        self.shop.consume("R", "L", 100, order="A")
+        self.explain("L", order="A")
+        self.shop.produce("FA", 80, order="A")
+        self.shop.settles("A")
+        self.shop.receive("Y", 80)
+        self.order(100, line("C"), order="B")
+        self.shop.consume("R", "Y", 80, order="B")
+        self.shop.produce("FB", 100, order="B")
+        self.has_doubts(unreported_input=["FB"])
+
+
+class Counts(Doubts):
+    def setUp(self):
+        super().setUp()
+        self.shop.receive("Y", 500, location="STORE")
+
+    def test_a_tolerated_loss_with_a_gain_in_its_place_names_the_other_lot(self):
+        self.count(-5, "Y", location="STORE")
+        self.count(-2, location="STORE")
+        self.has_doubts()
+        self.count(2, "Y", location="ELSEWHERE")
+        self.has_doubts()
+        self.count(2, "Y", location="STORE")
+        self.depart("Y", 499)
+        self.has_doubts(count_gain=["Y"])
+        self.assertEqual([one["customer"] for one in self.recall()["possible_shipments"]], ["K"])
+        self.sign("count_gain")
+        self.has_doubts()
+        self.count(2, "Y", location="STORE")
+        self.has_doubts(count_gain=["Y"])
+
+    def test_a_signed_loss_does_not_cover_a_further_one(self):
+        self.count(-10, location="STORE")
+        self.sign("count_loss")
+        self.has_doubts()
+        self.count(10, location="STORE")
+        self.count(-10, location="STORE")
+        self.has_doubts(count_loss=[])
+
+    def test_a_signed_unit_does_not_cover_another(self):
+        self.shop.define("UNIT", serial_managed=True)
+        self.shop.receive("U", 2, "UNIT", serials=["A", "B"])
+        for unit in "A", "B":
+            self.count(-1, "U", serials=[unit])
+        self.sign("count_loss", "batch=U&serial=A")
+        self.has_doubts("batch=U&serial=A")
+        self.has_doubts("batch=U&serial=B", count_loss=[])
+
+
+class LaterEvidence(Doubts):
+    def test_a_second_return_into_an_explained_lot_is_a_new_doubt(self):
+        self.depart("L", 100)
+        becomes(lambda: self.shop.state("batches/L")["shipped"], "100")
+        for receipt in "G1", "G2", "":
+            self.shop.receive("BACK", 5, receipt=receipt, stock="returns")
+            self.has_doubts(unknown_return=["BACK"])
+            self.explain("BACK", material="C", reason=f"checked {receipt}")
+            self.has_doubts()
+
+    def test_an_output_whose_input_is_taken_back_after_the_signature_is_a_new_doubt(self):
+        self.shop.receive("Y", 10)
+        for order in "A", "B":
+            self.order(10, line("C"), order=order)
+            self.shop.produce(f"F{order}", 10, order=order)
+        self.shop.consume("R", "Y", 10, order="B")
+        self.has_doubts(unreported_input=["FA"])
+        self.sign("unreported_input")
+        self.shop.send("mes", "orders/B/reverse-consumption", {"report": "R"})
+        self.has_doubts(unreported_input=["FB"])
+
+    def test_a_signature_for_an_order_covers_what_it_had_reported_also_if_that_was_parked(self):
+        self.order(1)
+        self.shop.consume("R", "L", 110, status=202)
+        self.shop.send("erp", "orders/O/complete-technically")
+        self.explain("L", order="O")
+        self.shop.receive("L", 20, location="STORE")
+        self.shop.settles()
+        self.has_doubts()
+        self.shop.consume("LATER", "L", 5)
+        self.has_doubts(no_output=[])
+
+    def test_a_report_under_the_number_from_before_a_regrade_concerns_the_new_lot(self):
+        self.shop.send("erp", "batches/L/regrade", {"posting": "G", "batch": "SECONDS", "material": "D"} | amount(100))
+        self.depart("L", 5, status=202)
+        self.has_doubts("batch=SECONDS", short_stock=["L"])
+
+    def test_a_signature_for_another_material_settles_nothing(self):
+        self.shop.receive("OTHER", 5, supplier_lot="x")
+        self.explain("OTHER", material="D")
+        self.has_doubts(other_spelling=["OTHER"])
+
+    def test_a_report_that_its_lot_is_short_for_may_mean_the_recalled_lot_of_its_material(self):
+        self.shop.receive("Y", 5)
+        self.shop.receive("Z", 5, "D", supplier_lot="SZ")
+        self.order(10)
+        self.shop.consume("R", "Y", 10, status=202)
+        self.shop.produce("F", 10)
+        self.has_doubts(short_stock=["F"])
+        self.has_doubts("supplier_lot=SZ")
+
+    def test_every_place_that_shows_a_hold_shows_its_doubt(self):
+        def shown():
+            [listed] = self.cluster.get(f"/v1/views/holds?plant={self.plant}")["items"]
+            doctor = json.loads(run("cluster", "doctor", "-o", "json", "--url", self.cluster.url).stdout)
+            found = [one["code"] for one in doctor["warnings"] if one.get("plant") == self.plant and one["check"] == "hold"]
+            return self.shop.state("holds/H").get("doubt_causes", []), listed["doubt_causes"], "in_doubt" in listed["problems"], found
+
+        self.depart("L", 40)
+        self.shop.hold("L")
+        self.shop.receive("BACK", 5, receipt="G", stock="returns")
+        becomes(shown, (["unknown_return"], ["unknown_return"], True, ["hold_in_doubt"]))
+        self.assertEqual(self.cli("recall", "--lot", f"{self.plant}/L", "--hold", "H", "--reason", "test").returncode, 0)
+        becomes(shown, ([], [], False, []))
+
+
+if __name__ == "__main__":
+    unittest.main()

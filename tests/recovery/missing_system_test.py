@@ -1,0 +1,118 @@
+"""A system that was connected stays expected until a person declares that it is gone."""
+
+import json
+import unittest
+
+from millrace_cluster import Cluster, Stub, eventually, run
+
+PLANT = "hamburg"
+ENDPOINT = f"/v1/plants/{PLANT}/endpoints/erp"
+ONE = {"quantity": "1", "unit": "EA"}
+ENVELOPE = {"path": "/", "body": {"type": {"$from": "/type"}, "data": {"$from": "/data"}}}
+PUSHES = {"mapping": "erp", "version": 1, "deliveries": {"*": ENVELOPE}, "inbound": {"key": "{/id}", "rules": [{"commands": [
+    {"kind": "batch", "id": "{/lot}", "command": "set-reference", "body": {"erp_id": "{/id}"}}]}]}}
+
+
+class MissingSystem(unittest.TestCase):
+    def setUp(self):
+        self.erp = self.enterContext(Stub(lambda _: (200, {"document": "D"})))
+        self.cluster = self.enterContext(Cluster())
+        self.cluster.commission(PLANT)
+        self.cluster.must("erp", PLANT, "materials/M/define", {"revision": "A", "base_unit": "EA", "routing": [{"operation": "10"}]})
+        for lot in "B", "C":
+            self.cluster.must("erp", PLANT, f"batches/{lot}/receive", {"material": "M", "quantity": "5", "unit": "EA"})
+        self.connect()
+        self.hold("B", "H")
+        self.becomes("enforced")
+
+    def connect(self):
+        settings = {"url": self.erp.url, "mapping": PUSHES}
+        self.cluster.must("ops", PLANT, "endpoints", {"name": "erp", "system": "erp", "connector": "rest", "settings": settings})
+
+    def hold(self, lot, name):
+        self.cluster.must("qms", PLANT, f"batches/{lot}/place-hold", {"hold": name, "reason": "cracks"})
+
+    def listed(self, name="H"):
+        return next(one for one in self.cluster.get("/v1/views/holds")["items"] if one["hold"] == name)
+
+    def becomes(self, status, name="H"):
+        eventually(
+            f"{name} is {status}",
+            lambda: self.cluster.state(PLANT, f"holds/{name}").get("status") == status == self.listed(name)["status"],
+        )
+
+    def recall_causes(self):
+        return {one["cause"] for one in self.cluster.get(f"/v1/views/recall?plant={PLANT}&batch=B")["doubts"]}
+
+    def faults(self):
+        return json.loads(run("cluster", "doctor", "-o", "json", "--url", self.cluster.url).stdout)["findings"]
+
+    def sent(self, what):
+        return [request.json["data"] for request in self.erp.requests if what in request.json["type"]]
+
+    def declare_gone(self):
+        """By the command that the doctor prints."""
+        [command] = {one["command"] for one in self.faults() if "abandon hamburg/all" in one["command"]}
+        done = run(*command.split()[1:], "--url", self.cluster.url)
+        self.assertEqual(done.returncode, 0, done.stderr)
+
+    def test_postings_wait_and_no_status_is_good_until_the_endpoint_is_back(self):
+        self.cluster.must("erp", PLANT, "orders/O/create", {"material": "M"} | ONE)
+        self.cluster.must("erp", PLANT, "orders/O/release")
+        eventually("the order is released", lambda: self.cluster.state(PLANT, "orders/O")["life"] == "released")
+        self.cluster.request("DELETE", ENDPOINT)
+        self.assertNotEqual(self.listed()["status"], "enforced")
+        self.assertEqual(self.recall_causes(), {"system_missing"})
+        self.becomes("partially_enforced")
+        self.cluster.must("mes", PLANT, "orders/O/report-consumption", {"report": "R", "material": "M", "batch": "C"} | ONE)
+        eventually("the posting waits", lambda: self.cluster.get(f"/v1/endpoints/{PLANT}/erp")["waiting"])
+        [row] = self.cluster.get(f"/v1/plants/{PLANT}/orders/O/consumptions")["items"]
+        self.assertNotEqual(row["row"]["movement"]["erp"]["status"], "posted")
+        self.assertIn("nothing has been sent to erp", json.dumps(self.faults()))
+        self.connect()
+        eventually("the ERP has the consumption", lambda: self.sent("goods_movement"))
+        self.becomes("enforced")
+        self.assertEqual(self.recall_causes(), set())
+        eventually("the doctor finds no fault", lambda: not self.faults())
+
+    def test_a_hold_is_unknown_without_the_input_until_that_is_declared_gone(self):
+        self.cluster.request("PATCH", ENDPOINT, {"direction": "out"})
+        view = self.cluster.get("/v1/views/holds/H?reasons=false")
+        verification = self.cluster.get(f"/v1/plants/{PLANT}/holds/H/verification")
+        self.assertEqual({self.listed()["status"], view["status"], view["parts"][0]["status"], verification["status"]}, {"unknown"})
+        self.assertEqual((view["complete"], self.recall_causes()), (False, {"system_missing"}))
+        self.assertIn("hold_unproven", [one["code"] for one in self.faults()])
+        self.declare_gone()
+        self.becomes("enforced")
+        self.assertEqual((self.recall_causes(), self.faults()), (set(), []))
+
+    def test_holds_stop_waiting_for_a_system_that_is_gone_and_reach_its_successor(self):
+        self.cluster.request("DELETE", ENDPOINT)
+        self.becomes("partially_enforced")
+        self.hold("C", "LATER")
+        self.becomes("contained", "LATER")
+        self.declare_gone()
+        for name in "H", "LATER":
+            self.becomes("enforced", name)
+            self.assertIn("erp", self.listed(name)["not_notified"])
+        [letter] = eventually("the later hold is a dead letter", lambda: self.cluster.get(f"/v1/deadletters?plant={PLANT}")["items"])
+        self.cluster.request("POST", f"/v1/deadletters/{letter['id']}/discard", {})
+        self.assertEqual(self.recall_causes(), set())
+        eventually("the doctor finds no fault", lambda: not self.faults())
+        self.erp.requests.clear()
+        self.connect()
+        eventually("the new system has both holds", lambda: {one["hold"] for one in self.sent("hold.place")} == {"H", "LATER"})
+
+    def test_a_plant_that_declares_its_systems_is_not_warned_of_others(self):
+        self.assertEqual((self.listed()["not_notified"], self.listed()["problems"]), (["mes", "wms"], ["not_notified"]))
+        self.cluster.must("ops", PLANT, "bind-system", {"system": "erp", "adapter": "rest"})
+        view = self.cluster.get("/v1/views/holds/H")
+        self.assertEqual((view["not_notified"], view["problems"]), ([], []))
+        self.assertEqual([one["system"] for one in view["lots"][0]["systems"] + view["parts"][0]["systems"]], ["erp", "erp"])
+        self.assertEqual(self.cluster.get(f"/v1/views/hold-preview?plant={PLANT}&batch=C")["not_notified"], [])
+        self.cluster.must("ops", PLANT, "bind-system", {"system": "mes", "adapter": "rest"})
+        self.assertEqual(self.listed()["not_notified"], ["mes"])
+
+
+if __name__ == "__main__":
+    unittest.main()
