@@ -11,10 +11,14 @@ SMALL_LOSS_PERCENT = 1
 
 async def erp_counts(h, lot, line, pieces, sign):
     """Books a count in the ERP, and returns the body that reports it."""
+    # A loss with a gain in its place is a mix-up of lots, and no routine.
+    counted = h.records["counts"]
+    require(not h.setup.routine or (lot.plant, lot.material, line.location, -sign) not in counted)
     await h.catch_up(lot)
     require(await h.erp_is_current() and h.erp.stock[key_of(lot)][line] >= len(pieces) * -sign)
     require(h.erp.exact or lot not in h.suspicion.doubted())
     h.erp.book([(key_of(lot), line, sign * len(pieces))])
+    counted.append((lot.plant, lot.material, line.location, sign))
     body = {"document": f"COUNT{h.step_number}", "location": line.location, "stock": line.stock} | each(sign * len(pieces))
     return body | {"serials": serials(pieces)}
 
@@ -80,6 +84,7 @@ async def swap_label(h, c):
     h.floor.add(pieces, new, line)
     h.erp.book([(key_of(new), line, len(pieces))])
     body = {"material": "RAW", "location": line.location, "receipt": "found"} | each(len(pieces))
+    body["counted_in"] = h.api.has("batches/receive", "counted_in") or None
     report = await h.report(None, "erp", new.plant, f"batches/{new.name}/receive", body, (new,))
     for piece in pieces:
         piece.report = report

@@ -1,9 +1,11 @@
 """Whole orders whose components nobody reports: Millrace backflushes them, or the report is missing."""
 
-from actions import action, handled_lots, pick_lot, pick_pieces
+from actions import action, handled_lots, new_pieces, pick_lot, pick_pieces
+from api import timestamp
 from history import ROUTING, each
-from physical import FREE, Use
+from physical import FREE, Line, Use
 from production import Issue, Order, consumption_of, floor_report, make, plan, take_for
+from receiving import BIN_LOTS
 from script import require
 
 
@@ -64,6 +66,36 @@ async def assemble(h, c):
         issue.use.report = lot.pieces[0].report
     await h.reaches(order.plant, f"orders/{order}", lambda state: not state["movements_open"] and not state.get("backflushes_open"))
     await plan(h, order, "complete-technically", due=True)
+
+
+@action(routine=0, rough=1, needs="batches/receive opening_stock")
+async def share_bin(h, c):
+    """Two lots lie in one bin until orders have used both up. The line starts with the one that Millrace does not choose."""
+    plant, material, quantity = c.variant("plant", "a", *h.plants), c.new("material", "CLIP"), c.number("quantity", 1, 10)
+    await h.define(plant, material)
+    lots = [h.floor.new_lot(plant, f"{material}-{supplier_lot}", material) for supplier_lot in BIN_LOTS]
+    for days, (lot, supplier_lot) in enumerate(zip(lots, BIN_LOTS), 100):
+        pieces = new_pieces(lot, quantity, "", supplier_lot=supplier_lot)
+        body = {"material": material, "location": "LINE", "supplier": h.supplier, "supplier_lot": h.shared(supplier_lot)}
+        h.floor.add(pieces, lot, Line("LINE", FREE))
+        h.suspicion.flow(supplier_lot, lot)
+        receipt = body | each(quantity) | {"expires": timestamp(days * 86400)}
+        report = await h.report(None, "wms", plant, f"batches/{lot.name}/receive", receipt, (lot,))
+        for piece in pieces:
+            piece.report = report
+    for number, lot in enumerate(reversed(lots)):
+        order = Order(plant, f"{material}-A{number}", "MIX")
+        line = {"material": material, "operation": "10", "issue": "backflush_platform", "location": "LINE"} | each(1)
+        await start(h, order, quantity, [line], ROUTING)
+        await h.reaches(plant, f"order-releases/{order}", lambda state: state["status"] in ("completed", "parked"))
+        order.issues.append(Issue("", lot, Line("LINE", FREE), Use(list(lot.pieces), None)))
+        h.floor.remove(lot.pieces, "consumed")
+        for either in lots:
+            h.suspicion.flow(either, order)
+        await confirm(h, order, "C1", "10", quantity, final=True)
+        await make(h, None, order, quantity, "LINE")
+        await h.reaches(plant, f"orders/{order}", lambda state: not state["movements_open"] and not state.get("backflushes_open"))
+        await plan(h, order, "complete-technically", due=True)
 
 
 @action(routine=0.3, rough=0.3)

@@ -156,22 +156,35 @@ def open_problems(books):
             yield Failure("a routine history leaves a dead letter", json.dumps(one))
 
 
+def excuses_anything(doubt):
+    """Other doubts cover only the lots that they name. This floor reports every receipt, and ships nothing before its history."""
+    return doubt["class"] in ("unread", "unknown_destination") and doubt["cause"] not in ("no_receipt", "before_history", "count_gain")
+
+
 async def recall_faults(h, supplier_lot, final):
-    """A complete recall names every lot and customer. Before the end, it need not know what nobody has reported yet."""
+    """A recall names every lot and customer, or a doubt covers it. Before the end, it need not know what nobody has reported yet."""
     lots, departures = h.floor.recall(supplier_lot, reported=not final)
     plants = {real: plant for plant, real in h.plants.items()}
     path = f"/v1/views/recall?supplier={h.supplier}&supplier_lot={h.shared(supplier_lot)}"
     pages = [await h.get(f"{path}&plant={real}") for real in plants if lots]
-    # Histories share a cluster and its materials, so a return of unknown origin in another history's plant is a reason too.
-    reasons = [reason for page in pages for reason in page["incomplete"]]
-    foreign = reasons and all(" may contain recalled " in one and one.split()[1].split("/")[0] not in plants for one in reasons)
-    if not foreign and not all(page["complete"] for page in pages):
-        return [Failure("the recall of a routine history is incomplete", f"{supplier_lot}: {reasons}")] if final and h.setup.routine else []
-    named = {(plants[one["plant"]], one["batch"], one.get("serial")): one for page in pages for one in page["batches"]}
-    told = {(one["shipment"], one["customer"]) for page in pages for one in page["shipments"]}
-    failures = [Failure("a complete recall omits a lot", f"{supplier_lot}: {lot} {unit or ''}")
-                for lot, unit in lots if (*key_of(lot), None) not in named and (*key_of(lot), unit) not in named]
-    failures += [Failure("a complete recall omits a customer", f"{supplier_lot}: {one.shipment} to {one.customer}")
+    doubts = [doubt for page in pages for doubt in page["doubts"]]
+    if any(page["complete"] == bool(page["doubts"]) for page in pages):
+        return [Failure("a recall's doubts contradict its status", f"{supplier_lot}: {doubts}")]
+    # Histories share a cluster and its materials, so a return of unknown origin in another history's plant is a doubt too.
+    own = [doubt for doubt in doubts if doubt["cause"] != "no_receipt"
+           and not (doubt["cause"] == "unknown_return" and all(lot["plant"] not in plants for lot in doubt["lots"]))]
+    if own and final and h.setup.routine:
+        return [Failure("the recall of a routine history is incomplete", f"{supplier_lot}: {own}")]
+    h.tally["recalls", "skipped" if any(map(excuses_anything, own)) else "judged"] += bool(pages)
+    if any(map(excuses_anything, own)):
+        return []
+    named, possible = ({(plants.get(one["plant"]), one["batch"], one.get("serial")): one for page in pages for one in page[name]}
+                       for name in ("batches", "possible_batches"))
+    told = {(one["shipment"], one["customer"]) for page in pages for one in page["shipments"] + page["possible_shipments"]}
+    causes = sorted({doubt["cause"] for doubt in own})
+    failures = [Failure("a recall omits a lot that no doubt covers", f"{supplier_lot}: {lot} {unit or ''} {causes}")
+                for lot, unit in lots if {(*key_of(lot), None), (*key_of(lot), unit)}.isdisjoint(named | possible)]
+    failures += [Failure("a recall omits a customer that no doubt covers", f"{supplier_lot}: {one.shipment} to {one.customer} {causes}")
                  for one in departures if (one.shipment, one.customer) not in told]
     for (plant, name, unit), entry in named.items() if final else ():
         if "balance" in entry and (plant, name) in h.floor.lots:

@@ -61,6 +61,7 @@ class History:
         self.supplier = self.shared("ACME")
         self.records = collections.defaultdict(list)  # the roles' own papers: orders, shipments and so on
         self.materials, self.reports, self.transcript, self.emitted = set(), [], [], set()
+        self.tally = collections.Counter()  # by check, and whether it was judged or skipped
         self.subjects = set()  # the `about` of all reports
         self.step_number, self.details, self.paused = 0, False, False
 
@@ -87,6 +88,8 @@ class History:
             return
         self.materials.add((plant, material))
         body = {"revision": "A", "base_unit": "EA", "routing": ROUTING, "serial_managed": material in SERIALISED}
+        if material == SECOND_GRADE:
+            body["components"] = [{"material": "RAW", "operation": "10"} | each(1)]
         await self.must("erp", plant, f"materials/{material}/define", body)
         if material in INSPECTED:
             plan = {"plan": "PLAN", "revision": "1", "characteristics": CHARACTERISTICS}

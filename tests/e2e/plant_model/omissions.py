@@ -22,6 +22,7 @@ LEFT_OUT = {
     "batch-runs/report-parameter": EVIDENCE,
     "batch-runs/report-phase": EVIDENCE,
     "batch-releases/start run": "The default, the run of the lot's order, is the only run that a lot has in the model.",
+    "batches/explain-difference doubt": "The model's signatures name a material or an order. One rule reads all three.",
     "holds/report-escape": READ_BACK,
     "holds/report-intact": READ_BACK,
     "holds/report-lapse": READ_BACK,

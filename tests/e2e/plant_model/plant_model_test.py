@@ -100,6 +100,9 @@ class Histories(unittest.TestCase):
             put-back order=O report=R part quantity=3
             repack lot=a/L from=DOCK quantity=1""")
 
+    def test_a_shared_bin_and_opening_stock(self):
+        self.check_script("share-bin quantity=5\nimport-opening-stock\nship lot=a/CLIP1-A1-F1 quantity=1\nship lot=a/OLD2 quantity=1")
+
     def test_many_backflushed_components(self):
         parts = "".join(f"receive lot=L{n} material=PART{n} quantity=20\n" for n in range(250))
         self.check_script(f"{parts}assemble quantity=10\nhold lot=a/L249 watched")
@@ -128,11 +131,18 @@ class Sensitivity(unittest.TestCase):
         self.assert_fails("the fact orders/report-consumption was rejected: batch.held", ROUTINE, rejecting("/report-consumption"))
 
     def test_a_recall_that_is_never_complete_fails(self):
-        client = tampering(lambda path: {"complete": False} if "/recall" in path else None)
+        doubted = {"complete": False, "doubts": [{"cause": "trace_cut", "class": "unread"}]}
+        client = tampering(lambda path: doubted if "/recall" in path else None)
         self.assert_fails("the recall of a routine history is incomplete", ROUTINE, client)
 
     def test_a_complete_recall_without_lots_fails(self):
-        self.assert_fails("a complete recall omits a lot", ROUTINE, tampering(lambda path: {"batches": []} if "/recall" in path else None))
+        client = tampering(lambda path: {"batches": []} if "/recall" in path else None)
+        self.assert_fails("a recall omits a lot that no doubt covers", ROUTINE, client)
+
+    def test_a_doubt_that_does_not_name_the_omitted_lot_fails(self):
+        client = tampering(lambda path: {"possible_batches": []} if "/recall" in path else None)
+        for step in "share-bin", "import-opening-stock":
+            self.assert_fails("a recall omits a lot that no doubt covers", step, client)
 
     def test_a_lost_report_fails(self):
         client = tampering(lambda path: wire.Reply(200, {}) if path.endswith("/report-consumption") else None)

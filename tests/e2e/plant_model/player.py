@@ -1,5 +1,6 @@
 """Plays one history: a new one from a seed, or a script."""
 
+import collections
 import dataclasses
 import importlib
 import random
@@ -21,6 +22,7 @@ class Outcome:
     transcript: list
     emitted: set  # (command, field)
     seed: int | None = None
+    tally: collections.Counter = dataclasses.field(default_factory=collections.Counter)
 
     def kinds(self):
         return list(dict.fromkeys(failure.kind for failure in self.failures))
@@ -84,4 +86,4 @@ async def play(site, task, steps=100):
     for report in h.reports:
         if report.task:
             report.task.cancel()
-    return Outcome(Script(h.setup, done), failures, h.transcript + h.erp.log if failures else [], h.emitted, seed)
+    return Outcome(Script(h.setup, done), failures, h.transcript + h.erp.log if failures else [], h.emitted, seed, h.tally)

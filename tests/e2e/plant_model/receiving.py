@@ -4,7 +4,7 @@ from actions import action, arrival_line, key_of, new_pieces
 from api import timestamp
 from erp import NUMBER_PREFIX
 from history import amount
-from physical import BACKFLUSHED, BLOCKED, INSPECTED, LOCATIONS, PURCHASED, RETURNS, SERIALISED, Line, Piece, Use, thing
+from physical import BACKFLUSHED, BLOCKED, INSPECTED, LOCATIONS, PURCHASED, RETURNS, SECOND_GRADE, SERIALISED, Line, Piece, Use, thing
 from script import require
 
 SUPPLIER_LOTS, BIN_LOTS = ("SL1", "SL2", "SL3", "SL4"), ("BIN1", "BIN2")
@@ -65,6 +65,20 @@ async def receive(h, c):
     h.suspicion.flow(supplier_lot, lot)
     pieces = new_pieces(lot, quantity, h.shared(f"SN{h.step_number}"), supplier_lot=supplier_lot)
     await arrive(h, c, lot, line, pieces, fields | {"supplier": h.supplier, "supplier_lot": h.shared(supplier_lot)})
+
+
+@action(routine=0, rough=0.5, needs="batches/receive opening_stock")
+async def import_opening_stock(h, c):
+    """A warehouse joins the plant. A part of one of its lots had gone into a product, which no report says."""
+    plant, supplier_lot = c.variant("plant", "a", *h.plants), c.variant("supplier_lot", *SUPPLIER_LOTS)
+    rest, product = (h.floor.new_lot(plant, c.new(name, prefix), material) for name, prefix, material in (
+        ("lot", "L", "RAW"), ("product", "OLD", SECOND_GRADE)))
+    used = [Piece(supplier_lot=supplier_lot, fate="consumed", trail=[rest]) for _ in range(5)]
+    h.suspicion.flow(supplier_lot, rest)
+    source = {"supplier": h.supplier, "supplier_lot": h.shared(supplier_lot)}
+    for lot, pieces, fields in (rest, new_pieces(rest, 20, "", supplier_lot=supplier_lot), source), (
+            product, [Piece(parts=(Use([piece], None),)) for piece in used], {}):
+        await arrive(h, c, lot, arrival_line(lot, "STORE"), pieces, fields | {"opening_stock": True})
 
 
 @action(routine=0, rough=1)

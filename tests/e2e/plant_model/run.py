@@ -92,6 +92,9 @@ def main():
         outcomes = play_seeds(args, range(first, first + args.seeds))
     failed, by_kind = [outcome for outcome in outcomes if outcome.failures], collections.defaultdict(list)
     print(f"{len(outcomes) - len(failed)} of {len(outcomes)} histories passed in {time.monotonic() - started:.0f} s")
+    tally = sum((outcome.tally for outcome in outcomes), collections.Counter())
+    for check in sorted({check for check, _ in tally}):
+        print(f"{check}: {tally[check, 'judged']} judged, {tally[check, 'skipped']} skipped")
     for outcome in sorted(failed, key=lambda one: len(one.script.steps)):
         if args.save:
             args.save.mkdir(parents=True, exist_ok=True)
