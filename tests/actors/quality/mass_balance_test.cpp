@@ -187,9 +187,9 @@ BOOST_FIXTURE_TEST_CASE(a_report_of_the_mes_covers_an_issue_only_with_an_output,
   expect(balance, {{cause::no_output, pieces(1), "A"}, {cause::no_link, pieces(50), "A"}});
   batch::ExplanationRowT signature;
   signature.order = "A";
-  signature.at = moment(19);  // before the issue
+  signature.at = moment(19);  // before the consumption and the issue
   account.add_explanation(signature);
-  expect(balance, {{cause::no_link, pieces(50), "A"}});
+  expect(balance, {{cause::no_output, pieces(1), "A"}, {cause::no_link, pieces(50), "A"}});
   signature.at = moment(21);
   account.add_explanation(signature);
   expect(balance);
