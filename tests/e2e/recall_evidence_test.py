@@ -118,7 +118,7 @@ class HistoryHasAStart(Doubts):
 
 class SharedBins(Doubts):
     def assemble(self, order, quantity):
-        self.order(quantity, flushed("C", location="LINE"), order=order)
+        self.shop.release(quantity, flushed("C", location="LINE"), order=order)  # reserves first, so the choice of lots is fixed
         self.shop.confirm("C1", quantity, order=order)
         self.shop.produce(f"F{order}", quantity, order=order)
         self.shop.settles(order)
