@@ -140,6 +140,7 @@ async def forget_consumption(h, c):
     await start(h, order, len(pieces), [{"material": "RAW", "operation": "10"} | each(1)], ROUTING)
     order.issues.append(Issue("", lot, pieces[0].line, Use(pieces, None)))
     h.floor.remove(pieces, "consumed")
-    lot.unreported = lot.misplaced = True
+    lot.unreported += len(pieces)
+    lot.misplaced = True
     await make(h, None, order, len(pieces), "LINE")
     await plan(h, order, "complete-technically", due=True)

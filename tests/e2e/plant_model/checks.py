@@ -5,11 +5,13 @@ import dataclasses
 import json
 import re
 
+import tally
 from actions import key_of, lines_in
 from erp import CLOSED, count
 from history import Failed, Failure, serials
-from physical import FREE
+from physical import FREE, Lot
 
+QUEUED = ("waiting", "sending", "retrying", "blocked")
 BALANCE_PARTS = ("in_stock", "in_transit", "consumed", "moved_to_lots", "shipped", "scrapped", "returned", "unexplained")
 
 
@@ -21,19 +23,37 @@ class Books:
     exceptions: list
     dead_letters: list
     waiting: int  # deliveries
+    deliveries: dict  # the open ones by (plant, lot); read only if there is a dead letter
 
     @staticmethod
     async def read(h):
-        books = Books({}, [], [], 0)
+        books = Books({}, [], [], 0, {})
         for (plant, real), outbox in zip(h.plants.items(), await h.outboxes()):
             books.lots |= {(plant, item["address"].rpartition("/")[2]): item["state"] for item in await h.rows(plant, "batches")}
             books.exceptions += await h.items(f"/v1/exceptions?plant={real}")
             books.dead_letters += await h.items(f"/v1/deadletters?plant={real}") if outbox["dead"] else []
             books.waiting += outbox["waiting"]
+        for plant, name in books.lots if books.dead_letters else ():
+            books.deliveries[plant, name] = (await h.get(f"/v1/deliveries?plant={h.plants[plant]}&batch={name}")).get("items", [])
         return books
 
     def named_in_problems(self):
-        return set(re.findall(r"[\w-]+", json.dumps(self.exceptions + self.dead_letters)))
+        return words_in(self.exceptions + self.dead_letters)
+
+    def behind_dead_letters(self, h):
+        """The lots that a dead letter names, or a delivery that waits for one."""
+        plants = {real: plant for plant, real in h.plants.items()}
+        blocked = [one for some in self.deliveries.values() for one in some if one.get("deadletter")]
+        lots = {lot for lot, some in self.deliveries.items() if any(one.get("deadletter") for one in some)}
+        for one in self.dead_letters + blocked:
+            plant, body = plants.get(one["plant"]), one.get("body", {})
+            movement = body["movement"] if isinstance(body.get("movement"), dict) else body
+            lots |= {(plant, movement.get("batch")), (plants.get(body.get("to_plant"), plant), body.get("to_batch"))}
+        return lots
+
+
+def words_in(value):
+    return set(re.findall(r"[\w-]+", json.dumps(value)))
 
 
 def shown(lines):
@@ -45,6 +65,8 @@ async def unlisted_escapes(h, holds):
     left = [one for one in h.floor.departures if not one.report or one.report.acknowledged]
     due = [(hold, one) for hold in holds for covers in [hold.search()] for one in left if any(map(covers, one.pieces))]
     listed = collections.defaultdict(set)
+    for hold, one in due:
+        h.tally.judges(tally.ESCAPES, (hold, one.lot))
     for plant in h.plants if due else ():
         for item in await h.rows(plant, "holds"):
             name, state = item["address"].rpartition("/")[2], item["state"]
@@ -74,29 +96,30 @@ async def escapes_are_listed(h, hold):
 
 
 def free_suspects(h, lots, suspects):
-    """A lot must not offer more than its books have beyond the suspect pieces."""
+    """A lot must not offer more than its books have beyond the suspect pieces. If their lines are unknown, all stock types count."""
     by_lot = collections.defaultdict(list)
     for piece in suspects:
         by_lot[piece.lot].append(piece)
     for lot, pieces in by_lot.items():
-        state = lots.get(key_of(lot), {})
-        pieces = [piece for piece in pieces if piece.line.stock == FREE]
-        unrestricted = sum(quantity for line, quantity in lines_in(state).items() if line.stock == FREE)
+        h.tally.judges(tally.SUSPECTS, lot)
+        state, by_totals = lots.get(key_of(lot), {}), lot.misplaced and len(lot.lines()) > 1
+        pieces = [piece for piece in pieces if by_totals or piece.line.stock == FREE]
+        booked = sum(quantity for line, quantity in lines_in(state).items() if by_totals or line.stock == FREE)
         offered = count(state.get("allocatable", "0"))
-        if pieces and offered > max(0, unrestricted - len(pieces)) and not (lot.misplaced and len(lot.lines()) > 1):
+        if pieces and offered > max(0, booked - len(pieces)):
             hold = max(h.suspicion.holds.values(), key=lambda one: sum(map(one.search(), pieces)))
-            detail = f"{hold} covers {len(pieces)} of {lot}, and {offered} of {unrestricted} are allocatable"
+            detail = f"{hold} covers {len(pieces)} of {lot}, and {offered} of {booked} are allocatable"
             yield Failure(f"suspect stock is free ({hold.cause})", detail)
 
 
 async def enforced_is_true(h, hold, origin):
     """As soon as the hold is enforced, its stock is stopped in Millrace and in the ERP."""
-    if not await h.reaches(origin.plant, f"holds/{hold.id}", lambda state: state["status"].startswith("enforced")):
-        return
+    enforced = await h.reaches(origin.plant, f"holds/{hold.id}", lambda state: state["status"].startswith("enforced"))
     marks = {lot for lot, holds in h.erp.marks.items() if hold.id in holds}
-    early = [report for report in h.reports if report.task]
-    suspects = {piece: hold for piece in filter(hold.search(), h.floor.pieces) if not piece.fate and not early}
+    suspects = {piece: hold for piece in filter(hold.search(), h.floor.pieces) if not piece.fate and enforced}
     lots = {key_of(lot): await h.state(lot.plant, f"batches/{lot.name}") for lot in {piece.lot for piece in suspects}}
+    for lot in lots:
+        h.tally.judges(tally.ENFORCED, lot)
     failures = [Failure("a hold is enforced, but its stock is free", one.detail) for one in free_suspects(h, lots, suspects)]
     failures += [Failure("a hold is enforced, but the ERP does not have it", f"{hold} on {'/'.join(lot)}")
                  for lot, state in lots.items() if lot not in marks and lines_in(state)]
@@ -104,23 +127,45 @@ async def enforced_is_true(h, hold, origin):
         raise Failed(*failures)
 
 
+def parked_returns(books, consumption):
+    """The return of a parked consumption waits at its order, and names only that report."""
+    key = consumption["plant"], f"order/{consumption['body']['order']}", consumption["body"]["report"]
+    returns = [one for one in books.exceptions if one["command"] == "return-consumption"]
+    return sum(count(one["body"]["quantity"]) for one in returns if (one["plant"], one["actor"], one["body"]["consumption"]) == key)
+
+
+def parked_at(h, books, lot):
+    """The quantity of the lot's parked consumptions, which stays in its books, and whether another exception may explain a difference."""
+    consumed, unclear = 0, False
+    for one in books.exceptions:
+        here = (one["plant"], one["actor"]) == (h.plants[lot.plant], f"batch/{lot.name}")
+        if here and one["command"] == "consume":
+            consumed += count(one["body"]["quantity"]) - parked_returns(books, one)
+        elif here:
+            unclear |= one["command"] != "depart"  # a departure leaves the stock although it raises an exception
+        elif not one["actor"].startswith("batch/"):
+            unclear |= lot.name in words_in(one)
+    return consumed, unclear
+
+
 async def stock_differences(h, books):
-    """Millrace, the ERP and the floor have the same stock, or an open problem names the lot."""
-    named, failures = books.named_in_problems(), []
+    """Millrace, the ERP and the floor have the same stock. An exception or a dead letter excuses only its own lots."""
+    named, blocked, failures = words_in(books.exceptions), books.behind_dead_letters(h), []
     for key in sorted(set(books.lots) | set(h.floor.lots) | set(h.erp.stock)):
-        lot, ours, theirs = h.floor.lots.get(key), lines_in(books.lots.get(key, {})), +h.erp.stock[key]
-        real = lot.lines() if lot else collections.Counter()
-        detail = f"{'/'.join(key)}: floor {shown(real)}, Millrace {shown(ours)}, ERP {shown(theirs)}"
-        if key[1] in named or lot and lot.unreported:
-            continue
-        if ours.total() != real.total():
+        lot, ours, theirs = h.floor.lots.get(key) or Lot(*key, ""), lines_in(books.lots.get(key, {})), +h.erp.stock[key]
+        real, (parked, unclear) = lot.lines(), parked_at(h, books, lot)
+        detail = f"{lot}: floor {shown(real)}, Millrace {shown(ours)}, ERP {shown(theirs)}"
+        excuse = unclear and "exception" or lot.uncounted and "partial disposition"
+        if h.tally.judges(tally.QUANTITIES, key, excuse) and ours.total() != real.total() + lot.unreported + parked:
             failures.append(Failure("Millrace has another quantity than the floor", detail))
-        elif ours != real and not lot.misplaced:
-            failures.append(Failure("Millrace has the stock in another place or type than the floor", detail))
-        elif ours != theirs and not books.dead_letters:
-            failures.append(Failure("the ERP has other stock than Millrace", detail))
-        elif lot and serials(piece for piece in h.floor.pieces if piece.lot is lot):
+        excuse = excuse or parked and "parked consumption"
+        if not excuse and serials(piece for piece in h.floor.pieces if piece.lot is lot):
             failures += await unit_differences(h, lot)
+        if h.tally.judges(tally.PLACES, key, excuse or lot.misplaced and "misplaced") and ours != real:
+            failures.append(Failure("Millrace has the stock in another place or type than the floor", detail))
+        excuse = key in blocked and "dead letter" or key in h.erp.ahead and lot.name in named and "parked report of the ERP"
+        if h.tally.judges(tally.ERP_STOCK, key, excuse) and ours != theirs:
+            failures.append(Failure("the ERP has other stock than Millrace", detail))
     return failures
 
 
@@ -142,7 +187,11 @@ def stopped_good_stock(h, books):
     doubted, named = h.suspicion.doubted(), books.named_in_problems()
     for lot in h.floor.stocked():
         free, state = sum(piece.line.stock == FREE for piece in lot.pieces), books.lots.get(key_of(lot), {})
-        if lot not in doubted and not lot.misplaced and lot.name not in named and count(state.get("allocatable", "0")) < free:
+        if lot.misplaced:  # only the books know how much of its total is unrestricted
+            free = sum(quantity for line, quantity in lines_in(state).items() if line.stock == FREE)
+        if lot in doubted or not h.tally.judges(tally.GOOD_STOCK, lot, lot.name in named and "exception or dead letter"):
+            continue
+        if count(state.get("allocatable", "0")) < free:
             holds = [hold["hold"] for hold in state.get("holds", [])]
             claims = {name: state[name] for name in ("awaiting", "reservations", "allocations", "quality") if state.get(name)}
             yield Failure("good stock cannot ship", f"{lot}: {state.get('allocatable')} of {free} allocatable, holds {holds}, {claims}")
@@ -157,13 +206,21 @@ def open_problems(books):
 
 
 def excuses_anything(doubt):
-    """Other doubts cover only the lots that they name. This floor reports every receipt, and ships nothing before its history."""
-    return doubt["class"] in ("unread", "unknown_destination") and doubt["cause"] not in ("no_receipt", "before_history", "count_gain")
+    """Something could not be read. The other causes of that class concern what this floor never does, or name their lots."""
+    return doubt["class"] == "unread" and doubt["cause"] not in ("no_receipt", "before_history")
+
+
+def doubted_uses(h, doubts):
+    """A doubt about where a lot's stock went covers the unreported uses of that lot, and no others."""
+    places = [doubt.get("sign_at", {}) for doubt in doubts if doubt["class"] == "unknown_destination" and doubt["cause"] != "count_gain"]
+    lots = {(place.get("plant"), place.get("batch")) for place in places}
+    unreported = {use for piece in h.floor.pieces for use in piece.parts if not use.report}
+    return [use for use in unreported if any((h.plants[piece.lot.plant], piece.lot.name) in lots for piece in use.pieces)]
 
 
 async def recall_faults(h, supplier_lot, final):
     """A recall names every lot and customer, or a doubt covers it. Before the end, it need not know what nobody has reported yet."""
-    lots, departures = h.floor.recall(supplier_lot, reported=not final)
+    lots, _ = h.floor.recall(supplier_lot, reported=not final)
     plants = {real: plant for plant, real in h.plants.items()}
     path = f"/v1/views/recall?supplier={h.supplier}&supplier_lot={h.shared(supplier_lot)}"
     pages = [await h.get(f"{path}&plant={real}") for real in plants if lots]
@@ -175,8 +232,12 @@ async def recall_faults(h, supplier_lot, final):
            and not (doubt["cause"] == "unknown_return" and all(lot["plant"] not in plants for lot in doubt["lots"]))]
     if own and final and h.setup.routine:
         return [Failure("the recall of a routine history is incomplete", f"{supplier_lot}: {own}")]
-    h.tally["recalls", "skipped" if any(map(excuses_anything, own)) else "judged"] += bool(pages)
-    if any(map(excuses_anything, own)):
+    unread = "+".join(sorted({doubt["cause"] for doubt in own if excuses_anything(doubt)}))
+    reached, (lots, departures) = {lot for lot, _ in lots}, h.floor.recall(supplier_lot, not final, doubted_uses(h, own))
+    due = {lot for lot, _ in lots}
+    for lot in reached:
+        h.tally.judges(tally.RECALLS, (supplier_lot, lot), unread or lot not in due and "unknown destination")
+    if unread:
         return []
     named, possible = ({(plants.get(one["plant"]), one["batch"], one.get("serial")): one for page in pages for one in page[name]}
                        for name in ("batches", "possible_batches"))
@@ -212,6 +273,8 @@ async def at_the_end(h, books):
     failures += open_problems(books) if h.setup.routine else ()
     if books.waiting and not books.dead_letters:
         failures.append(Failure("postings wait without a dead letter", f"{books.waiting} deliveries"))
+    for one in [one for some in books.deliveries.values() for one in some if one["state"] in QUEUED and not one.get("deadletter")][:1]:
+        failures.append(Failure("postings wait without a dead letter", json.dumps(one)))
     for supplier_lot in sorted({piece.supplier_lot for piece in h.floor.pieces} - {None}):
         failures += await recall_faults(h, supplier_lot, final=True)
     return failures

@@ -87,7 +87,7 @@ async def ship_good_stock(h):
 
 
 async def end(h):
-    h.details = False
+    h.details, h.tally.step = False, "end"
     await finish_work(h)
     await settle(h)
     await ship_good_stock(h)

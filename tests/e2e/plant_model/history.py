@@ -13,6 +13,7 @@ from erp import Erp
 from millrace_cluster import PATIENCE_S
 from physical import BACKFLUSHED, INSPECTED, PRODUCED, PURCHASED, SECOND_GRADE, SERIALISED, Floor, thing
 from suspicion import Suspicion
+from tally import Tally
 
 Failure = collections.namedtuple("Failure", "kind detail")
 CHARACTERISTICS = [{"name": "size", "lower": "9", "upper": "11", "unit": "MMT"}]
@@ -61,7 +62,7 @@ class History:
         self.supplier = self.shared("ACME")
         self.records = collections.defaultdict(list)  # the roles' own papers: orders, shipments and so on
         self.materials, self.reports, self.transcript, self.emitted = set(), [], [], set()
-        self.tally = collections.Counter()  # by check, and whether it was judged or skipped
+        self.tally = Tally()
         self.subjects = set()  # the `about` of all reports
         self.step_number, self.details, self.paused = 0, False, False
 

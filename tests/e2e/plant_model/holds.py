@@ -12,7 +12,8 @@ from suspicion import AUTHORITY, Scope
 def narrow(h, c, lot, ways):
     """Chooses what a hold covers. Returns the fields that say so, and a function that covers it once the hold is accepted."""
     units = [piece for piece in h.floor.pieces if piece.serial and piece.lot is lot and piece.fate in (None, "consumed", "shipped")]
-    possible = {"serials": units, "quantity": lot.pieces and not units and not lot.unreported, "location": lot.pieces and not lot.misplaced}
+    countable = not units and not lot.unreported and not lot.uncounted
+    possible = {"serials": units, "quantity": lot.pieces and countable, "location": lot.pieces and not lot.misplaced}
     way = c.variant("scope", "lot", rough=[way for way in ways if possible[way] and not lot.in_bin])
     if way == "serials":
         first = c.number("first", 1, len(units))
@@ -41,11 +42,14 @@ async def hold(h, c):
     require(not earlier or all(scope.whole for scope in earlier.scopes.values()) and not earlier.cleared)
     if fields or lot.in_bin or not any(piece.report.acknowledged for piece in h.floor.pieces if lot in piece.trail):
         await h.catch_up(lot)
+    watched = not earlier and not h.erp.down and not h.paused and c.flag("watched", 0.4)
+    if watched:
+        await h.send(lambda report: report.task)  # or nobody would know whether `enforced` has to cover these reports
     if not await h.ask(AUTHORITY[kind], lot.plant, f"batches/{lot.name}/place-hold", {"hold": name, "type": kind} | fields):
         return
     placed = h.suspicion.open(name, "hold on a part of a lot" if fields else "hold on a lot", type=kind)
     cover(placed)
-    if not earlier and not h.erp.down and not h.paused and c.flag("watched", 0.4):
+    if watched:
         await checks.enforced_is_true(h, placed, lot)
 
 

@@ -175,7 +175,7 @@ async def carry_out(h, case, tasks, lot, way, pieces, taken):
         else:
             h.floor.remove(pieces, FATES[way])
     elif any(task["status"] == "done" for task in mine):
-        lot.unreported = True
+        lot.uncounted = True
     if any(task["kind"] == "release_hold" and task["status"] == "done" for task in tasks):
         h.suspicion.clear(case.hold, lot)
         case.hold.cause = "product of a lot that was disposed of"

@@ -40,7 +40,8 @@ class Lot:
     irregular: bool = False  # something happened after which Millrace may rightly stop the lot
     misplaced: bool = False  # the reports do not say which of its lines changed
     put_back_while_held: bool = False  # Millrace posts such a return later, as blocked stock after a decision on this lot only
-    unreported: bool = False  # pieces left, and no system was told
+    unreported: int = 0  # pieces that left, of which no system was told
+    uncounted: bool = False  # Millrace carried out a part of a disposition, and nobody knows which
 
     def __str__(self):
         return f"{self.plant}/{self.name}"
@@ -162,9 +163,10 @@ class Floor:
             piece.line = Line(piece.line.location, stock)
             piece.lot.lines_seen.add(piece.line)
 
-    def recall(self, supplier_lot, reported):
-        """The (lot, serial number or None) and the departures that contain any of the supplier lot."""
+    def recall(self, supplier_lot, reported, without=()):
+        """The (lot, serial number or None) and the departures that contain the supplier lot, other than by the uses `without`."""
         contains = Search(lambda piece: piece.supplier_lot == supplier_lot, reported)
+        contains.seen |= dict.fromkeys(without, False)
         lots = {(lot, piece.serial) for piece in self.pieces if piece.fate != "void" and contains(piece) for lot in piece.trail}
         left = [one for one in self.departures if not reported or not one.report or is_known(one)]
         return lots, [one for one in left if any(map(contains, one.pieces))]

@@ -2,6 +2,7 @@
 
 import unittest
 
+import tally
 import wire
 from millrace_cluster import PROGRAM
 from player import setup_of
@@ -48,7 +49,10 @@ class Histories(unittest.TestCase):
         self.assertEqual(len(outcome.script.steps), len(script.steps), "a step was not possible")
 
     def test_seeds_on_one_node(self):
-        self.check(play_round(PROGRAM, 1, PATIENCE_S, [seed for seed in range(24) if setup_of(seed).nodes == 1]))
+        outcomes = play_round(PROGRAM, 1, PATIENCE_S, [seed for seed in range(24) if setup_of(seed).nodes == 1])
+        print(tally.table(counts := tally.total(outcomes)))
+        self.check(outcomes)
+        self.assertEqual(tally.skipped_too_often(counts), [])
 
     def test_a_leader_is_killed(self):
         script = ROUTINE.replace("setup routine", "setup routine nodes=3 plants=2").replace("produce", "kill-leader\nproduce")

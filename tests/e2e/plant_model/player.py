@@ -35,7 +35,7 @@ def setup_of(seed):
 
 async def take_step(h, name, choices, done):
     h.details = choices.flag("details", 0.25)
-    h.step_number = choices.step_number
+    h.step_number = h.tally.step = choices.step_number
     step = Step(name, choices.made)
     done.append(step)
     sent = len(h.transcript)
@@ -86,4 +86,4 @@ async def play(site, task, steps=100):
     for report in h.reports:
         if report.task:
             report.task.cancel()
-    return Outcome(Script(h.setup, done), failures, h.transcript + h.erp.log if failures else [], h.emitted, seed, h.tally)
+    return Outcome(Script(h.setup, done), failures, h.transcript + h.erp.log if failures else [], h.emitted, seed, h.tally.counts())

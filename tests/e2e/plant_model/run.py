@@ -9,6 +9,7 @@ import pathlib
 import sys
 import time
 
+import tally
 from millrace_cluster import PROGRAM
 from player import setup_of
 from script import Script, Step
@@ -92,9 +93,7 @@ def main():
         outcomes = play_seeds(args, range(first, first + args.seeds))
     failed, by_kind = [outcome for outcome in outcomes if outcome.failures], collections.defaultdict(list)
     print(f"{len(outcomes) - len(failed)} of {len(outcomes)} histories passed in {time.monotonic() - started:.0f} s")
-    tally = sum((outcome.tally for outcome in outcomes), collections.Counter())
-    for check in sorted({check for check, _ in tally}):
-        print(f"{check}: {tally[check, 'judged']} judged, {tally[check, 'skipped']} skipped")
+    print(tally.table(tally.total(outcomes)))
     for outcome in sorted(failed, key=lambda one: len(one.script.steps)):
         if args.save:
             args.save.mkdir(parents=True, exist_ok=True)

@@ -1,0 +1,55 @@
+"""How many lots each check has judged, and how many it had to skip."""
+
+import collections
+
+SKIPPED_PERCENT_MAX = 5
+
+SUSPECTS, ESCAPES, ENFORCED = "suspect stock is stopped", "escapes are listed", "`enforced` is true"
+RECALLS, MISSING_SYSTEM = "a recall names the lot", "no good status without the ERP"
+QUANTITIES, ERP_STOCK = "quantities match the floor", "stock matches the ERP"
+PLACES, GOOD_STOCK = "places and types match the floor", "good stock can ship"
+SAFETY = (SUSPECTS, ESCAPES, ENFORCED, RECALLS, MISSING_SYSTEM, QUANTITIES, ERP_STOCK)
+CHECKS = (*SAFETY, PLACES, GOOD_STOCK)
+
+
+class Tally:
+    """A check repeats until Millrace has settled, so only its last look at a subject counts within one step."""
+
+    def __init__(self):
+        self.step, self.excuses = 0, {}
+
+    def judges(self, check, subject, excuse=None):
+        """Records that the check judges the subject, or skips it for this reason. Returns whether it judges."""
+        self.excuses[check, self.step, subject] = excuse or None
+        return not excuse
+
+    def counts(self):
+        """By (check, excuse). The excuse of a judged lot is None."""
+        return collections.Counter((check, excuse) for (check, _, _), excuse in self.excuses.items())
+
+
+def total(outcomes):
+    return sum((outcome.tally for outcome in outcomes), collections.Counter())
+
+
+def skipped(counts, check):
+    return collections.Counter({excuse: number for (name, excuse), number in counts.items() if name == check and excuse})
+
+
+def skipped_percent(counts, check):
+    number = skipped(counts, check).total()
+    return 100 * number / (number + counts[check, None] or 1)
+
+
+def skipped_too_often(counts):
+    return [check for check in SAFETY if skipped_percent(counts, check) > SKIPPED_PERCENT_MAX]
+
+
+def table(counts):
+    lines = [f"{'check (* = safety)':35} {'judged':>7} {'skipped':>7}"]
+    for check in CHECKS:
+        excuses = skipped(counts, check)
+        reasons = ", ".join(f"{excuse}: {number}" for excuse, number in excuses.most_common())
+        figures = f"{counts[check, None]:7} {excuses.total():7} {skipped_percent(counts, check):5.1f} %"
+        lines.append(f"{check + ' *' * (check in SAFETY):35} {figures}  {reasons}".rstrip())
+    return "\n".join(lines)
