@@ -96,6 +96,8 @@ class Machines(unittest.TestCase):
         first.type(f"millrace init --region eu --address {address or first.ip}")
         first.start()
         first.type(". /etc/millrace/operator.env")
+        # The node creates this plant after it has started. A backup from before that lacks it, and the doctor says so.
+        eventually("enterprise exists", lambda: re.search(r"^enterprise .* serving", first.shell("millrace cluster status").stdout, re.M))
         return first
 
     def join(self, member, number, address=None):
