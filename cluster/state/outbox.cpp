@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 
+#include "cluster/api/unknown_outcome.hpp"
 #include "cluster/base/check.hpp"
 #include "cluster/base/traced_correlation.hpp"
 
@@ -28,10 +29,8 @@ bool was_refused(std::string_view error) {
          (error.starts_with("HTTP 4") && error.size() > 8 && error.substr(8).starts_with(" again"));
 }
 
-/// Starts the reason of a dead letter that may have been booked.
-constexpr std::string_view unknown_prefix = "outcome unknown: ";
-
-/// Dead letters of earlier versions lack that prefix, so only the known rejections are trusted.
+/// Dead letters of earlier versions lack `unknown_outcome_prefix`, so only the known rejections are
+/// trusted.
 bool may_be_booked(std::string_view error) {
   return !was_refused(error) && !error.starts_with("HTTP 4") && !error.starts_with("mapping.");
 }
@@ -370,7 +369,8 @@ void outbox::fail(endpoint& e, std::uint64_t number, const attempt_result& r, ti
   i.last_error = r.detail;
   // Where nothing passes it is the endpoint that is ill, and that makes no dead letters.
   if (r.answered && i.others_pass) ++i.answered;
-  const auto since = std::max({i.filed_at, i.retried_at, e.gate.window_end()});
+  // Time in which no leader ran says nothing about the endpoint.
+  const auto since = std::max({i.filed_at, i.retried_at, e.gate.window_end(), took_over_});
   // With both flags (404) it is the message's fault as soon as it recurs while others pass.
   const bool singled_out = r.endpoint_failure && r.answered && i.others_pass && i.answered > 1;
   if (singled_out || i.answered >= limits_.attempts_max ||
@@ -422,7 +422,7 @@ void outbox::settle(std::uint64_t number, item& i, engine::DeliveryEnd how, cons
   if (i.attempts > 1) d.last_failure = i.last_error;
   d.not_sent = r.not_sent;
   d.overtook = how == engine::DeliveryEnd::acknowledged && i.overtook;
-  d.detail = d.unknown ? std::string(unknown_prefix) + r.detail : r.detail;
+  d.detail = d.unknown ? std::string(unknown_outcome_prefix) + r.detail : r.detail;
   i.in_doubt |= how == engine::DeliveryEnd::acknowledged;  // in case this end is not journaled
   ended.push_back(std::move(d));
 }

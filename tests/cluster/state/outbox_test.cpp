@@ -349,6 +349,15 @@ BOOST_FIXTURE_TEST_CASE(a_window_longer_than_an_outage_may_last_makes_no_dead_le
   BOOST_TEST(give(a[0], verdict_kind::retry, false).empty());
 }
 
+BOOST_FIXTURE_TEST_CASE(time_without_a_leader_is_no_outage_of_the_endpoint, fixture) {
+  file("A");
+  pass(2 * limits.outage_us_max);
+  box->restart();
+  BOOST_TEST(give(poll().at(0), verdict_kind::retry, false).empty());
+  pass(limits.outage_us_max + second);
+  BOOST_TEST(give(poll().at(0), verdict_kind::retry, false).size() == 1u);
+}
+
 BOOST_FIXTURE_TEST_CASE(an_attempt_without_an_answer_is_made_again, fixture) {
   file("A");
   const auto silent = poll();
