@@ -6,6 +6,7 @@
 #include <numeric>
 #include <tuple>
 
+#include "actors/common/paging_gaps.hpp"
 #include "actors/common/row_keys.hpp"
 #include "cluster/base/sha256.hpp"
 
@@ -52,7 +53,8 @@ result<genealogy_page> page_after(const genealogy_result& all, std::string_view 
 
 std::vector<std::string> gaps_of(const genealogy_result& all, const genealogy_page& page) {
   auto gaps = gaps_of(all);
-  if (!page.next.empty()) gaps.emplace_back("more lots follow; pass `next` as `cursor`");
+  if (!page.next.empty())
+    gaps.push_back(std::string(more_lots_follow) + "; pass `next` as `cursor`");
   return gaps;
 }
 

@@ -36,7 +36,7 @@ std::vector<order_wait> waits_of_order(const millrace::order::StateT& state) {
     out.push_back(
         {"The order is on hold " + one.hold + ": " + one.reason, hold_authority(one.type)});
   for (const auto& one : state.blockers)
-    out.push_back({"Blocked (" + one.check + "): " + one.reason});
+    out.push_back({.what = "Blocked (" + one.check + "): " + one.reason, .check = one.check});
   if (state.change) out.push_back({"The MES has to accept a change.", System::mes});
   if (!state.cancelling.empty())
     out.push_back({"The MES has to accept the cancellation.", System::mes});

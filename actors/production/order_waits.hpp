@@ -13,6 +13,7 @@ struct order_wait {
   std::string what;
   System system = System::none;  // that has to act
   std::string exception = {}, deadletter = {};
+  std::string check = {};  // of the release, if it has failed
 };
 
 [[nodiscard]] std::vector<order_wait> waits_of_order(const millrace::order::StateT& state);

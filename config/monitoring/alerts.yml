@@ -121,6 +121,13 @@ groups:
         annotations:
           summary: A hold in plant {{ $labels.plant }} may not stop all its stock
           runbook: docs/operations/runbooks.md#millraceholdindoubt
+      - alert: MillraceReleaseUnconfirmed
+        expr: max by (job, plant) (millrace_doctor_findings{code="release_unconfirmed"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: A system of plant {{ $labels.plant }} may still block released stock
+          runbook: docs/operations/runbooks.md#millracereleaseunconfirmed
       - alert: MillraceHoldLapsed
         expr: sum by (job, plant) (increase(millrace_hold_lapses_total[1h])) > 0
         labels: {severity: critical}

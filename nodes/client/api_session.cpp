@@ -8,6 +8,7 @@
 #include <thread>
 #include <utility>
 
+#include "actors/common/paging_gaps.hpp"
 #include "nodes/client/environment.hpp"
 #include "nodes/common/correlation.hpp"
 #include "nodes/common/dev_token.hpp"
@@ -37,10 +38,6 @@ bool may_have_run(long status, const error& failure) {
 /// A node can return these without looking up the idempotency key.
 bool hides_outcome(long status) {
   return status == 401 || status == 403 || status == 404 || status == 500;
-}
-
-bool is_paging_gap(const std::string& gap) {
-  return gap.starts_with("more lots follow") || gap == "more events follow";
 }
 
 }  // namespace
@@ -205,7 +202,8 @@ result<json_value> api_session::get_pages(const std::string& target,
         std::ranges::copy(list->items(), std::back_inserter(lists[std::string(name)]));
     auto& gaps = lists["incomplete"];
     for (const auto& gap : value_at(*page, "/incomplete").items())
-      if (!is_paging_gap(gap.text()) && std::ranges::count(gaps, gap) == 0) gaps.push_back(gap);
+      if (!actors::is_paging_gap(gap.text()) && std::ranges::count(gaps, gap) == 0)
+        gaps.push_back(gap);
     cursor = page->text("next");
     if (!cursor.empty()) continue;
     if (!gaps.empty()) page->set("complete", false);

@@ -5,6 +5,7 @@
 
 #include "cluster/feature_level.hpp"
 #include "nodes/health/cluster_json.hpp"
+#include "nodes/health/older_problems.hpp"
 #include "nodes/health/standby_checks.hpp"
 #include "schemas/time_zone.hpp"
 
@@ -17,18 +18,9 @@ constexpr std::size_t looks_max = 13;
 constexpr std::chrono::milliseconds look_pause{250};
 constexpr std::string_view health_path = "/v1/cluster/health";
 
-/// Nodes of every release describe an endpoint's problems in these words.
-finding_code type_of_problem(const std::string& what) {
-  if (what.starts_with("dead letters")) return "dead_letters";
-  if (what.starts_with("deliveries fail")) return "deliveries_failing";
-  if (what.starts_with("its input fails")) return "input_failing";
-  if (what.starts_with("its feed fails")) return "feed_failing";
-  if (what.starts_with("its feed lags")) return "feed_lagging";
-  if (what.starts_with("its feed has a gap")) return "feed_gap";
-  if (what.starts_with("rejected records") || what.starts_with("a record has waited"))
-    return "records_kept";
-  if (what.find(" lacks the secret ") != std::string::npos) return "secret_missing";
-  return "endpoint_misconfigured";
+std::string hold_id_in(const std::string& plant, const json_value& item) {
+  const auto where = item.text("address");  // plant/hold/id
+  return where.substr(std::min(where.size(), (plant + "/hold/").size()));
 }
 
 json_value finding_json(const diagnosis& found) {
@@ -120,6 +112,8 @@ void examination::read_cluster(const std::string&, const json_value& response) {
     probes_.push_back({path + "?consistency=local", name, &examination::read_time_zone});
     probes_.push_back(
         {path + "/holds?status=partially_enforced&limit=10", name, &examination::read_holds});
+    probes_.push_back(
+        {path + "/holds?status=releasing&limit=100", name, &examination::read_releases});
     probes_.push_back({path + "/branches?life=open&limit=1000", name, &examination::read_branches});
   }
 }
@@ -144,25 +138,11 @@ void examination::read_endpoints(const std::string&, const json_value& response)
       feeds_.push_back(item);
     else if (item.text("direction") != "in")
       outputs_.emplace(name, item.text("system"));
-    for (const auto& problem : items(item, "problems")) {
-      // The text may quote an external system, so the command is never taken from it.
-      const auto what = problem.text();
-      const auto type = type_of_problem(what);
-      const bool dead = type->code == "dead_letters";
-      auto command = dead ? "millrace dlq list --plant " + name : "millrace endpoint show " + which;
-      for (const std::string verb : {"test ", "rejected "})
-        if (what.find("endpoint " + verb + which) != std::string::npos)
-          command = "millrace endpoint " + verb + which;
-      if (const auto* resumed = item.at("/feed/gap/resumed"); resumed && type->code == "feed_gap")
-        command = "millrace endpoint update " + which + " --set accepted_gap=" + resumed->text();
-      if (type->code == "secret_missing") {
-        const auto from = what.find("secret ") + 7;
-        command =
-            "millrace secret set " + shell_word(what.substr(from, what.find(". ", from) - from));
-      }
-      found_.push_back(
-          diagnose(type, name, name + ", endpoint " + item.text("name") + ": " + what, command));
-    }
+    for (const auto& one : findings_of(item))
+      found_.push_back(diagnose(
+          finding_code::parse(one.text("code")).value_or(finding_code("endpoint_misconfigured")),
+          name, name + ", endpoint " + item.text("name") + ": " + one.text("detail"),
+          one.has("command") ? one.text("command") : "millrace endpoint show " + which));
   }
   for (const auto& problem : items(response, "problems"))
     found_.push_back(diagnose("endpoint_misconfigured", {}, problem.text()));
@@ -220,8 +200,7 @@ void examination::read_time_zone(const std::string& name, const json_value& resp
 
 void examination::read_holds(const std::string& name, const json_value& response) {
   for (const auto& item : items(response, "items")) {
-    const auto where = item.text("address");  // plant/hold/id
-    const auto id = where.substr(std::min(where.size(), (name + "/hold/").size()));
+    const auto id = hold_id_in(name, item);
     const auto* awaited = item.at("/state/waits_for/0");
     found_.push_back(diagnose("hold_unenforced", name,
                               name + ": hold " + id + " is not enforced" +
@@ -233,13 +212,33 @@ void examination::read_holds(const std::string& name, const json_value& response
                               "millrace hold list --plant " + name + " status=partially_enforced"));
 }
 
+/// A release that is only on its way is no finding.
+void examination::read_releases(const std::string& name, const json_value& response) {
+  for (const auto& item : items(response, "items")) {
+    const auto* state = item.find("state");
+    if (state == nullptr || integer(*state, "systems_failed") == 0) continue;
+    const auto id = hold_id_in(name, item);
+    const auto* awaited = state->at("/waits_for/0");
+    found_.push_back(diagnose("release_unconfirmed", name,
+                              name + ": a system may still block the lots of the released hold " +
+                                  id +
+                                  (awaited != nullptr ? "; it waits for " + awaited->text() : ""),
+                              "millrace hold get " + shell_word(name + '/' + id)));
+  }
+  if (!response.text("next").empty())
+    found_.push_back(diagnose("unchecked", name,
+                              name + ": more holds are being released than were checked",
+                              "millrace hold list --plant " + name + " status=releasing"));
+}
+
 void examination::read_open_holds(const std::string&, const json_value& response) {
   for (const auto& item : items(response, "items")) {
     const auto name = item.text("plant"), id = item.text("hold");
     std::string causes;
     for (const auto& one : items(item, "doubt_causes"))
       causes += (causes.empty() ? "" : ", ") + one.text();
-    if (causes == "no_receipt") continue;  // a supplier lot may be held before it arrives
+    // A supplier lot may be held before it arrives.
+    if (items(item, "doubt_causes") == json_value::array(1, json_value("no_receipt"))) continue;
     const bool unknown = item.text("status") == "unknown";
     found_.push_back(
         diagnose(unknown ? finding_code("hold_unproven") : finding_code("hold_in_doubt"), name,

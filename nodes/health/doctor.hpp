@@ -81,6 +81,7 @@ class examination {
   void read_plants(const std::string&, const json_value& response);
   void read_time_zone(const std::string& name, const json_value& response);
   void read_holds(const std::string& name, const json_value& response);
+  void read_releases(const std::string& name, const json_value& response);
   void read_open_holds(const std::string&, const json_value& response);
   void read_branches(const std::string& name, const json_value& response);
   void read_lost_access_changes(const std::string& name, const json_value& response);

@@ -4,6 +4,7 @@
 
 #include <array>
 #include <cstdint>
+#include <optional>
 #include <string_view>
 
 namespace millrace::health {
@@ -45,6 +46,7 @@ inline constexpr auto finding_types = std::to_array<finding_type>({
     {"endpoint_misconfigured", "endpoint", severity::fault, "MillraceMisconfigured"},
     {"dead_letters", "deadletter", severity::fault, "MillraceDeadLetters"},
     {"hold_unenforced", "hold", severity::fault, "MillraceHoldOverdue"},
+    {"release_unconfirmed", "hold", severity::fault, "MillraceReleaseUnconfirmed"},
     {"hold_unproven", "hold", severity::fault, "MillraceHoldInDoubt"},
     {"hold_in_doubt", "hold", severity::warning, "MillraceHoldInDoubt"},
     {"conflicts_open", "conflict", severity::fault, "MillraceConflictsOpen"},
@@ -63,6 +65,13 @@ class finding_code {
  public:
   consteval finding_code(const char* code) {  // NOLINT: a literal names a row
     while (finding_types.at(row_).code != code) ++row_;
+  }
+  /// For a code in a response; nothing if this version does not have it.
+  [[nodiscard]] static std::optional<finding_code> parse(std::string_view code) {
+    finding_code out("unchecked");
+    for (out.row_ = 0; out.row_ < finding_types.size(); ++out.row_)
+      if (out->code == code) return out;
+    return std::nullopt;
   }
   const finding_type* operator->() const { return &finding_types[row_]; }
   bool operator==(const finding_code&) const = default;

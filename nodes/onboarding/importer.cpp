@@ -238,6 +238,17 @@ class sender {
     if (const auto* e = entry.find("exception"))
       out_.exceptions.push_back(s.command->address + ": " + e->text("code"));
   }
+  /// `lot` is encoded for a path.
+  result<bool> is_open_on(const std::string& lot, const std::string& hold) {
+    long status = 0;
+    const auto found =
+        node_.call(system_, "GET", "/v1/plants/" + plan_.plant + "/batches/" + lot, {}, status);
+    if (!found) return found.error();
+    const auto* holds = found->at("/state/holds");
+    return holds != nullptr && std::ranges::any_of(holds->items(), [&](const json_value& one) {
+             return one.text("hold") == hold;
+           });
+  }
   /// The lot's stock is already there, and what the rejected hold meant to cover is unknown.
   /// Returns the sentence that tells the user. No key is sent: a replay would hide a release.
   result<std::string> hold_whole_lot(const line_command& c) {
@@ -254,7 +265,9 @@ class sender {
     if (!placed) return placed.error();
     if (status == 404) return std::string();
     const bool exists = placed->text("code") == "batch.hold_exists";
-    if (status == 200 || (exists && placed->text("detail").ends_with("is open on this lot.")))
+    const auto is_open = exists ? is_open_on(lot, id) : result<bool>(status == 200);
+    if (!is_open) return is_open.error();
+    if (*is_open)
       return " The whole lot is under quality hold " + id +
              " instead. Release that once the corrected line is imported.";
     if (exists) return " The lot is NOT held: hold " + id + ", placed instead, was released.";

@@ -39,7 +39,8 @@ void declare_queues(description& out) {
 void declare_dead_letters(description& out) {
   out.types["DeadLetter"] = R"({id, plant, system, key, type, state, actor?, correlation?,
       attempts: integer, filed_at?: Time, last_attempt?: Time, next_attempt?: Time,
-      last_error?, document?, blocked_by?, blocker?, deadletter?, body?: map<any>})";
+      last_error?, outcome_unknown?: boolean "The system may have booked this dead letter",
+      document?, blocked_by?, blocker?, deadletter?, body?: map<any>})";
   out.add({.route = "GET /v1/deliveries",
            .summary = "List the open deliveries of a lot or a key, and what each waits for",
            .needs = access::read,

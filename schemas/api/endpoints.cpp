@@ -39,7 +39,8 @@ void declare_endpoint_reads(description& out) {
       gap?: {after, resumed?, found_at?: Time}})";
   out.types["Endpoint"] = R"({...EndpointDefinition, input?: EndpointInput,
       output?: EndpointOutput, feed?: EndpointFeed, nodes?: map<string>, replaced_by?,
-      problems: string[],
+      problems: string[] "The details of `findings`",
+      findings: {code "That of the doctor's finding, or push_refused", detail, command?, subject?}[],
       last_test?: {at: Time, result: `passed`|`failed`|`skipped`, detail?} "Of this version",
       ignored_postings?: string[] "Posting types that the mapping keeps from the ERP",
       warnings?: MappingFinding[] "Faults of the mapping that do not prevent saving it"})";

@@ -537,6 +537,19 @@ tests:
       - {eval_time: 200m, alertname: MillraceHoldInDoubt}
   - interval: 1m
     input_series:
+      - {series: 'millrace_doctor_findings{job="millrace",code="release_unconfirmed",plant="hamburg"}', values: 0x9 1x99 0x99}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: MillraceReleaseUnconfirmed}
+      - eval_time: 17m
+        alertname: MillraceReleaseUnconfirmed
+        exp_alerts:
+          - exp_labels: {job: millrace, plant: hamburg, severity: warning}
+            exp_annotations:
+              summary: A system of plant hamburg may still block released stock
+              runbook: docs/operations/runbooks.md#millracereleaseunconfirmed
+      - {eval_time: 200m, alertname: MillraceReleaseUnconfirmed}
+  - interval: 1m
+    input_series:
       - {series: 'millrace_doctor_findings{job="millrace",code="certificate_expired",plant="hamburg",node="2"}', values: 0x9 1x99 0x99}
     alert_rule_test:
       - {eval_time: 14m, alertname: MillraceCertificateExpiring}

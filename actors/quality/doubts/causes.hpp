@@ -6,6 +6,8 @@
 #include <cstdint>
 #include <string_view>
 
+#include "actors/common/paging_gaps.hpp"
+
 namespace millrace::actors::doubts {
 
 enum class doubt_class : std::uint8_t {
@@ -43,7 +45,7 @@ inline constexpr std::string_view name_destination =
     "into, or sign explain-difference with order {order} at the lot";
 
 inline constexpr auto rows = std::to_array<cause_row>({
-    {"more_pages", unread, waiting, "more lots follow", "pass `next` as `cursor`"},
+    {"more_pages", unread, waiting, more_lots_follow, "pass `next` as `cursor`"},
     {"trace_cut", unread, action, "the trace lacks a plant or a lot, or exceeds its limit"},
     {"possible_cut", unread, action, "more lots may be affected than possible_batches lists"},
     {"plant_unavailable", unread, waiting, "plant {plant} is unavailable"},

@@ -2,6 +2,7 @@
 // A failure with one item does not stop the others.
 #include <algorithm>
 
+#include "cluster/api/unknown_outcome.hpp"
 #include "cluster/base/sha256.hpp"
 #include "nodes/cli/everyday/actions.hpp"
 #include "nodes/cli/everyday/everyday_errors.hpp"
@@ -166,7 +167,7 @@ result<int> run_dlq_verb(api_session& api, word_span words, const std::string& d
       return print_list(api, *list, {"id", "system", "type", "key", "filed_at", "last_error"});
     std::vector<std::string> ids;
     for (const auto& one : list->items) {
-      if (words[0] == "retry" && one.text("last_error").starts_with("outcome unknown"))
+      if (words[0] == "retry" && has_unknown_outcome(one.text("last_error")))
         list->incomplete.emplace_back(one.text("id") +
                                       " was skipped because it may have been booked. Check the "
                                       "external system, then retry it by its id.");

@@ -47,7 +47,7 @@ endpoint_response preview_definition(const endpoint_call& in) {
     if (valid.error().findings.empty())
       problems.push(endpoints::display_text(valid.error().detail));
     for (const auto& one : valid.error().findings)
-      if (missing.empty() || !one.detail.starts_with("takes the NAME of a secret"))
+      if (missing.empty() || !one.detail.starts_with(endpoints::missing_secret_start))
         problems.push(endpoints::display_text(valid.error().detail + ' ' + one.pointer +
                                               (one.pointer.empty() ? "" : ": ") + one.detail));
   }

@@ -3,6 +3,7 @@
 // nothing.
 #include <algorithm>
 
+#include "cluster/api/unknown_outcome.hpp"
 #include "nodes/common/json_text.hpp"
 #include "nodes/common/json_value.hpp"
 #include "nodes/gateway/access/plant_pages.hpp"
@@ -34,6 +35,7 @@ void append_delivery(const core& g, const delivery_view& d, std::string& out) {
   o.when("filed_at", d.filed_at).when("last_attempt", d.last_attempt);
   if (d.state != "dead") o.when("next_attempt", d.next_attempt);
   o.some("last_error", d.last_error).some("document", d.document);
+  if (has_unknown_outcome(d.last_error)) o.key("outcome_unknown") += "true";
   o.some("blocked_by", d.blocked_by).some("blocker", d.blocker).some("deadletter", d.deadletter);
   if (type != nullptr && !d.body.empty()) table_to_json(g.model, *type, d.body, o.key("body"));
 }

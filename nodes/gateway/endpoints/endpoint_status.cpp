@@ -8,7 +8,9 @@
 #include "nodes/gateway/admin/cluster.hpp"
 #include "nodes/gateway/endpoints/endpoint_handlers.hpp"
 #include "nodes/gateway/endpoints/last_test.hpp"
+#include "nodes/gateway/endpoints/problem_list.hpp"
 #include "nodes/gateway/feeds/feed_status.hpp"
+#include "nodes/health/doctor.hpp"
 #include "nodes/services/endpoints/endpoint_files.hpp"
 
 namespace millrace::gateway {
@@ -16,6 +18,7 @@ namespace {
 
 constexpr std::int64_t failing_after_ms = 10'000;   // of failed attempts, with the breaker closed
 constexpr std::int64_t overdue_after_ms = 600'000;  // of a record that waits
+constexpr const char* misconfigured = "endpoint_misconfigured";
 
 json_value file_summary(const std::string& content) {
   auto out = json_value::make_object({{"bytes", content.size()}, {"sha256", sha256_hex(content)}});
@@ -94,10 +97,10 @@ class plant_endpoints {
         add_input(*ledger, stored.cursor_epoch);
       }
       if (d.output) add_output(d.system);
-      const auto feed =
-          feeds::feed_status(in_.blocking(), site_.plant, site_.commit, stored, problems_);
-      if (!feed) return feed.error();
-      if (!feed->is_null()) item_.set("feed", *feed);
+      if (auto added =
+              feeds::add_feed_status(in_.blocking(), site_.plant, site_.commit, stored, item_);
+          !added)
+        return added;
       if (stored.version != 0)
         if (auto added = add_last_test(stored.revision); !added) return added;
       check_secrets(d);
@@ -106,7 +109,7 @@ class plant_endpoints {
         item_.set("warnings", std::move(warnings));
       if (auto ignored = ignored_postings(d); !ignored.empty())
         item_.set("ignored_postings", std::move(ignored));
-      items.push(item_.set("problems", problems_));
+      items.push(item_);
     }
     for (const auto system : set_.file_systems)
       if (auto appended = append_file_binding(system, items); !appended) return appended;
@@ -141,13 +144,20 @@ class plant_endpoints {
   bool start(const endpoint_set::EndpointT& stored) {
     if (!in_.name.empty() && in_.name != stored.definition->name) return false;
     item_ = definition_json(site_.plant, stored);
-    problems_ = json_value::make_array();
+    item_.set("problems", json_value::make_array()).set("findings", json_value::make_array());
     return true;
   }
 
   [[nodiscard]] std::string command(const std::string& verb) const {
-    return "`millrace endpoint " + verb + ' ' + item_.text("name") + " --plant " + site_.plant +
-           '`';
+    return "millrace endpoint " + verb + ' ' + health::shell_word(item_.text("name")) +
+           " --plant " + site_.plant;
+  }
+
+  void add(const endpoint_problem& one) { add_problem(item_, one); }
+
+  /// For a problem whose next step is that command for this endpoint.
+  void add_with(const char* code, const std::string& finding, const std::string& verb) {
+    add({code, finding + " `" + command(verb) + '`', command(verb)});
   }
 
   /// The reports of the nodes that may lead the plant.
@@ -180,11 +190,11 @@ class plant_endpoints {
     if (!s.unread.empty()) out.set("unread", std::move(unread));
     if (!s.failure.empty()) {
       out.set("error", s.failure).set("failing_since", s.failing_since.to_string());
-      problems_.push("its input fails (" + s.failure + "). Run " + command("test"));
+      add_with("input_failing", "its input fails (" + s.failure + "). Run", "test");
     }
     if (const auto open = s.rejected - s.discarded - s.waiting; open > 0)
-      problems_.push("rejected records need attention: " + std::to_string(open) + ". Run " +
-                     command("rejected"));
+      add_with("records_kept", "rejected records need attention: " + std::to_string(open) + ". Run",
+               "rejected");
     else if (s.waiting > 0)
       check_oldest_waiting();
     item_.set("input", std::move(out));
@@ -196,8 +206,10 @@ class plant_endpoints {
     if (!oldest || oldest->empty()) return;
     const auto& kept = oldest->front();
     if (kept.received_at.plus_ms(overdue_after_ms) < wall_clock())
-      problems_.push("a record has waited since " + kept.received_at.to_string() + " (" +
-                     kept.reason + "). Run " + command("rejected"));
+      add_with("records_kept",
+               "a record has waited since " + kept.received_at.to_string() + " (" + kept.reason +
+                   "). Run",
+               "rejected");
   }
 
   void add_output(System system) {
@@ -216,12 +228,15 @@ class plant_endpoints {
     const bool stuck =
         q.last_failure > q.last_success && q.oldest.plus_ms(failing_after_ms) < wall_clock();
     if (q.waiting > 0 && (q.breaker != "closed" || stuck))
-      problems_.push("deliveries fail (" + out.text("last_error") +
-                     "); waiting: " + std::to_string(q.waiting) + ", breaker " + q.breaker +
-                     ". Run " + command("test"));
+      add_with("deliveries_failing",
+               "deliveries fail (" + out.text("last_error") +
+                   "); waiting: " + std::to_string(q.waiting) + ", breaker " + q.breaker + ". Run",
+               "test");
     if (q.dead > 0)
-      problems_.push("dead letters need attention: " + std::to_string(q.dead) +
-                     ". See GET /v1/deadletters?plant=" + site_.plant);
+      add({"dead_letters",
+           "dead letters need attention: " + std::to_string(q.dead) +
+               ". See GET /v1/deadletters?plant=" + site_.plant,
+           "millrace dlq list --plant " + site_.plant});
     item_.set("output", std::move(out));
   }
 
@@ -236,8 +251,9 @@ class plant_endpoints {
     const auto since = timestamp::parse(worked != nullptr ? worked->text() : "");
     const auto at = timestamp::parse(test->text("at"));
     if (test->text("result") == "failed" && !(since && at && *since > *at))
-      problems_.push("its last test failed (" + test->text("detail") + "). Correct that, and run " +
-                     command("test"));
+      add_with(misconfigured,
+               "its last test failed (" + test->text("detail") + "). Correct that, and run",
+               "test");
     item_.set("last_test", *test);
     return {};
   }
@@ -246,23 +262,26 @@ class plant_endpoints {
     for (const auto& report : host_reports())
       for (const auto& name : endpoints::secret_names(d))
         if (std::ranges::count(report.missing_secrets, name) > 0)
-          problems_.push("node " + std::to_string(report.node) + " lacks the secret " + name +
-                         ". Put it into that node's secrets directory");
+          add({"secret_missing",
+               "node " + std::to_string(report.node) + " lacks the secret " + name +
+                   ". Put it into that node's secrets directory",
+               "millrace secret set " + health::shell_word(name), name});
     for (const auto& report : host_reports())
       for (const auto& path : endpoints::local_files(d))
         if (std::ranges::count(report.missing_secrets, endpoints::missing_file_entry(path)) > 0)
-          problems_.push("node " + std::to_string(report.node) + " cannot read the file " + path +
-                         ". Copy it to that node, readable for the node's user");
+          add({misconfigured, "node " + std::to_string(report.node) + " cannot read the file " +
+                                  path + ". Copy it to that node, readable for the node's user"});
   }
 
   void check_settings(const endpoint_set::EndpointT& stored) {
     const auto entry = endpoints::rejected_settings_entry(*stored.definition, stored.revision);
     for (const auto& report : host_reports())
       if (std::ranges::count(report.missing_secrets, entry) > 0)
-        problems_.push("the binary of node " + std::to_string(report.node) +
-                       " lacks the connector " + stored.definition->connector +
-                       " or rejects its settings. Install a binary that accepts them, or run " +
-                       command("update"));
+        add({misconfigured,
+             "the binary of node " + std::to_string(report.node) + " lacks the connector " +
+                 stored.definition->connector +
+                 " or rejects its settings. Install a binary that accepts them, or run `" +
+                 command("update") + '`'});
   }
 
   void compare_files(System system) {
@@ -279,13 +298,14 @@ class plant_endpoints {
     }
     item_.set("nodes", std::move(nodes));
     if (variants.size() > 1)
-      problems_.push("the nodes' [[endpoints]] entries differ (" + listing +
-                     "). Make the files equal, or replace them with `millrace endpoint add`");
+      add({misconfigured,
+           "the nodes' [[endpoints]] entries differ (" + listing +
+               "). Make the files equal, or replace them with `millrace endpoint add`"});
     else if (variants.contains("missing"))
-      problems_.push(
-          "the system is bound, but the entry is missing from the file of every node of "
-          "the plant. Restore it, or unbind the system with " +
-          command("remove"));
+      add({misconfigured,
+           "the system is bound, but the entry is missing from the file of every node of "
+           "the plant. Restore it, or unbind the system with `" +
+               command("remove") + '`'});
   }
 
   result<void> append_file_binding(System system, json_value& items) {
@@ -303,7 +323,7 @@ class plant_endpoints {
       add_output(system);
       if (auto added = add_last_test(0); !added) return added;
     }
-    items.push(item_.set("problems", problems_));
+    items.push(item_);
     return {};
   }
 
@@ -311,7 +331,7 @@ class plant_endpoints {
   const cluster_plant& site_;
   endpoint_set::StateT set_;
   const std::vector<endpoint_view>& queues_;
-  json_value item_, problems_;
+  json_value item_;
 };
 
 result<std::vector<cluster_plant>> placed_sites(const endpoint_call& in) {

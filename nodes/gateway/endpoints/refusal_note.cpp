@@ -6,6 +6,8 @@
 
 #include "nodes/common/wall_clock.hpp"
 #include "nodes/gateway/endpoints/last_test.hpp"
+#include "nodes/gateway/endpoints/problem_list.hpp"
+#include "nodes/health/doctor.hpp"
 
 namespace millrace::gateway {
 namespace {
@@ -48,13 +50,16 @@ result<void> add_open_refusal(endpoints::blocking_engine& engine, json_value& en
   const auto closed = refusals_closed_until(engine, plant, name);
   if (!closed) return closed.error();
   if (time_of_note(*note) < *closed) return {};
-  auto problems = *endpoint.find("problems");
-  problems.push("a push was refused at " + note->text("at") + " (" + note->text("detail") +
-                "). Run `millrace message list --plant " + plant + " --endpoint " + name +
-                " --outcome refused`, and have the sender repeat what is missing. The next record, "
-                "or `millrace endpoint test " +
-                name + " --plant " + plant + "`, clears this");
-  endpoint.set("problems", std::move(problems));
+  add_problem(
+      endpoint,
+      {"push_refused",
+       "a push was refused at " + note->text("at") + " (" + note->text("detail") +
+           "). Run `millrace message list --plant " + plant + " --endpoint " + name +
+           " --outcome refused`, and have the sender repeat what is missing. The next record, "
+           "or `millrace endpoint test " +
+           name + " --plant " + plant + "`, clears this",
+       "millrace endpoint test " + health::shell_word(name) + " --plant " + plant,
+       note->text("detail")});
   return {};
 }
 

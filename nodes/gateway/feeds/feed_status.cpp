@@ -1,10 +1,11 @@
-// The lag is the age of the oldest event that the sink is not known to have. The doctor recognises
-// each problem by its first words.
+// The lag is the age of the oldest event that the sink is not known to have.
 #include "nodes/gateway/feeds/feed_status.hpp"
 
 #include "nodes/common/wall_clock.hpp"
+#include "nodes/gateway/endpoints/problem_list.hpp"
 #include "nodes/gateway/feeds/feed_cursor.hpp"
 #include "nodes/gateway/feeds/feed_reader.hpp"
+#include "nodes/health/doctor.hpp"
 
 namespace millrace::gateway::feeds {
 namespace {
@@ -51,19 +52,23 @@ result<backlog> backlog_of(feed_reader& reader, const feed_definition& feed, pos
 }
 
 void add_gap(const feed_definition& feed, const feed_cursor& cursor, bool is_overtaken,
-             const std::string& which, json_value& out, json_value& problems) {
+             const std::string& which, json_value& out, json_value& status) {
   const bool is_recorded = feed.has_open_gap(cursor);
   if (!is_recorded && !is_overtaken) return;
   auto gap =
       json_value::make_object({{"after", is_recorded ? cursor.gap->after : cursor.at.text()}});
   const auto lost = "its feed has a gap: retention removed events after " + gap.text("after");
   if (is_overtaken) {
-    problems.push(lost + " before they were sent, and removes more until the feed works");
+    add_problem(status, {"feed_gap",
+                         lost + " before they were sent, and removes more until the feed works"});
   } else {
     gap.set("resumed", cursor.gap->resumed).set("found_at", cursor.gap->found_at.to_string());
-    problems.push(lost + " before they were sent, and the feed resumed at " + cursor.gap->resumed +
-                  ". Tell its readers, then run `millrace endpoint update " + which +
-                  " --set accepted_gap=" + cursor.gap->resumed + '`');
+    const auto accept =
+        "millrace endpoint update " + which + " --set accepted_gap=" + cursor.gap->resumed;
+    add_problem(status, {"feed_gap",
+                         lost + " before they were sent, and the feed resumed at " +
+                             cursor.gap->resumed + ". Tell its readers, then run `" + accept + '`',
+                         accept});
   }
   out.set("gap", std::move(gap));
 }
@@ -73,9 +78,19 @@ void add_gap(const feed_definition& feed, const feed_cursor& cursor, bool is_ove
 result<json_value> feed_status(endpoints::blocking_engine& engine, const std::string& plant,
                                std::uint64_t committed, const endpoint_set::EndpointT& endpoint,
                                json_value& problems) {
-  if (connectors::find_feed(endpoint.definition->connector) == nullptr) return json_value();
+  auto status = json_value::make_object({{"problems", problems}});
+  if (auto added = add_feed_status(engine, plant, committed, endpoint, status); !added)
+    return added.error();
+  problems = *status.find("problems");
+  return status.has("feed") ? *status.find("feed") : json_value();
+}
+
+result<void> add_feed_status(endpoints::blocking_engine& engine, const std::string& plant,
+                             std::uint64_t committed, const endpoint_set::EndpointT& endpoint,
+                             json_value& status) {
+  if (connectors::find_feed(endpoint.definition->connector) == nullptr) return {};
   const feed_definition feed(endpoint);
-  const auto which = endpoint.definition->name + " --plant " + plant;
+  const auto which = health::shell_word(endpoint.definition->name) + " --plant " + plant;
   const auto ledger = endpoints::input_ledger(engine, plant, endpoint.definition->name).state();
   if (!ledger) return ledger.error();
   const auto cursor = feed.cursor_in(*ledger);
@@ -102,17 +117,22 @@ result<json_value> feed_status(endpoints::blocking_engine& engine, const std::st
   if (!ledger->failure.empty() || !waiting) {
     out.set("error", ledger->failure.empty() ? waiting.error().detail : ledger->failure);
     // A test writes nothing, so it can pass although the feed fails.
-    problems.push("its feed fails (" + out.text("error") + "). It resumes once that is corrected");
+    add_problem(status, {"feed_failing", "its feed fails (" + out.text("error") +
+                                             "). It resumes once that is corrected"});
   } else if (lag_ms > feed.settings.integer("lag_warning_s") * 1000) {
-    problems.push("its feed lags by " + std::to_string(lag_ms / 1000) +
-                  " s. If that does not fall, check the receiver's load");
+    add_problem(status,
+                {"feed_lagging", "its feed lags by " + std::to_string(lag_ms / 1000) +
+                                     " s. If that does not fall, check the receiver's load"});
   }
   if (copy.unreadable > 0)
-    problems.push(
-        "its feed lags for quarantined or damaged actors: " + std::to_string(copy.unreadable) +
-        ". The view `unreadable` lists them. Their rows follow once they are repaired");
-  if (cursor) add_gap(feed, *cursor, waiting && waiting->is_overtaken, which, out, problems);
-  return out;
+    add_problem(
+        status,
+        {"feed_lagging",
+         "its feed lags for quarantined or damaged actors: " + std::to_string(copy.unreadable) +
+             ". The view `unreadable` lists them. Their rows follow once they are repaired"});
+  if (cursor) add_gap(feed, *cursor, waiting && waiting->is_overtaken, which, out, status);
+  status.set("feed", std::move(out));
+  return {};
 }
 
 }  // namespace millrace::gateway::feeds

@@ -6,8 +6,13 @@
 
 namespace millrace::gateway::feeds {
 
-/// The member `feed` of the endpoint's status; null if it is no feed. Appends to `problems`.
+/// If the endpoint is a feed, adds the member `feed` and its problems to the endpoint's `status`.
 /// `committed` is the last entry of the plant's leader; 0 on a single node. Blocks.
+[[nodiscard]] result<void> add_feed_status(endpoints::blocking_engine& engine,
+                                           const std::string& plant, std::uint64_t committed,
+                                           const endpoint_set::EndpointT& endpoint,
+                                           json_value& status);
+/// Only that member; null if it is no feed. Appends the sentences to `problems`.
 [[nodiscard]] result<json_value> feed_status(endpoints::blocking_engine& engine,
                                              const std::string& plant, std::uint64_t committed,
                                              const endpoint_set::EndpointT& endpoint,

@@ -2,6 +2,7 @@
 // It merges the histories of the order's actors in journal order and appends its queued deliveries.
 #include <algorithm>
 
+#include "actors/common/paging_gaps.hpp"
 #include "actors/production/order_waits.hpp"
 #include "nodes/gateway/cloud_event.hpp"
 #include "nodes/gateway/domain/read_group.hpp"
@@ -148,8 +149,7 @@ class order_timeline : public std::enable_shared_from_this<order_timeline> {
     reads.actor({where_.plant, "order_release", where_.id}, [this](const actor_view& v) {
       if (flatbuffers::GetRoot<order_release::State>(v.state.data())->erp() ==
           order_release::Call::acknowledged)
-        std::erase_if(
-            waits_, [](const auto& one) { return one.what.starts_with("Blocked (erp_release)"); });
+        std::erase_if(waits_, [](const auto& one) { return one.check == "erp_release"; });
     });
   }
 
@@ -226,7 +226,7 @@ class order_timeline : public std::enable_shared_from_this<order_timeline> {
 
   void respond() {
     if (events_.size() > limit_) end_page_at(std::next(events_.begin(), limit_ - 1)->first);
-    if (next_) gaps_.emplace_back("more events follow");
+    if (next_) gaps_.emplace_back(actors::more_events_follow);
     if (g_.cluster != nullptr && !connectors_in_force(g_))  // an older leader lists only dead ones
       gaps_.emplace_back("queued deliveries may be missing until the upgrade is finished");
     std::ranges::stable_sort(deliveries_, {}, &delivery_view::filed_at);

@@ -127,13 +127,15 @@ error endpoint_factory::missing_secret(std::string pointer, const std::string& n
   if (pointer == "/settings/secret_headers")
     return invalid_endpoint(
         std::move(pointer),
-        "takes the NAME of a secret that holds the whole header line, and this node has no "
-        "such secret; run `echo 'X-Api-Key: VALUE' | millrace secret set NAME`, then give only "
-        "NAME");
-  return invalid_endpoint(std::move(pointer),
-                          "takes the NAME of a secret, and this node has no such secret; run "
-                          "`millrace secret set NAME`, write it to " +
-                              (secrets_ / "NAME").string() + " or set MILLRACE_SECRET_<NAME>");
+        std::string(missing_secret_start) +
+            " that holds the whole header line, and this node has no "
+            "such secret; run `echo 'X-Api-Key: VALUE' | millrace secret set NAME`, then give only "
+            "NAME");
+  return invalid_endpoint(std::move(pointer), std::string(missing_secret_start) +
+                                                  ", and this node has no such secret; run "
+                                                  "`millrace secret set NAME`, write it to " +
+                                                  (secrets_ / "NAME").string() +
+                                                  " or set MILLRACE_SECRET_<NAME>");
 }
 
 std::vector<std::string> endpoint_factory::missing_secrets(const definition& endpoint) const {

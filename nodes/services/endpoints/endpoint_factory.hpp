@@ -19,6 +19,8 @@ using definition = endpoint_set::DefinitionT;
 inline constexpr const char* documents_endpoint = "documents";
 /// Bindings from nodes' files are listed under this prefix plus the system.
 inline constexpr std::string_view file_endpoint_prefix = "config-";
+/// Starts the finding about a setting whose secret this node does not have.
+inline constexpr std::string_view missing_secret_start = "takes the NAME of a secret";
 
 [[nodiscard]] definition documents_definition();
 [[nodiscard]] address set_address(const std::string& plant);

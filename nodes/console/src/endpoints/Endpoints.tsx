@@ -71,13 +71,14 @@ export function Endpoints() {
 }
 
 /** Dead letters and rejected records have a page of their own. */
-const faultsOf = ({ problems }: Endpoint) => problems.filter((text) => !/^(dead letters|rejected records)/.test(text));
+const faultsOf = ({ findings }: Endpoint) =>
+  findings.filter(({ code }) => !["dead_letters", "records_kept"].includes(code));
 
-const onlyLags = (endpoint: Endpoint) => faultsOf(endpoint).every((text) => text.startsWith("its feed lags"));
+const onlyLags = (endpoint: Endpoint) => faultsOf(endpoint).every(({ code }) => code === "feed_lagging");
 
 function Faults(endpoint: Endpoint) {
   const faults = endpoint.output?.paused ? [] : faultsOf(endpoint);
-  const items = faults.map((text) => <Prose text={capitalize(text)} />);
+  const items = faults.map(({ detail }) => <Prose text={capitalize(detail)} />);
   return items.length ? (
     <Notice tone={onlyLags(endpoint) ? "warn" : "bad"} title={`Endpoint ${endpoint.name}`} items={items} />
   ) : null;

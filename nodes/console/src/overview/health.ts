@@ -9,6 +9,12 @@ import { actorHref, href } from "../lib/router";
 import { parseAddress, sum } from "../lib/util";
 import { contactOf } from "./contact";
 
+const FEED_STATES: Partial<Record<string, string>> = {
+  feed_failing: "fails",
+  feed_gap: "has a gap",
+  feed_lagging: "lags",
+};
+
 /** Worst first. Ranks below `serviceLevel` are critical. */
 export enum Rank {
   unavailable,
@@ -163,16 +169,15 @@ function* endpointFindings({ plant, now, queues, endpoints }: Views): Iterable<F
       };
     if (input?.error)
       yield { rank: Rank.delivery, title: `Input ${name} is failing`, detail: input.error, href: details };
-    for (const problem of endpoint.problems) {
-      const what = /^its feed (fails|has a gap|lags)/.exec(problem)?.[1];
-      const detail = what === "fails" ? endpoint.feed?.error : "Reports that use it are incomplete";
+    for (const { code, subject } of endpoint.findings) {
+      const what = FEED_STATES[code];
+      const detail = code === "feed_failing" ? endpoint.feed?.error : "Reports that use it are incomplete";
       if (what) yield { rank: Rank.exception, title: `Feed ${name} ${what}`, detail, href: details };
-      const refusal = /^a push was refused at \S+ \((.*)\)\. Run /.exec(problem)?.[1];
-      if (refusal)
+      if (code === "push_refused")
         yield {
           rank: Rank.delivery,
           title: `A push to ${name} was refused`,
-          detail: capitalize(refusal),
+          detail: capitalize(subject ?? ""),
           href: href("/messages", { plant, endpoint: name }),
         };
     }

@@ -8,7 +8,7 @@ import { count, label } from "../lib/format";
 import { type Fields, parseAddress } from "../lib/util";
 import { Notice } from "../ui/states";
 import { Json } from "../ui/values";
-import { type Problem, isUnknownOutcome } from "./model";
+import type { Problem } from "./model";
 
 export type Selection = [Problem, ...Problem[]];
 type Act = (problem: Problem, fields: Fields) => Promise<unknown>;
@@ -34,7 +34,7 @@ function form(verb: string, problems: Selection, more: Partial<Form> = {}, act =
   const { source } = problems[0];
   const what = count(problems.length, source === "approval" ? "command" : source.replace("_", " "));
   const done = source === "dead_letter" && verb !== "discard" ? `Queued ${what} again.` : `Resolved ${what}.`;
-  const warning = problems.some(isUnknownOutcome) && (
+  const warning = problems.some((one) => one.outcomeUnknown) && (
     <Notice tone="warn" title="The outcome is unknown">
       Check the other system first. If it has booked this, a retry may book it twice.
     </Notice>

@@ -20,13 +20,14 @@ export interface Problem {
   address?: string;
   command?: string;
   message?: string;
+  /** The other system may have booked this dead letter. */
+  outcomeUnknown?: boolean;
   since?: string;
   correlation?: string;
   body?: unknown;
 }
 
 const limit = 1000;
-export const isUnknownOutcome = ({ message }: Pick<Problem, "message">) => !!message?.startsWith("outcome unknown");
 
 function fromException({
   id,
@@ -65,6 +66,7 @@ function fromDeadLetter({
   actor,
   type,
   last_error: message,
+  outcome_unknown: outcomeUnknown,
   filed_at,
   correlation,
   body,
@@ -73,7 +75,8 @@ function fromDeadLetter({
     source: "dead_letter",
     path: url("/v1/deadletters/{id}", { id }),
     cause: [system, actor?.split("/")[0], message?.replace(/\d{4,}|(?<=-)\d+/g, "#")].join(), // without order and lot numbers
-    heading: isUnknownOutcome({ message })
+    outcomeUnknown,
+    heading: outcomeUnknown
       ? `The ${label(system)} may or may not have booked this`
       : `The ${label(system)} did not accept this`,
     subject: eventLabel(type),
