@@ -105,10 +105,12 @@ result<int> hold_recalled_lots(api_session& api, const query_parameters& query,
   for (const auto& doubt : value_at(*recall, "/doubts").items())
     if (doubt.text("class") == "unread" && !doubt.has("sign_at"))
       std::ranges::copy(value_at(doubt, "/reasons").items(), std::back_inserter(gaps));
+  // Without `complete`: stock can be missing although every lot that the recall names is held.
   const auto out = json_value::make_object({{"hold", hold.id},
                                             {"steps", placer.steps()},
-                                            {"complete", gaps.empty()},
-                                            {"incomplete", gaps}});
+                                            {"all_held", gaps.empty()},
+                                            {"incomplete", gaps},
+                                            {"doubts", value_at(*recall, "/doubts")}});
   if (api.wants_json()) {
     terminal::json(out);
   } else {

@@ -79,9 +79,9 @@ void hold_review::review(const actor_view& process) {
   const auto text =
       get_("/v1/views/holds/" + encode_segment(where.id) + "?limit=1&plant=" + where.plant);
   const auto view = text ? json_value::parse(*text) : text.error();
-  // A recall that takes too long must not leave the hold looking good. After another error the
-  // next pass tries again, within pass_pause_max.
-  if (!view && view.error().code != "client.timeout") return;
+  // A recall that fails or takes too long must not leave the hold looking good. While the node
+  // cannot answer at all, nobody reads the hold from it.
+  if (!view && view.error().code == "node.not_ready") return seen_.clear();
   auto causes = hold_part_of(process).doubt_causes;
   const auto before = causes;
   // What could not be read ends no doubt.
