@@ -45,6 +45,8 @@ enum class feature : level_number {
   founding_time = 5,
   expected_systems = 5,
   doubts = 5,
+  compared_blocks = 5,
+  write_offs = 5,
 };
 
 struct feature_note {
@@ -82,6 +84,10 @@ inline constexpr std::array features{
     feature_note{feature::expected_systems,
                  "a system whose endpoint is removed stays expected, and its deliveries wait"},
     feature_note{feature::doubts, "stock with an unknown past, and doubts that can be signed"},
+    feature_note{feature::compared_blocks,
+                 "releases are read back, and withdraw a hold that a system has refused"},
+    feature_note{feature::write_offs,
+                 "scrap and samples that an ERP books are no count differences"},
 };
 
 struct program_levels {

@@ -276,7 +276,7 @@ bool consumption_reversed(lot::StateT& state, const lot::ConsumptionReversedT& e
 
 bool adjusted(lot::StateT& state, const lot::StockAdjustedT& e) {
   ++state.movements;
-  if (e.counted && !erp_order_in(e.document).empty()) {
+  if (e.write_off != lot::WriteOff::count || (e.counted && !erp_order_in(e.document).empty())) {
     state.issued -= e.quantity;
   } else {
     state.arrived += e.quantity;

@@ -102,7 +102,7 @@ void judge_unposted_use(step& s, const lot::LinkOutputT& c) {
   used.stock = c.stock;
   const bool issued_before = c.judge && is_made_from(c.order);
   const auto quantity = in_lot_unit(s, c.quantity, c.unit).value_or(c.quantity);
-  if (issued_before) static_cast<void>(check_expiry(s, used, quantity));
+  if (issued_before && !c.history) static_cast<void>(check_expiry(s, used, quantity));
   judge_release(s, used, issued_before ? decimal() : quantity);
 }
 

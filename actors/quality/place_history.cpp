@@ -17,7 +17,8 @@ place_history::place_history(const millrace::batch::StateT& now)
 void place_history::add(const millrace::batch::EventUnion& event, timestamp at) {
   replayable_ = replayable_ && batches::apply(replayed_, event, at);
   if (!replayable_) return;
-  if (const auto* e = event.AsStockAdjusted(); e && erp_order_in(e->document).empty())
+  if (const auto* e = event.AsStockAdjusted();
+      e && e->write_off == millrace::batch::WriteOff::count && erp_order_in(e->document).empty())
     counts_.push_back({e->document, e->location, e->quantity, at});
   if (const auto* e = event.AsReceived(); e && e->counted_in)
     counts_.push_back({e->document, e->location, e->quantity, at});

@@ -116,6 +116,21 @@ class HistoryHasAStart(Doubts):
         self.assertEqual([lot["batch"] for lot in self.recall("supplier_lot=X&supplier=ACME")["batches"]], ["L"])
 
 
+class WriteOffs(Doubts):
+    def adjust(self, quantity, write_off):
+        body = {"reason": "booked in the ERP", "document": "D", "write_off": write_off} | amount(quantity)
+        self.shop.send("erp", "batches/W/adjust-stock", body)
+        found = self.recall("supplier_lot=SW")
+        return [found["batches"][0]["balance"][name] for name in ("entered", "scrapped", "unexplained")], found["complete"]
+
+    def test_scrap_and_samples_are_accounted_for_and_hide_no_loss(self):
+        self.shop.receive("W", 100, supplier_lot="SW")
+        self.assertEqual(self.adjust(-30, "scrap"), (["100", "30", "0"], True))
+        self.assertEqual(self.adjust(-5, "sample"), (["100", "35", "0"], True))
+        self.assertEqual(self.adjust(10, "scrap"), (["100", "25", "0"], True))
+        self.assertEqual(self.adjust(-10, "count"), (["100", "25", "10"], False))
+
+
 class SharedBins(Doubts):
     def assemble(self, order, quantity):
         self.shop.release(quantity, flushed("C", location="LINE"), order=order)  # reserves first, so the choice of lots is fixed

@@ -5,6 +5,7 @@
 #include "actors/common/written_off_inputs.hpp"
 #include "actors/inventory/batch_waves.hpp"
 #include "actors/inventory/facts/losses.hpp"
+#include "actors/inventory/facts/write_offs.hpp"
 #include "actors/inventory/held/held_stock.hpp"
 #include "cluster/feature_level.hpp"
 
@@ -100,6 +101,15 @@ std::vector<adjusted_part> parts_of_gain(step& s, const lot::AdjustStockT& c,
   return out;
 }
 
+/// A gain beyond what was written off for that reason is found stock.
+lot::WriteOff write_off_of(step& s, const lot::AdjustStockT& c, decimal quantity) {
+  if (!in_force(s.ctx, feature::write_offs) || !erp_order_in(c.document).empty())
+    return lot::WriteOff::count;
+  const auto sum = s.ctx.row<lot::MovementRowT>("movements", write_off_key(c.write_off));
+  return quantity <= (sum ? decimal(sum->quantity) : decimal()) ? c.write_off
+                                                                : lot::WriteOff::count;
+}
+
 }  // namespace
 
 std::vector<lot::StockLineT> lines_of_any_stock(const lot::StateT& state, decimal quantity) {
@@ -113,8 +123,10 @@ made adjust_stock(step& s, const lot::AdjustStockT& c) {
   if (!quantity) return unit_refusal(s, c.unit);
   if (quantity->is_zero())
     return made::refuse(lot::Refusal::quantity_range, "An adjustment by nothing changes nothing.");
+  const auto write_off = write_off_of(s, c, *quantity);
+  const bool is_issue = write_off != lot::WriteOff::count || !erp_order_in(c.document).empty();
   if (!decimal::checked_add(stock_total(s.next), *quantity) ||
-      (!erp_order_in(c.document).empty() && !decimal::checked_add(s.next.issued, -*quantity)))
+      (is_issue && !decimal::checked_add(s.next.issued, -*quantity)))
     return made::refuse(lot::Refusal::quantity_range, "The lot cannot hold that much.");
   if (auto no = why_not_counted(s, c, *quantity)) return std::move(*no);
   const bool loss = quantity->is_negative();
@@ -138,6 +150,7 @@ made adjust_stock(step& s, const lot::AdjustStockT& c) {
     event.posting_date = c.posting_date;
     event.by = by_whom(s.ctx);
     event.counted = in_force(s.ctx, feature::mass_balance);
+    event.write_off = write_off;
     if (&part == &parts.front()) event.serials = c.serials;
     s.emit(std::move(event));
   }

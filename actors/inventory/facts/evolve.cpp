@@ -4,6 +4,7 @@
 #include "actors/common/written_off_inputs.hpp"
 #include "actors/inventory/batch_waves.hpp"
 #include "actors/inventory/facts/facts.hpp"
+#include "actors/inventory/facts/write_offs.hpp"
 
 namespace millrace::actors::batches {
 
@@ -35,6 +36,17 @@ void put_erp_issue(evolution& evo, const lot::StockAdjustedT& e) {
   row.quantity -= e.quantity;
   if (e.quantity.is_negative()) row.at = evo.stamp();
   evo.put_row("movements", erp_issue_key(order), row);
+}
+
+void put_write_off(evolution& evo, const lot::StockAdjustedT& e) {
+  if (e.write_off == lot::WriteOff::count) return;
+  const auto key = write_off_key(e.write_off);
+  auto row = evo.row<lot::MovementRowT>("movements", key).value_or(lot::MovementRowT());
+  row.what = "post";
+  row.movement = movement_type_of(e.write_off);
+  row.quantity -= e.quantity;
+  if (e.quantity.is_negative()) row.at = evo.stamp();
+  evo.put_row("movements", key, row);
 }
 
 void put_judgements(const lot::EventUnion& event, evolution& evo) {
@@ -160,9 +172,12 @@ static void put_unreceived(evolution& evo, const std::string& unit) {
 
 void put_fact_rows(const lot::EventUnion& event, evolution& evo) {
   put_judgements(event, evo);
-  if (const auto* e = event.AsStockAdjusted()) put_erp_issue(evo, *e);
-  if (const auto* e = event.AsStockAdjusted())
-    put_serials(evo, e->serials, {}, e->quantity.is_negative() ? "702" : "");
+  if (const auto* e = event.AsStockAdjusted()) {
+    put_erp_issue(evo, *e);
+    put_write_off(evo, *e);
+    put_serials(evo, e->serials, {},
+                e->quantity.is_negative() ? movement_type_of(e->write_off) : "");
+  }
   if (const auto* e = event.AsReceiptReversed()) {
     mark_reversed(evo, key_of("receipt", e->receipt));
     for (const auto& unit : e->serials) put_unreceived(evo, unit);

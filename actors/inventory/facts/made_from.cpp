@@ -97,6 +97,7 @@ void ask_input(step& s, const lot::MadeFromT& c, std::size_t position) {
     link.material = s.next.material;
     link.at = c.occurred_at;
     link.judge = true;
+    link.history = c.history && in_force(s.ctx, feature::doubts);
     return ask(std::move(link), Lane::confirmation);
   }
   lot::ConsumeT consume;

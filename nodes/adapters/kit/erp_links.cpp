@@ -3,6 +3,8 @@
 
 #include <set>
 
+#include "cluster/api/bindings.hpp"
+
 namespace millrace::connectors {
 namespace {
 
@@ -30,6 +32,31 @@ std::map<std::string, stored_link> stored_links(translation& t, const std::strin
   return out;
 }
 
+/// When the plant first had an input from this system.
+timestamp first_connection(translation& t) {
+  timestamp first;
+  for (const auto& row : t.rows(bindings::set_kind, bindings::set_id, "versions")) {
+    const auto* system = row.at("/endpoint/definition/system");
+    const auto* at = row.at("/endpoint/at");
+    if (system == nullptr || at == nullptr || system->text() != EnumNameSystem(t.endpoint().system))
+      continue;
+    if (const auto parsed = timestamp::parse(at->text());
+        parsed && (!first.given() || *parsed < first))
+      first = *parsed;
+  }
+  return first;
+}
+
+/// The first poll can read years. Nobody expects it to block today's stock for what was done then.
+/// Some ERPs give only the day of a use, so the day of the connection is no history.
+bool is_expired_in_history(translation& t, const production_input& used) {
+  constexpr std::int64_t day_ms = 86'400'000;
+  const auto used_at = timestamp::parse(used.used_at);
+  if (!used_at || t.stopped()) return false;
+  const auto expires = timestamp::parse(t.state("batch", used.lot).text("expires"));
+  return expires && *expires <= *used_at && used_at->plus_ms(day_ms) < first_connection(t);
+}
+
 void send_link(translation& t, const std::string& output, const std::string& document,
                const production_input& used, const std::string& report) {
   if (used.lot == output) return;
@@ -40,6 +67,12 @@ void send_link(translation& t, const std::string& output, const std::string& doc
   auto body = json_value::make_object(
       {{"report", report}, {"inputs", json_value().push(source)}, {"document", document}});
   documents::set_given(body, "occurred_at", used.used_at);
+  if (is_expired_in_history(t, used)) {
+    body.set("history", true);
+    t.send_and_wait("Lot " + used.lot + " had expired when it went into lot " + output + " (" +
+                    document + "), before this system was connected. Hold lot " + output +
+                    " if that is still needed, then discard this record.");
+  }
   auto& link = t.send(System::erp, "batch", output, "made-from", std::move(body));
   link.key_suffix = report;
   link.duplicate_on = {"batch.posting_differs"};  // reversed since

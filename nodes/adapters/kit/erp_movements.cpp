@@ -6,6 +6,7 @@
 
 #include "actors/common/row_keys.hpp"
 #include "actors/common/written_off_inputs.hpp"
+#include "actors/quality/doubts/doubt.hpp"
 #include "nodes/adapters/kit/erp_commands.hpp"
 
 namespace millrace::connectors {
@@ -37,6 +38,7 @@ input_command adjustment_of(const erp_movement& m, decimal change) {
   if (!m.issued_to.empty())
     out.body.set("document", issue_document(m.issued_to))
         .set("reason", m.reason + " (" + m.document + ')');
+  set_given(out.body, "write_off", m.write_off);
   out.system = System::erp;
   out.wait_on = {"batch.short_stock"};
   return out;
@@ -203,8 +205,15 @@ void apply_loss(translation& t, erp_movement m) {
 bool is_reported_at_site(translation& t, const std::string& lot) {
   const auto explanations = t.rows("batch", lot, "explanations");
   return std::ranges::any_of(t.rows("batch", lot, "shipped"), [&](const json_value& left) {
+    const auto quantity = decimal::parse(left.text("quantity"));
+    const auto doubt = actors::doubts::id_of({.why = "other_site",
+                                              .plant = t.endpoint().plant,
+                                              .batch = lot,
+                                              .order = left.text("shipment"),
+                                              .subject = left.text("customer"),
+                                              .quantity = quantity ? *quantity : decimal()});
     const auto explains = [&](const json_value& one) {
-      return one.text("order") == left.text("shipment") || one.has("doubt");  // it may be this one
+      return one.text("order") == left.text("shipment") || one.text("doubt") == doubt;
     };
     return left.text("customer").starts_with(other_site_prefix) && !left.has("reversed_at") &&
            std::ranges::none_of(explanations, explains);

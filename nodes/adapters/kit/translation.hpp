@@ -34,6 +34,7 @@ class translation {
               std::string hint = {});
 
   [[nodiscard]] const connectors::setting_values& settings() const { return endpoint_.settings; }
+  [[nodiscard]] const connectors::endpoint_context& endpoint() const { return endpoint_; }
   [[nodiscard]] const std::string& key() const { return key_; }
   /// The record's `input_record::format`.
   [[nodiscard]] const std::string& hint() const { return hint_; }

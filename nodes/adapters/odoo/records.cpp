@@ -185,6 +185,7 @@ class record_mapper : erp_mapper {
     m.shipment = std::string(mirrored_shipment) + row_.text("id") + suffix;
     m.document = is_actor_id(row_.text("reference")) ? row_.text("reference") : m.id;
     m.location = row_.text("location");
+    if (id_of(row_, "move_id.scrap_id") != 0) m.write_off = "scrap";
     m.posting_date = local_date(time_of(row_, "date"), t_.time_zone());
     m.occurred_at = iso_of(row_, suffix.find('#') == std::string::npos ? "date" : "write_date");
     return m;
