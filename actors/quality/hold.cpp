@@ -83,6 +83,9 @@ void settle_placing(step& s) {
 }
 
 made settle(step& s) {
+  if (s.next.status == Status::released && s.next.systems_open != 0 &&
+      in_force(s.ctx, feature::compared_blocks))
+    s.emit(process::ReleaseReopenedT());
   const bool ends = s.next.release_requested_at.given() || !s.next.homes.empty();
   if (!given_up(s.next)) {
     settle_placing(s);
@@ -331,20 +334,21 @@ made heed(step& s, const process::HeedT& c) {
   return settle(s);
 }
 
-made needs_level_4() {
-  return made::refuse_with("command.unknown",
-                           "This needs feature level 4. Finish the cluster upgrade first.");
+made needs_level(feature what) {
+  return made::refuse_with("command.unknown", "This needs feature level " +
+                                                  std::to_string(static_cast<level_number>(what)) +
+                                                  ". Finish the cluster upgrade first.");
 }
 
 made repeat(step& s, const process::SendAgainT& c) {
-  if (!in_force(s.ctx, feature::stock_facts)) return needs_level_4();
+  if (!in_force(s.ctx, feature::stock_facts)) return needs_level(feature::stock_facts);
   send_again(s, c);
   return s.d.events.empty() ? std::move(s.d) : settle(s);
 }
 
 /// Why a report of the ERP about a lot cannot be taken.
 std::optional<made> unfit_report(step& s, const std::string& batch) {
-  if (!in_force(s.ctx, feature::stock_facts)) return needs_level_4();
+  if (!in_force(s.ctx, feature::stock_facts)) return needs_level(feature::stock_facts);
   if (!find_lot(s.lots, {}, batch))
     return made::refuse(process::Refusal::batch_unknown, "The hold has no lot " + batch + '.');
   return std::nullopt;
@@ -357,8 +361,10 @@ std::optional<System> reporting_system(step& s) {
   return senders.size() == 1 ? std::optional(senders.front()) : std::nullopt;
 }
 
-/// Why a system's report about its block cannot be taken.
-std::optional<made> unfit_reading(step& s, const std::string& batch, std::uint32_t round) {
+/// Why a system's report about its block cannot be taken. `of_release`: whether it is about the
+/// release; nothing if it may be about either.
+std::optional<made> unfit_reading(step& s, const std::string& batch, std::uint32_t round,
+                                  std::optional<bool> of_release) {
   if (auto no = unfit_report(s, batch)) return no;
   const auto system = reporting_system(s);
   if (!system)
@@ -366,8 +372,9 @@ std::optional<made> unfit_reading(step& s, const std::string& batch, std::uint32
                              "Send the report with a token of only the system whose block it is.");
   const auto lot = find_lot(s.lots, {}, batch);
   const auto* known = find_system(*lot, *system);
-  if (known == nullptr || !process::can_be_read_back(*known) || known->round != round ||
-      lot->member->lifted)
+  const bool lifted = lot->member->lifted;
+  if (known == nullptr || !process::is_comparable(*known) || known->round != round ||
+      process::wants_release(*known) != lifted || of_release.value_or(lifted) != lifted)
     return made::refuse(process::Refusal::not_acknowledged,
                         "The acknowledgement of that round is not in force.");
   return std::nullopt;
@@ -381,7 +388,7 @@ bool needs_reading(step& s, const std::string& batch, System system) {
 
 /// The system counts as failed until it acknowledges again, here and in the plants of the origins.
 made report_lapse(step& s, const process::ReportLapseT& c) {
-  if (auto no = unfit_reading(s, c.batch, c.round)) return std::move(*no);
+  if (auto no = unfit_reading(s, c.batch, c.round, false)) return std::move(*no);
   process::HeedT word;
   word.batch = c.batch;
   word.system = reporting_system(s).value_or(System::none);
@@ -393,14 +400,33 @@ made report_lapse(step& s, const process::ReportLapseT& c) {
   event.reason = c.reason;
   event.needs_reading = c.needs_reading;
   s.emit(std::move(event));
-  place_again(s, c.batch, word.system);
+  send_wanted(s, c.batch, word.system);
+  take_word(s, word, {});
+  tell_homes(s, c.batch, word);
+  return settle(s);
+}
+
+/// The release counts as failed until the system is read to have no such block.
+made report_surplus(step& s, const process::ReportSurplusT& c) {
+  if (!in_force(s.ctx, feature::compared_blocks)) return needs_level(feature::compared_blocks);
+  if (auto no = unfit_reading(s, c.batch, c.round, true)) return std::move(*no);
+  process::HeedT word;
+  process::SurplusFoundT event;
+  event.batch = word.batch = c.batch;
+  event.system = word.system = reporting_system(s).value_or(System::none);
+  if (c.keep_block && needs_reading(s, c.batch, word.system)) return std::move(s.d);
+  event.reason = word.reason = c.reason;
+  event.release_sent = !c.keep_block;
+  word.status = AckStatus::release_failed;
+  if (event.release_sent) send_wanted(s, c.batch, word.system);
+  s.emit(std::move(event));
   take_word(s, word, {});
   tell_homes(s, c.batch, word);
   return settle(s);
 }
 
 made report_intact(step& s, const process::ReportIntactT& c) {
-  if (auto no = unfit_reading(s, c.batch, c.round)) return std::move(*no);
+  if (auto no = unfit_reading(s, c.batch, c.round, std::nullopt)) return std::move(*no);
   const auto lot = find_lot(s.lots, {}, c.batch);
   const auto& known = *find_system(*lot, reporting_system(s).value_or(System::none));
   if (!process::needs_reading(known)) return std::move(s.d);
@@ -410,7 +436,8 @@ made report_intact(step& s, const process::ReportIntactT& c) {
   event.system = word.system = known.system;
   event.document = word.document = known.document;
   event.read_back = true;
-  word.status = AckStatus::acknowledged;
+  event.release = lot->member->lifted;
+  word.status = event.release ? AckStatus::released : AckStatus::acknowledged;
   s.emit(std::move(event));
   tell_homes(s, c.batch, word);
   return settle(s);
@@ -439,6 +466,23 @@ made report_doubts(step& s, const process::ReportDoubtsT& c) {
   event.causes = c.causes;
   s.emit(std::move(event));
   return std::move(s.d);
+}
+
+/// Keeps track of a request to block a lot while it is a dead letter. True if the lot has been
+/// released, so that the request is withdrawn and nobody waits for it.
+bool follow_dead_request(step& s, const delivered& d, std::string_view request,
+                         const std::string& batch) {
+  const auto lot = find_lot(s.lots, {}, batch);
+  const auto* known = lot ? find_system(*lot, d.system) : nullptr;
+  if (!in_force(s.ctx, feature::compared_blocks) || known == nullptr) return false;
+  const bool dead = d.end == engine::DeliveryEnd::dead;
+  if (dead && lot->member->lifted) {
+    withdraw_request(s, batch, d.system, request);
+    return true;
+  }
+  if (dead || known->dead_request == request)
+    note_dead_request(s, batch, d.system, dead ? request : std::string_view());
+  return false;
 }
 
 made close_recall(step& s, const process::CloseRecallT& c) {
@@ -482,6 +526,8 @@ decision<hold::schema> hold::decide(const schema::state& state, const schema::co
       return holds::repeat(s, *command.AsSendAgain());
     case Command::ReportLapse:
       return holds::report_lapse(s, *command.AsReportLapse());
+    case Command::ReportSurplus:
+      return holds::report_surplus(s, *command.AsReportSurplus());
     case Command::ReportIntact:
       return holds::report_intact(s, *command.AsReportIntact());
     case Command::ReportDoubts:
@@ -519,6 +565,11 @@ decision<hold::schema> hold::on_delivered(const schema::state& state, const deli
     return decision<schema>::fault("a delivery came back that no hold has sent");
   if (d.tag.substr(0, cut) == holds::part_release) return std::move(s.d);  // nobody waits for it
   const bool release = d.tag.starts_with("lift");
+  const bool withdrawn =
+      d.tag.starts_with("place") &&
+      holds::follow_dead_request(s, d, d.tag.substr(0, cut), std::string(d.tag.substr(cut + 1)));
+  if (withdrawn || d.end == engine::DeliveryEnd::retried || d.end == engine::DeliveryEnd::edited)
+    return std::move(s.d);
   // Nothing else could end a release that the system refuses, such as that of a removed block.
   const bool discarded =
       release && d.end == engine::DeliveryEnd::discarded && in_force(ctx, feature::stock_facts);

@@ -12,6 +12,8 @@ namespace millrace::actors {
 
 struct hold {
   using schema = millrace::hold::schema;
+  /// A release withdraws a dead letter, and must not withdraw one that is being sent again.
+  static constexpr bool receives_retries = true;
   static decision<schema> decide(const schema::state& state, const schema::command& command,
                                  context& ctx);
   static result<void> evolve(schema::state& state, const schema::event& event, evolution& evo);

@@ -153,24 +153,19 @@ void system_acknowledged(process::StateT& state, const process::SystemAcknowledg
     heard_of(state, e.plant, e.system, at);
   }
   one.document = e.document;
-  if (e.release) {
-    one.status = AckStatus::released;
-    one.released_at = at;
+  if (!e.read_back) (e.release ? one.released_at : one.acknowledged_at) = at;
+  if (e.read_back || (e.release && e.not_sent)) one.reading = Reading::not_needed;
+  if (process::needs_reading(one)) {
+    one.reading = Reading::due;
+    one.status = e.release ? AckStatus::release_failed : AckStatus::failed;
+    one.reason = e.release ? "the release is acknowledged again, but not read back yet"
+                           : "acknowledged after a lapse, but not read back intact yet";
+    return await(state, one);
+  }
+  // A release that was asked for meanwhile stays asked for.
+  if (e.release || one.status == AckStatus::asked || one.status == AckStatus::failed) {
+    one.status = e.release ? AckStatus::released : AckStatus::acknowledged;
     one.reason.clear();
-  } else {
-    if (!e.read_back) one.acknowledged_at = at;
-    if (e.read_back) one.reading = Reading::not_needed;
-    if (process::needs_reading(one)) {
-      one.reading = Reading::due;
-      one.status = AckStatus::failed;
-      one.reason = "acknowledged after a lapse, but not read back intact yet";
-      return await(state, one);
-    }
-    // A release that was asked for meanwhile stays asked for.
-    if (one.status == AckStatus::asked || one.status == AckStatus::failed) {
-      one.status = AckStatus::acknowledged;
-      one.reason.clear();
-    }
   }
   if (!is_awaited(one.status)) no_longer_awaited(state, one);
 }
@@ -195,6 +190,25 @@ void note_lapse(process::StateT& state, const process::LapsedT& e, timestamp at,
   last.reason = e.reason;
   last.at = at;
   ++last.number;
+}
+
+void note_surplus(process::StateT& state, const process::SurplusFoundT& e, rows& lots) {
+  lot_change(state, lots, {}, e.batch).acknowledger(e.system).reading =
+      e.release_sent ? Reading::after_acknowledgement : Reading::due;
+}
+
+void note_dead_request(process::StateT& state, const process::DeadRequestChangedT& e, rows& lots) {
+  lot_change(state, lots, {}, e.batch).acknowledger(e.system).dead_request = e.request;
+}
+
+void note_requested(process::StateT& state, const process::RequestedT& e, timestamp at) {
+  if (!state.batch.empty()) return;  // placed on one more lot
+  state.batch = e.batch;
+  state.type = e.type;
+  state.reason = e.reason;
+  state.source = e.source;
+  state.placed_by = e.placed_by;
+  if (!state.asked_at.given()) state.asked_at = at;
 }
 
 void lift(process::StateT& state, rows& lots, const std::string& plant, const std::string& batch,
@@ -247,17 +261,8 @@ void apply(process::StateT& state, const process::EventUnion& event, timestamp a
   switch (event.type) {
     case process::Event::NONE:
       return;
-    case process::Event::Requested: {
-      const auto& e = *event.AsRequested();
-      if (!state.batch.empty()) return;  // placed on one more lot
-      state.batch = e.batch;
-      state.type = e.type;
-      state.reason = e.reason;
-      state.source = e.source;
-      state.placed_by = e.placed_by;
-      if (!state.asked_at.given()) state.asked_at = at;
-      return;
-    }
+    case process::Event::Requested:
+      return note_requested(state, *event.AsRequested(), at);
     case process::Event::Reaching:
       return reaching(state, *event.AsReaching(), at, lots);
     case process::Event::Extended:
@@ -309,6 +314,13 @@ void apply(process::StateT& state, const process::EventUnion& event, timestamp a
       return;
     case process::Event::Lapsed:
       return note_lapse(state, *event.AsLapsed(), at, lots);
+    case process::Event::SurplusFound:
+      return note_surplus(state, *event.AsSurplusFound(), lots);
+    case process::Event::ReleaseReopened:
+      state.status = process::Status::releasing;
+      return;
+    case process::Event::DeadRequestChanged:
+      return note_dead_request(state, *event.AsDeadRequestChanged(), lots);
     case process::Event::UnitsFreed:
       return;  // the lot is still held in part
   }

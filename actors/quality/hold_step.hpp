@@ -100,6 +100,12 @@ void ask_part_release(step& s, const process::FreeUnitsT& c);
 /// delivery with that tag prefix ends then. False if the lot has been released meanwhile.
 inline constexpr std::string_view awaited_postings = "await";
 [[nodiscard]] bool await_postings(step& s, const std::string& batch);
+/// Sends the system what it should have for the lot now: the hold's total, or the release.
+void send_wanted(step& s, const std::string& batch, System system);
+/// Notes which request to block the lot is a dead letter; none if `request` is empty.
+void note_dead_request(step& s, const std::string& batch, System system, std::string_view request);
+/// Removes that dead letter, which would keep the release behind it waiting.
+void withdraw_request(step& s, const std::string& batch, System system, std::string_view request);
 /// Sends the hold to the system again, as the lot has it now.
 void place_again(step& s, const std::string& batch, System system = System::erp);
 /// Sends every system that has the hold its total in the lot; the ERP after the open postings.

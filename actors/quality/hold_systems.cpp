@@ -176,11 +176,15 @@ void waive_reading(step& s, const process::AcknowledgerT& one) {
   s.emit(std::move(event));
 }
 
+bool has_surplus(const process::AcknowledgerT& one) {
+  return process::wants_release(one) && one.reading == process::Reading::due;
+}
+
 bool has_missed_release(const process::AcknowledgerT& one) {
   return one.status == AckStatus::released && one.by_platform && !one.reason.empty();
 }
 
-void send_missed_release(step& s, System system, const process::LotRowT& lot) {
+void send_release(step& s, System system, const process::LotRowT& lot) {
   process::LiftT lift;
   lift.hold = s.ctx.id();
   lift.batch = lot.member->batch;
@@ -320,6 +324,37 @@ void place_again(step& s, const std::string& batch, System system) {
   if (lot) send_total(s, system, batch, *lot);
 }
 
+void send_wanted(step& s, const std::string& batch, System system) {
+  const auto lot = find_lot(s.lots, {}, batch);
+  if (lot && lot->member->lifted)
+    send_release(s, system, *lot);
+  else
+    place_again(s, batch, system);
+}
+
+void note_dead_request(step& s, const std::string& batch, System system, std::string_view request) {
+  const auto lot = find_lot(s.lots, {}, batch);
+  const auto* known = lot ? find_system(*lot, system) : nullptr;
+  if (!in_force(s.ctx, feature::compared_blocks) || !known || known->dead_request == request)
+    return;
+  process::DeadRequestChangedT event;
+  event.batch = batch;
+  event.system = system;
+  event.request = request;
+  s.emit(std::move(event));
+}
+
+void withdraw_request(step& s, const std::string& batch, System system, std::string_view request) {
+  engine::DeliveryT nothing;
+  nothing.system = system;
+  nothing.key = key_for(batch);
+  nothing.tag = std::string(request) + '~' + batch;
+  nothing.lane = Lane::hold;
+  nothing.replaces = true;
+  s.d.effects.emplace_back().Set(std::move(nothing));
+  note_dead_request(s, batch, system, {});
+}
+
 void place_total(step& s, const std::string& batch) {
   const auto lot = find_lot(s.lots, {}, batch);
   if (!lot || lot->member->lifted) return;
@@ -347,8 +382,10 @@ void send_again(step& s, const process::SendAgainT& c) {
     for (const auto& one : lot->acknowledgers) {
       if (has_missed_release(one)) {
         (s.ctx.bound(one.system) ? first_sent : left_out).insert(one.system);
-        if (s.ctx.bound(one.system)) send_missed_release(s, one.system, *lot);
+        if (s.ctx.bound(one.system)) send_release(s, one.system, *lot);
       }
+      if (!c.unsent_only && has_surplus(one) && s.ctx.bound(one.system))
+        send_release(s, one.system, *lot);
       if (lot->member->lifted) continue;
       if (one.system == System::none || one.status >= AckStatus::release_asked) continue;
       if (follow_missing_system(s, one)) {
@@ -397,6 +434,8 @@ std::vector<System> ask_release(step& s, const std::string& batch, bool last,
     if (!known && !takes_part(s.ctx, system)) continue;
     // A lot that was released on its own has been lifted there already.
     if (known && known->status >= AckStatus::release_asked) continue;
+    if (known && !known->dead_request.empty())
+      withdraw_request(s, batch, system, known->dead_request);
     const bool asked = s.ctx.bound(system) && known &&
                        !known->by_platform;  // who was never asked has nothing to undo
     if (!asked && known && !known->by_platform && in_force(s.ctx, feature::stock_facts))

@@ -214,10 +214,15 @@ struct block_reading {
     intact,
     too_small,
     gone,
-    repaired  // a user had removed it, and the input has restored it
+    repaired,  // a user had removed it, and the input has restored it
+    surplus    // Millrace's own block covers more than is held, and a release would reduce it
   };
   finding what = finding::intact;
   std::string detail = {};  // for the operator, unless it is intact
+
+  [[nodiscard]] bool covers_holds() const {
+    return what == finding::intact || what == finding::surplus;
+  }
 };
 
 /// Held lots that users of an external system have touched.
@@ -272,6 +277,8 @@ class input {
   }
   /// The lots since the last call. Their holds are verified without waiting for the schedule.
   [[nodiscard]] virtual disturbed_lots take_disturbed() { return {}; }
+  /// True if `read_blocks` can find a `surplus`. The lots of released holds are then read too.
+  [[nodiscard]] virtual bool finds_surplus() const { return false; }
 };
 
 /// One line of `millrace endpoint test`.

@@ -79,6 +79,9 @@ class guarded_input final : public input {
       return error{"kind.fault", "The connector did not return one reading for each lot."};
     return readings;
   }
+  bool finds_surplus() const override {
+    return or_else(false, [&] { return inner_->finds_surplus(); });
+  }
   disturbed_lots take_disturbed() override {
     return or_else(disturbed_lots{.all = true}, [&] { return inner_->take_disturbed(); });
   }

@@ -295,6 +295,14 @@ class LifeCycle:
         self.release(part)
         self.assertTrue(self.sell(self.lot, 3))
 
+    def test_stock_that_a_clerk_blocks_after_a_release_is_left_alone(self):
+        hold = self.hold()
+        self.release(hold)
+        self.assertTrue(self.h.move(self.lot, 2, Place.STOCK, Place.HOLD))
+        self.site.catch_up()
+        self.assertEqual(self.site.command("ops", f"holds/{hold.id}/verify").status, 200)
+        self.assertEqual((self.site.state(f"holds/{hold.id}")["status"], self.stock(Place.HOLD)), ("released", 2))
+
     def test_counts_returns_and_edits_end_in_equal_stock(self):
         self.h.scrap(self.lot, 1)
         self.wait_for_stock(Place.STOCK, 9)
@@ -346,7 +354,14 @@ class LifeCycle:
         order = self.released_order(6)
         kept = self.h.mes_consumes(order, self.lot, 1)
         self.wait_for_postings(order, 1)
+        whole, part = self.h.receive(4), self.h.receive(8)
+        self.site.catch_up()
+        *released, stays = (self.h.place_hold(lot, quantity) for lot, quantity in ((whole, 0), (part, 2), (part, 3)))
+        for one in *released, stays:
+            self.wait_for(f"holds/{one.id}", status="enforced")
         restore = self.h.erp.back_up()
+        for one in released:
+            self.release(one)
         lost = self.h.mes_consumes(order, self.lot, 2)
         self.wait_for_postings(order, 2)
         hold = self.hold(3)
@@ -359,3 +374,7 @@ class LifeCycle:
         self.assertFalse(self.site.recall(self.lot)["complete"])
         eventually("the block is placed again", lambda: self.stock(Place.HOLD) >= 3)
         self.wait_for(f"holds/{hold.id}", status="enforced")
+        eventually("the released blocks are gone again", lambda: [Books(self.h).stock[lot, Place.HOLD] for lot in (whole, part)] == [0, 3])
+        for one in released:
+            self.wait_for(f"holds/{one.id}", status="released")
+        self.assertNotIn(whole, self.h.erp.stopped(self.h.products))

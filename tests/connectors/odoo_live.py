@@ -532,9 +532,11 @@ class Users(Steps, unittest.TestCase):
         lot = self.stocked("LOSS")
         self.erp.scrap("PUMP", lot, 2)
         self.in_millrace("LOSS", 8)
+        self.complete_recall("LOSS")
+        self.assertEqual(self.recall("LOSS")["batches"][0]["balance"]["scrapped"], "2")
         self.erp.count("PUMP", lot, 5)
         self.in_millrace("LOSS", 5)
-        self.assertRegex(str(self.recall("LOSS")["incomplete"]), r"\d EA of lot hamburg/LOSS missing")
+        self.assertRegex(str(self.recall("LOSS")["incomplete"]), "3 EA of lot hamburg/LOSS missing")
 
     def test_mark_as_done_with_a_backorder_is_linked_and_the_mes_may_repeat_it(self):
         housings, (production, order) = self.stocked("MADE", product="HOUSING"), self.order_of(6)
@@ -825,6 +827,55 @@ class Habits(Steps, unittest.TestCase):
                          "BLANKS went to site/Subcontracting.*has rejected or waiting records")
         self.plant.send("ops", f"endpoints/erp/rejected/{record['id']}/discard", reason="traced")
 
+    def test_all_lots_of_a_large_hold_are_refused_before_their_stock_has_moved(self):
+        numbers = [f"UNIT-{n}" for n in range(12)]
+        lots = self.erp.receive(*(("PUMP", number, 1) for number in numbers))
+        self.plant.wait_for(f"batches/{numbers[-1]}", arrived="1")
+        pause, proceed = f"/v1/endpoints/{PLANT}/erp/pause", threading.Event()
+        self.addCleanup(proceed.set)
+        self.cluster.request("POST", pause, {"until": "2090-01-01T00:00:00Z", "reason": "test"})
+        for number in numbers:
+            self.plant.send("qms", f"batches/{number}/place-hold", hold="UNITS", reason="test")
+        self.plant.wait_for("holds/UNITS", lots=12)
+        Steps.fault = lambda request, forward: forward() if "stock.picking/create" not in request.path or proceed.wait(60) else None
+        self.cluster.request("POST", pause, {})
+        eventually("all are marked", lambda: all(self.clerk.read("stock.lot", lot, MARK) == "all" for lot in lots))
+        self.assertEqual(sum(self.erp.stock(lot, "HOLD") for lot in lots), 0)
+        proceed.set()
+        self.plant.wait_for("holds/UNITS", status="enforced")
+
+    def test_moves_of_a_product_without_a_reference_wait_until_it_has_one(self):
+        self.erp.add_product("NAMELESS")
+        product = self.erp.products["NAMELESS"]
+        self.admin.write("product.product", product, default_code=False)
+        self.erp.receive(("NAMELESS", "NAMELESS-1", 6))
+        self.kept("Give 'Nameless' an internal reference")
+        status, output = endpoint_test(self.cluster)
+        self.assertEqual((status, "Give 'Nameless'" in output), (1, True), output)
+        self.admin.write("product.product", product, default_code="NAMELESS")
+        self.in_millrace("NAMELESS-1", 6)
+        eventually("no record waits", lambda: "Nameless" not in str(self.cluster.get(f"{ENDPOINT}/rejected")))
+        self.place("NAMELESS-1")
+
+    def test_expired_input_from_before_the_connection_is_kept_and_places_no_hold(self):
+        def use_expired(name, used):
+            lot = self.stocked(f"{name}-IN", product="HOUSING")
+            Steps.fault = lambda request, forward: None
+            order, _ = self.erp.plan("PUMP", 2, "HOUSING")
+            self.erp.finish(order, self.erp.new_lot("PUMP", name), 2, self.erp.line("HOUSING", lot, 2, "STO", "PROD"))
+            self.clerk.write("stock.lot", lot, expiration_date="2020-01-01 00:00:00")
+            if used:
+                line = self.clerk.find("stock.move.line", lot_id=lot, location_dest_id=self.erp.location("PROD"))
+                self.admin.write("stock.move.line", line, date=used)
+            Steps.fault = None
+            self.plant.wait_for(f"batches/{name}", inputs=1, awaiting=[])
+            return [one["hold"].partition("-")[0] for one in self.plant.state(f"batches/{name}").get("holds", [])]
+
+        self.assertEqual(use_expired("PAST", "2021-01-01 00:00:00"), [])
+        record, = self.kept("PAST-IN had expired when it went into lot PAST")
+        self.plant.send("ops", f"endpoints/erp/rejected/{record['id']}/discard", reason="sold out long ago")
+        self.assertEqual(use_expired("PRESENT", None), ["expired"])
+
     def test_three_step_routes(self):
         """Runs last, because the routes stay."""
         warehouse = self.erp.warehouse["id"]
@@ -855,9 +906,18 @@ class Habits(Steps, unittest.TestCase):
         next_step("CART")
         carts = self.erp.lot("CART", "CARTS")
         self.erp.move("CART", carts, 4, "STO", "PACK", "NORDIC")
+
+        def open_documents():
+            domain = [["product_id", "=", self.erp.products["CART"]], ["picking_id.state", "not in", ["done", "cancel"]],
+                      ["picking_id", "!=", False]]
+            return self.clerk.search("stock.move", domain, "picking_id partner_id product_uom_qty quantity state location_id")
+
+        waiting = open_documents()
+        self.assertEqual([(one["product_uom_qty"], one["state"]) for one in waiting], [(4, "assigned")])
         self.place("AXLES")
         self.assertEqual(self.erp.stock(carts, "HOLD"), 10)
         self.lift("AXLES")
+        self.assertEqual(open_documents(), waiting)
         self.assertEqual((self.erp.stock(carts, "PACK"), self.complete_recall("AXLES")), (4, (["AXLES", "CARTS"], [])))
 
 

@@ -121,6 +121,19 @@ class Deployed(Machines):
         put_back(kept)
         eventually("the old and the new key are in the file", lambda: missing() == [])
 
+    def test_a_new_address_in_a_secret_gets_the_open_holds(self):
+        node, other = self.create(9), self.enterContext(Stub(lambda _: (200, {"document": "D"})))
+        self.set(node, "hunter-1")
+        self.set(node, f"{self.erp.url}/first", "erp-url")
+        self.connect(node, "secret_url=erp-url", "token=erp-token")
+        self.hold(node, "H1")
+        self.token_sent_with("H1")
+        ledgers = "millrace kind endpoint_input list --plant hamburg -o json"
+        eventually("the first address is on record", lambda: "digests" in node.shell(ledgers).stdout)
+        self.set(node, f"{other.url}/second", "erp-url")
+        sent = eventually("the new address has the hold", lambda: other.requests)
+        self.assertEqual((sent[0].path, sent[0].json["data"]["hold"]), ("/second/inbox", "H1"))
+
     def test_echoed_secrets_reach_neither_the_log_nor_a_dead_letter(self):
         token, node = 'hunter"quote\\slash/<ü>', self.create(5)
         forms = [json.dumps(token), json.dumps(json.dumps(token)), urllib.parse.quote(token), html.escape(token)]

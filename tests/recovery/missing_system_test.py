@@ -56,6 +56,37 @@ class MissingSystem(unittest.TestCase):
         done = run(*command.split()[1:], "--url", self.cluster.url)
         self.assertEqual(done.returncode, 0, done.stderr)
 
+    def release(self, lot, name):
+        self.cluster.must("qms", PLANT, f"batches/{lot}/release-hold", {"hold": name, "reason": "retested"})
+
+    def is_released(self, name):
+        eventually(f"{name} is released", lambda: self.cluster.state(PLANT, f"holds/{name}")["status"] == "released")
+
+    def test_a_release_does_not_wait_for_a_block_that_the_system_refused(self):
+        self.erp.respond = lambda request: (422, {}) if "place" in request.json["type"] else (200, {"document": "D"})
+        self.hold("C", "REFUSED")
+        [letter] = eventually("a dead letter", lambda: self.cluster.get("/v1/deadletters")["items"])
+        self.assertEqual(self.cluster.request("POST", f"/v1/deadletters/{letter['id']}/retry", {}).status, 200)
+        eventually("it is refused again", lambda: len(self.sent("place")) == 3 and self.cluster.get("/v1/deadletters")["items"])
+        self.release("C", "REFUSED")
+        self.is_released("REFUSED")
+        pause = f"/v1/endpoints/{PLANT}/erp/pause"
+        self.cluster.request("POST", pause, {"until": "2090-01-01T00:00:00Z", "reason": "test"})
+        self.hold("C", "LATE")
+        self.release("C", "LATE")
+        eventually("the release waits", lambda: self.cluster.state(PLANT, "holds/LATE").get("status") == "releasing")
+        self.cluster.request("POST", pause, {})
+        self.is_released("LATE")
+        self.assertEqual([one["hold"] for one in self.sent("lift")], ["REFUSED", "LATE"])
+        self.assertEqual(self.cluster.get("/v1/deadletters")["items"], [])
+
+    def test_a_refused_release_is_a_finding(self):
+        self.erp.respond = lambda _: (422, {})
+        self.release("B", "H")
+        eventually("the doctor says so", lambda: {one["code"] for one in self.faults()} == {"dead_letters", "release_unconfirmed"})
+        [finding] = self.cluster.get(ENDPOINT)["findings"]
+        self.assertEqual((finding["code"], finding["command"]), ("dead_letters", f"millrace dlq list --plant {PLANT}"))
+
     def test_postings_wait_and_no_status_is_good_until_the_endpoint_is_back(self):
         self.cluster.must("erp", PLANT, "orders/O/create", {"material": "M"} | ONE)
         self.cluster.must("erp", PLANT, "orders/O/release")

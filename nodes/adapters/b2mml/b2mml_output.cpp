@@ -206,9 +206,11 @@ result<std::shared_ptr<guarded_client>> client_for(const connectors::endpoint_co
 std::vector<connectors::setting> output_settings() {
   using connectors::setting_type;
   std::vector<connectors::setting> all{
-      {.name = "output_directory", .help = "Folder for outgoing messages."},
+      {.name = "output_directory", .help = "Folder for outgoing messages.", .names_target = true},
       {.name = "reply_directory", .help = "Folder in which the receiver confirms each message."},
-      {.name = "url", .help = "URL for outgoing messages, instead of `output_directory`."},
+      {.name = "url",
+       .help = "URL for outgoing messages, instead of `output_directory`.",
+       .names_target = true},
       {.name = "version",
        .default_value = "V0701",
        .help = "B2MML version of outgoing messages.",

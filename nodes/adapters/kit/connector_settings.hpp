@@ -34,6 +34,9 @@ struct setting {
   std::int64_t max = std::numeric_limits<std::int32_t>::max();
   /// A date or time before which the input reads no stock movement. Recalls then doubt older lots.
   bool starts_history = false;
+  /// It says where deliveries are booked. When its value changes, also that of a secret, the open
+  /// holds are sent again.
+  bool names_target = false;
 };
 
 /// The settings of one endpoint. An absent setting reads as empty, 0 or false.

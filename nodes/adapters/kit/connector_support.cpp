@@ -56,13 +56,14 @@ check_result checked(std::string name, const result<void>& outcome) {
 }
 
 std::vector<setting> server_settings(const std::string& default_port) {
-  return {{.name = "host", .help = "Name or address of the server"},
+  return {{.name = "host", .help = "Name or address of the server", .names_target = true},
           {.name = "port",
            .type = setting_type::integer,
            .default_value = default_port,
            .help = "Port of the server",
            .min = 1,
-           .max = 65535},
+           .max = 65535,
+           .names_target = true},
           {.name = "allowed",
            .type = setting_type::list,
            .help = "Private networks that the server may be in, such as 10.1.0.0/16"},

@@ -66,6 +66,24 @@ std::vector<decimal> shares_of(decimal quantity, const std::vector<product_stock
   return shares;
 }
 
+bool would_free(const plant_lot& lot, decimal target, const product_stock& there) {
+  const auto next = next_transfer(lot, target, there.stock, there.blocked);
+  return next && next->to != there.stock.hold;
+}
+
+block_reading compare_block(const std::string& erp_name, const plant_lot& lot, decimal blocked,
+                            const std::function<bool()>& has_surplus) {
+  auto reading = read_hold_location(erp_name, lot, blocked);
+  if (reading.covers_holds() && !lot.held_whole && !lot.material.empty() && has_surplus())
+    reading = surplus_in(erp_name, lot);
+  return reading;
+}
+
+block_reading surplus_in(const std::string& erp_name, const plant_lot& lot) {
+  return {block_reading::finding::surplus,
+          erp_name + " blocks more of lot " + lot.id + " than its holds need."};
+}
+
 block_reading read_hold_location(const std::string& erp_name, const plant_lot& lot,
                                  decimal blocked) {
   using finding = block_reading::finding;

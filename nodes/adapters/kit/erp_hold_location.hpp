@@ -2,6 +2,7 @@
 // A release returns stock to where it came from, and never frees what a user has put there.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <vector>
@@ -60,6 +61,19 @@ struct product_stock {
 /// together lack is asked of each, because it can arrive in any.
 [[nodiscard]] std::vector<decimal> shares_of(decimal quantity,
                                              const std::vector<product_stock>& products);
+
+/// Whether `next_transfer` would take stock out of the hold location.
+[[nodiscard]] bool would_free(const plant_lot& lot, decimal target, const product_stock& there);
+
+/// Compares the block that a lot needs with an ERP's, in both directions. `blocked` is the stock in
+/// its hold location. Users may block stock there too, so only `has_surplus` can tell whether more
+/// than is needed is Millrace's. It may make requests, and is not called while the lot is held
+/// whole.
+[[nodiscard]] block_reading compare_block(const std::string& erp_name, const plant_lot& lot,
+                                          decimal blocked,
+                                          const std::function<bool()>& has_surplus);
+
+[[nodiscard]] block_reading surplus_in(const std::string& erp_name, const plant_lot& lot);
 
 /// The reading of a lot of which the hold location has `blocked`.
 [[nodiscard]] block_reading read_hold_location(const std::string& erp_name, const plant_lot& lot,

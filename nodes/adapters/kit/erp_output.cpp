@@ -168,7 +168,10 @@ std::string erp_output::dispatch(std::string_view type, const delivery& d) {
     return post_on_order(d, order_posting_of(connection(), d));
   if (type == "production.confirmation.post.v1") return confirm(d);
   if (type == "production.confirmation.cancel.v1") return cancel(d);
-  if (type == "quality.hold.place.v1") return place_hold(d);
+  if (type == "quality.hold.place.v1") {
+    if (can_stop_ahead()) stop_waiting_lots(d.data.text("hold"));
+    return place_hold(d);
+  }
   if (type == "quality.hold.lift.v1")
     return align(d.data.text("material"), d.data.text("batch")).document;
   if (type == "inventory.batch.movement.v1") return post_lot_movement(d);
@@ -180,6 +183,29 @@ std::string erp_output::dispatch(std::string_view type, const delivery& d) {
   return shipment.starts_with(mirror_prefix_)
              ? find_movement(referenced_id(shipment.substr(mirror_prefix_.size())))
              : post_lot(d, false, counterpart::customer);
+}
+
+/// Blocking one lot takes several requests, so the last lot of a large hold would be free for long.
+void erp_output::stop_waiting_lots(const std::string& hold) {
+  constexpr std::int64_t waiting_min = 10;
+  constexpr std::size_t lots_per_call = 200;
+  auto& s = connection();
+  auto& plant = *s.endpoint().reader;
+  const auto state = s.need(state_or_null(plant, "hold", hold));
+  auto seen = hold + ' ' + state.text("lots");
+  if (!state.has("lots") || state.find("lots")->integer() < waiting_min || seen == stopped_ahead_)
+    return;
+  std::vector<plant_lot> waiting;
+  for (const auto& row : s.need(plant.rows("hold", hold, "lots")))
+    for (const auto& one : field(row, "acknowledgers").items())
+      if (one.text("system") == "erp" && one.text("status") == "asked" && one.text("plant").empty())
+        if (auto lot = s.need(read_plant_lot(plant, one.text("batch"))); lot.held_whole)
+          waiting.push_back(std::move(lot));
+  for (std::size_t from = 0; from < waiting.size(); from += lots_per_call)
+    stop_ahead(std::span(waiting).subspan(from, std::min(lots_per_call, waiting.size() - from)));
+  // Each lot's own delivery reports what the ERP refuses.
+  static_cast<void>(s.take_rejection());
+  if (s.ok()) stopped_ahead_ = std::move(seen);
 }
 
 std::string erp_output::place_hold(const delivery& d) {

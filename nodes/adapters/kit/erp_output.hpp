@@ -79,10 +79,16 @@ class erp_output : public output_connection {
   /// end in the same stock.
   virtual block align(const std::string& material, const std::string& batch) = 0;
 
+  /// Whether the ERP can refuse lots faster than it can move their stock.
+  [[nodiscard]] virtual bool can_stop_ahead() const { return false; }
+  /// Makes it refuse these lots. They are held whole, and `align` is still to come for each.
+  virtual void stop_ahead(std::span<const plant_lot> /*lots*/) {}
+
   std::string dispatch(std::string_view type, const delivery& d);
 
  private:
   std::string place_hold(const delivery& d);
+  void stop_waiting_lots(const std::string& hold);
   std::string post_lot(const delivery& d, bool inbound, counterpart other_end,
                        const std::string& side = {});
   std::string post_lot_movement(const delivery& d);
@@ -90,6 +96,7 @@ class erp_output : public output_connection {
 
   std::string erp_name_, path_, mirror_prefix_;
   std::uint32_t timeout_ms_;
+  std::string stopped_ahead_;  // the last hold for which that was done, and its number of lots
 };
 
 /// The fields of a confirmation, one on each line.

@@ -48,6 +48,12 @@ std::vector<bool> secret_bytes(std::string_view text, std::span<const std::strin
   return out;
 }
 
+/// For one KEYWORD=VALUE of a connection string.
+bool is_password(std::string_view attribute) {
+  const auto keyword = fold_case(trim_blanks(attribute.substr(0, attribute.find('='))));
+  return keyword == "pwd" || keyword == "password";
+}
+
 void add_secret_parts(std::string_view name, std::string_view value,
                       std::vector<std::string>& out) {
   if (name == "secret_url") {
@@ -66,14 +72,20 @@ void add_secret_parts(std::string_view name, std::string_view value,
       out.emplace_back(part);
   if (name != "odbc") return;
   for (const auto attribute : split_at_any(value, ";")) {
-    const auto equals = attribute.find('=');
-    const auto keyword = fold_case(trim_blanks(attribute.substr(0, equals)));
-    if (keyword != "pwd" && keyword != "password") continue;
-    for (const auto part : split_at_any(attribute.substr(equals + 1), "{}")) out.emplace_back(part);
+    if (!is_password(attribute)) continue;
+    for (const auto part : split_at_any(attribute.substr(attribute.find('=') + 1), "{}"))
+      out.emplace_back(part);
   }
 }
 
 }  // namespace
+
+std::string without_password(std::string_view address) {
+  std::string out;
+  for (const auto attribute : split_at_any(address, ";"))
+    if (!is_password(attribute)) out.append(attribute).append(";");
+  return out;
+}
 
 std::string redact_secrets(std::string text, std::span<const std::string> secrets,
                            std::size_t bytes_min) {

@@ -30,4 +30,7 @@ inline constexpr std::size_t redacted_in_data_bytes_min = 20;
                                                          std::string_view separators);
 [[nodiscard]] std::string_view without_scheme(std::string_view url);
 
+/// A connection string without its password, for comparisons. Any other address stays whole.
+[[nodiscard]] std::string without_password(std::string_view address);
+
 }  // namespace millrace::connectors

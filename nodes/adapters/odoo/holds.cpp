@@ -173,6 +173,17 @@ decimal in_hold_location(session& s, const json_value& record) {
   return sum;
 }
 
+/// Whether `align_lot` would move stock out of the hold location.
+bool has_stock_to_free(session& s, const plant_lot& ours) {
+  const auto lot = link_lot(s, ours.material, ours.id);
+  if (!s.ok() || lot.id == 0) return false;
+  return std::ranges::any_of(parts_of(s, lot), [&](const linked_lot& part) {
+    const auto stock = read_lot_stock(s, part);
+    return would_free(part.ours, rounded_up(part.ours.to_block(), field(part.product, "uom_id")),
+                      {stock.places, stock.blocked});
+  });
+}
+
 /// A mark that lets Odoo ship held stock. Each must cover what the other products do not block.
 std::optional<std::string> weak_mark(session& s, const plant_lot& lot,
                                      const std::map<std::int64_t, json_value>& records) {
@@ -199,6 +210,17 @@ decimal align_blocked_stock(session& s, linked_lot& lot) {
   const auto aligned = align_lot(s, lot);
   if (!aligned.gap.empty()) s.fail(fault::not_yet, aligned.gap);
   return aligned.blocked;
+}
+
+void mark_whole_lots(session& s, std::span<const plant_lot> lots) {
+  if (!read_hold_rules(s).has_mark_field) return;
+  const auto name = mark_field(s);
+  auto unmarked = list();
+  for (const auto& records : find_lots(s, lots, name))
+    for (const auto& [product, record] : records)
+      if (record.text(name) != whole_lot_mark) unmarked.push(id_of(record));
+  if (!unmarked.items().empty())
+    s.call(lot_model, "write", dict({{"ids", unmarked}, {"vals", dict({{name, whole_lot_mark}})}}));
 }
 
 void align_after(session& s, linked_lot& lot, const json_value& transfer) {
@@ -239,12 +261,17 @@ std::vector<block_reading> read_blocks(session& s, std::span<const std::string> 
   std::vector<block_reading> out;
   for (std::size_t i = 0; i < lots.size(); ++i) {
     decimal blocked;
-    bool untracked = false;
+    bool untracked = false, overmarked = false;
     for (const auto& [product, record] : found[i]) {
       blocked += in_hold_location(s, record);
       untracked |= field(record, "product_id.tracking").text() == "none";
+      const auto marked = decimal::parse(record.text(name));
+      overmarked |= record.text(name) == whole_lot_mark || (marked && *marked > lots[i].to_block());
     }
-    auto& reading = out.emplace_back(read_hold_location(s.erp_name(), lots[i], blocked));
+    auto& reading = out.emplace_back(compare_block(s.erp_name(), lots[i], blocked, [&] {
+      return !untracked &&
+             (overmarked || (blocked > lots[i].to_block() && has_stock_to_free(s, lots[i])));
+    }));
     const auto mark = weak_mark(s, lots[i], found[i]);
     if (untracked)
       reading = {finding::gone, "Odoo no longer tracks " + lots[i].material + " by lot."};

@@ -10,6 +10,7 @@
 #include "nodes/adapters/odoo/holds.hpp"
 #include "nodes/adapters/odoo/productions.hpp"
 #include "nodes/adapters/odoo/records.hpp"
+#include "nodes/adapters/odoo/references.hpp"
 #include "nodes/adapters/odoo/transfers.hpp"
 
 namespace millrace::connectors {
@@ -48,6 +49,8 @@ class odoo_output final : public erp_output {
     const auto blocked = align_blocked_stock(session_, lot);
     return {lot.ours, blocked, lot.id == 0 ? "no stock" : reference_to(lot_model, lot.id)};
   }
+  [[nodiscard]] bool can_stop_ahead() const override { return true; }
+  void stop_ahead(std::span<const plant_lot> lots) override { mark_whole_lots(session_, lots); }
 
   session session_;
 };
@@ -69,7 +72,9 @@ class odoo_input final : public input {
     return {};
   }
   result<mapped_record> map(const input_record& record) override {
-    return map_record(session_.endpoint(), record.content);
+    auto mapped = map_record(session_.endpoint(), record.content);
+    if (!mapped || mapped->what != mapped_record::action::reject) return mapped;
+    return map_with_present_references(session_, record.content, *std::move(mapped));
   }
   result<std::vector<block_reading>> read_blocks(std::span<const std::string> lots) override {
     session_.begin();
@@ -78,6 +83,7 @@ class odoo_input final : public input {
     return readings;
   }
   disturbed_lots take_disturbed() override { return std::exchange(disturbed_, {}); }
+  [[nodiscard]] bool finds_surplus() const override { return true; }
 
  private:
   session session_;
@@ -104,6 +110,9 @@ std::vector<check_result> check_endpoint(const endpoint_context& endpoint) {
   s->begin();
   if (const auto rules = read_hold_rules(*s); !rules.gap.empty()) s->fail(fault::setup, rules.gap);
   checks.push_back(s->as_check("hold rules", "Both rules are active."));
+  s->begin();
+  check_references(*s);
+  checks.push_back(s->as_check("internal references", "Every product in stock has one."));
   const auto page = change_feed(*s).poll(*s, {});
   checks.push_back(s->as_check(
       "read", page ? std::to_string(page->records.size()) + " records on the first page" : ""));
@@ -112,8 +121,14 @@ std::vector<check_result> check_endpoint(const endpoint_context& endpoint) {
 
 std::vector<setting> declared_settings() {
   std::vector<setting> settings = {
-      {.name = "url", .required = true, .help = "The server, such as https://erp.example.com."},
-      {.name = "database", .required = true, .help = "The name of the Odoo database."},
+      {.name = "url",
+       .required = true,
+       .help = "The server, such as https://erp.example.com.",
+       .names_target = true},
+      {.name = "database",
+       .required = true,
+       .help = "The name of the Odoo database.",
+       .names_target = true},
       {.name = "api_key",
        .required = true,
        .secret = true,
@@ -123,7 +138,8 @@ std::vector<setting> declared_settings() {
        .help = "An administrator's API key. Only `millrace endpoint test --set-up` uses it."},
       {.name = "warehouse",
        .default_value = "WH",
-       .help = "The short name of the plant's warehouse."},
+       .help = "The short name of the plant's warehouse.",
+       .names_target = true},
       {.name = "mirrored_warehouses",
        .type = setting_type::list,
        .help = "The short names of warehouses that other plants mirror. Their sales and receipts "

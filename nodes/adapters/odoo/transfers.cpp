@@ -34,6 +34,7 @@ struct transfer_request {
   rows sources;  // quants, or only a location_id and a quantity
   std::int64_t to = 0;
   decimal quantity;
+  bool is_relocation = false;
 };
 
 json_value transfer_values(session& s, const linked_lot& lot, const transfer_request& request) {
@@ -60,6 +61,9 @@ json_value transfer_values(session& s, const linked_lot& lot, const transfer_req
   auto move = values;
   move.set("product_id", product).set("product_uom", unit);
   move.set("product_uom_qty", to_float(request.quantity));
+  // As in Odoo's own relocations. Otherwise stock that returns to a step of a route, such as
+  // Output, makes Odoo plan the next step a second time.
+  if (request.is_relocation) move.set("is_inventory", true);
   // Odoo gives the lines to the move. Lines of the move would not be given to the transfer.
   return values.set("move_ids", list(create_child(move))).set("move_line_ids", lines);
 }
@@ -218,7 +222,7 @@ void delete_unfinished_transfers(session& s, const linked_lot& lot) {
 
 void relocate(session& s, const std::string& reference, const linked_lot& lot, const rows& quants,
               std::int64_t to, decimal quantity) {
-  check_booked(s, book(s, reference, lot, {s.site().internal, quants, to, quantity}), lot,
+  check_booked(s, book(s, reference, lot, {s.site().internal, quants, to, quantity, true}), lot,
                quantity);
 }
 

@@ -16,10 +16,13 @@ namespace {
 std::vector<setting> all_rest_settings() {
   using enum setting_type;
   std::vector<setting> out{
-      {.name = "url", .help = "Base URL of the system; not needed for inbound webhooks alone"},
+      {.name = "url",
+       .help = "Base URL of the system; not needed for inbound webhooks alone",
+       .names_target = true},
       {.name = "secret_url",
        .secret = true,
-       .help = "Replaces url when the URL itself grants access, as for chat webhooks"},
+       .help = "Replaces url when the URL itself grants access, as for chat webhooks",
+       .names_target = true},
       {.name = "mapping",
        .type = file,
        .help = "Mapping file; without one, envelopes are posted to /inbox"},

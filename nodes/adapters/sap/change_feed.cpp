@@ -145,6 +145,7 @@ class sap_input final : public input {
     return readings;
   }
   disturbed_lots take_disturbed() override { return std::exchange(disturbed_, {}); }
+  [[nodiscard]] bool finds_surplus() const override { return true; }
 
  private:
   struct sweep_position {

@@ -112,9 +112,15 @@ std::vector<setting> sap_settings() {
                    .min = least};
   };
   std::vector<setting> all{
-      {.name = "url", .required = true, .help = "The server, such as https://s4.example.com:44300"},
-      {.name = "client", .help = "SAP client, such as 100"},
-      {.name = "sap_plant", .required = true, .help = "The plant's code in SAP"},
+      {.name = "url",
+       .required = true,
+       .help = "The server, such as https://s4.example.com:44300",
+       .names_target = true},
+      {.name = "client", .help = "SAP client, such as 100", .names_target = true},
+      {.name = "sap_plant",
+       .required = true,
+       .help = "The plant's code in SAP",
+       .names_target = true},
       {.name = "storage_location", .required = true, .help = "For stock that names no location"},
       {.name = "system_time_zone", .default_value = "UTC", .help = "Time zone of the SAP system"},
       {.name = "movements_from",

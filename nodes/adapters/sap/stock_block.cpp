@@ -64,6 +64,8 @@ std::vector<block_reading> stock_block::read_all(odata_session& s,
         reading = {unusable.is_positive() ? finding::too_small : finding::gone,
                    "SAP blocks only " + unusable.to_string() + " of the " + held.to_string() +
                        " held in lot " + one.lot_.id + '.'};
+      else if (one.blocks_more_than_wanted() && stock_block(s, one.lot_.id).has_stock_to_free())
+        reading = erp::surplus_in("SAP", one.lot_);
     }
   }
   return out;
@@ -144,21 +146,37 @@ void stock_block::block() {
   }
 }
 
-void stock_block::release() {
+decimal stock_block::to_free(const place& at) const {
   const bool still_held = lot_.held_whole || std::ranges::any_of(positions_, [](const auto& one) {
                             return one.second.held.is_positive();
                           });
-  for (const auto& [at, here] : positions_) {
-    const auto blocked = positions_[{at.first, "blocked"}];
-    auto missing = here.wanted - here.in_sap;
-    if (!still_held && lot_.shares.contains({"", at.second})) {
-      missing = {};  // SAP may keep stock without a location in any of its own
-      for (const auto& [other, there] : positions_)
-        if (other.second == at.second) missing += there.wanted - there.in_sap;
-    }
-    const auto amount = std::min({here.blocked_by_us, missing, blocked.in_sap - blocked.wanted});
-    if (amount.is_positive()) transfer(at, -amount);
+  const auto& here = positions_.at(at);
+  const auto blocked = positions_.find({at.first, "blocked"});
+  if (blocked == positions_.end()) return {};
+  auto missing = here.wanted - here.in_sap;
+  if (!still_held && lot_.shares.contains({"", at.second})) {
+    missing = {};  // SAP may keep stock without a location in any of its own
+    for (const auto& [other, there] : positions_)
+      if (other.second == at.second) missing += there.wanted - there.in_sap;
   }
+  return std::min({here.blocked_by_us, missing, blocked->second.in_sap - blocked->second.wanted});
+}
+
+void stock_block::release() {
+  for (const auto& entry : positions_)
+    if (const auto amount = to_free(entry.first); amount.is_positive())
+      transfer(entry.first, -amount);
+}
+
+bool stock_block::blocks_more_than_wanted() const {
+  return !lot_.held_whole && std::ranges::any_of(positions_, [](const auto& one) {
+    return one.first.second == "blocked" && one.second.in_sap > one.second.wanted;
+  });
+}
+
+bool stock_block::has_stock_to_free() const {
+  return std::ranges::any_of(positions_,
+                             [this](const auto& one) { return to_free(one.first).is_positive(); });
 }
 
 std::pair<decimal, decimal> stock_block::held_and_unusable() const {

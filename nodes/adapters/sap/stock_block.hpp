@@ -14,7 +14,8 @@ class stock_block {
   /// Reads both sides.
   stock_block(odata_session& s, const std::string& lot_id);
 
-  /// As `input::read_blocks`, with one query for every 25 lots.
+  /// As `input::read_blocks`, with one query for every 25 lots, and two for a lot that seems to
+  /// have a surplus.
   [[nodiscard]] static std::vector<block_reading> read_all(odata_session& s,
                                                            std::span<const std::string> ids);
 
@@ -50,6 +51,11 @@ class stock_block {
   void take_stock(const json_value::array& lines);
   /// The held quantity, and how much of it is unusable in SAP.
   [[nodiscard]] std::pair<decimal, decimal> held_and_unusable() const;
+  /// What Millrace has blocked of the stock there, and no longer holds.
+  [[nodiscard]] decimal to_free(const place& at) const;
+  [[nodiscard]] bool has_stock_to_free() const;
+  /// By Millrace or by a user.
+  [[nodiscard]] bool blocks_more_than_wanted() const;
   /// Blocks a positive amount and frees a negative one.
   void transfer(const place& at, decimal amount);
   bool under_inspection();

@@ -106,6 +106,11 @@ blocked_stock blocked_in(session& s, const lot_ledger& ledger) {
   return blocked;
 }
 
+product_stock stock_of(session& s, const linked_lot& lot) {
+  const auto ledger = read_ledger(s, lot);
+  return {{s.site().hold, ledger.stock}, blocked_in(s, ledger)};
+}
+
 /// Makes one transfer towards `share`. False if none is needed or possible.
 bool transfer_once(session& s, const linked_lot& lot, decimal share, const lot_ledger& ledger,
                    const blocked_stock& blocked) {
@@ -163,16 +168,42 @@ alignment align_product(session& s, const linked_lot& lot, decimal share) {
                                                      ". Cancel it in Tryton."}};
 }
 
+std::vector<decimal> shares_in(session& s, const std::vector<linked_lot>& parts) {
+  const auto& lot = parts.front().ours;
+  std::vector<product_stock> products(parts.size());
+  if (parts.size() > 1 && !lot.held_whole)
+    std::ranges::transform(parts, products.begin(),
+                           [&](const linked_lot& part) { return stock_of(s, part); });
+  return shares_of(lot.to_block(), products);
+}
+
+/// Whether `align_lot` would move stock out of the hold location.
+bool has_stock_to_free(session& s, const plant_lot& ours) {
+  const auto lot = link_lot(s, ours.material, ours.id);
+  if (!s.ok() || lot.records.empty()) return false;
+  const auto parts = with_other_products(s, lot);
+  const auto shares = shares_in(s, parts);
+  for (std::size_t i = 0; i < parts.size(); ++i)
+    if (would_free(lot.ours, rounded_up(shares[i], field(parts[i].product, "default_uom.")),
+                   stock_of(s, parts[i])))
+      return true;
+  return false;
+}
+
+/// Whether this plant has replaced the date of one of these stock.lot records.
+bool has_own_date(session& s, const rows& records) {
+  auto resources = list();
+  for (const auto& record : records) resources.push(reference_to("stock.lot", id_of(record)));
+  const auto placed =
+      list(list("resource", "in", resources),
+           list("message", "like", s.note_prefix() + std::string(saved_date_label) + '%'));
+  return !records.empty() && !s.page("ir.note", placed, "id", 1).empty();
+}
+
 alignment align_lot(session& s, const linked_lot& lot) {
   if (!s.ok() || lot.records.empty()) return {};
   const auto parts = with_other_products(s, lot);
-  std::vector<product_stock> products(parts.size());
-  if (parts.size() > 1 && !lot.ours.held_whole)
-    std::ranges::transform(parts, products.begin(), [&](const linked_lot& part) {
-      const auto ledger = read_ledger(s, part);
-      return product_stock{{s.site().hold, ledger.stock}, blocked_in(s, ledger)};
-    });
-  const auto shares = shares_of(lot.ours.to_block(), products);
+  const auto shares = shares_in(s, parts);
   alignment all;
   for (std::size_t i = 0; i < parts.size() && s.ok(); ++i) {
     const auto one = align_product(s, parts[i], shares[i]);
@@ -191,13 +222,7 @@ decimal align_blocked_stock(session& s, const linked_lot& lot) {
 }
 
 bool renew_hold_date(session& s, const linked_lot& lot) {
-  if (!must_expire(s, lot.ours)) return false;
-  auto resources = list();
-  for (const auto& record : lot.records) resources.push(reference_to("stock.lot", id_of(record)));
-  const auto placed =
-      list(list("resource", "in", resources),
-           list("message", "like", s.note_prefix() + std::string(saved_date_label) + '%'));
-  if (s.page("ir.note", placed, "id", 1).empty()) return false;
+  if (!must_expire(s, lot.ours) || !has_own_date(s, lot.records)) return false;
   const bool was_usable =
       std::ranges::any_of(lot.records, [&](const auto& one) { return !has_expired(s, one); });
   return !align_dates(s, lot) && was_usable;
@@ -239,19 +264,24 @@ std::vector<block_reading> read_blocks(session& s, std::span<const std::string> 
   for (const auto& lot : lots) {
     decimal blocked;
     bool usable = false;
+    rows dated;  // by a hold of any plant
     for (const auto& record : found) {
       if (record.text("number") != lot.number ||
           field(record, "product.code").text() != lot.material)
         continue;
       blocked += s.quantity(record);
       usable |= !has_expired(s, record);
+      if (iso_of(field(record, "shelf_life_expiration_date")) == hold_date) dated.push_back(record);
     }
-    auto& reading = out.emplace_back(read_hold_location(s.erp_name(), lot, blocked));
+    auto& reading = out.emplace_back(compare_block(s.erp_name(), lot, blocked, [&] {
+      return (blocked > lot.to_block() && has_stock_to_free(s, lot)) ||
+             (!must_expire(s, lot) && has_own_date(s, dated));
+    }));
     // A hold on a quantity that has come to cover the lot, by a sale of the rest, was not sent
     // again.
     const bool was_dated =
         lot.held_whole || s.endpoint().settings.text("expire_held_lots") == "always";
-    if (reading.what == finding::intact && usable && was_dated && must_expire(s, lot))
+    if (reading.covers_holds() && usable && was_dated && must_expire(s, lot))
       reading = {finding::too_small, "Lot " + lot.id + " has a valid shelf life date in Tryton."};
   }
   return out;

@@ -74,12 +74,13 @@ class tryton_input : public input {
     auto readings = tryton::read_blocks(session_, lots);
     if (const auto done = session_.outcome(); !done) return done.error();
     for (std::size_t i = 0; i < lots.size(); ++i)
-      if (redated_.erase(lots[i]) != 0 && readings[i].what == block_reading::finding::intact)
+      if (redated_.erase(lots[i]) != 0 && readings[i].covers_holds())
         readings[i] = {block_reading::finding::repaired,
                        "A Tryton user gave lot " + lots[i] + " a valid shelf life date."};
     return readings;
   }
   disturbed_lots take_disturbed() override { return std::exchange(disturbed_, {}); }
+  [[nodiscard]] bool finds_surplus() const override { return true; }
 
  private:
   /// A user's receipt or edit can leave a held lot with a valid shelf life date.
@@ -148,13 +149,20 @@ std::vector<setting> declared_settings() {
   std::vector<setting> settings = {
       {.name = "url",
        .required = true,
-       .help = "The server, such as https://erp.example.com:8000."},
-      {.name = "database", .required = true, .help = "The name of the Tryton database."},
+       .help = "The server, such as https://erp.example.com:8000.",
+       .names_target = true},
+      {.name = "database",
+       .required = true,
+       .help = "The name of the Tryton database.",
+       .names_target = true},
       {.name = "username",
        .required = true,
        .help = "A Tryton user that only Millrace uses. Its current company applies."},
       {.name = "password", .required = true, .secret = true, .help = "That user's password."},
-      {.name = "warehouse", .default_value = "WH", .help = "The code of the plant's warehouse."},
+      {.name = "warehouse",
+       .default_value = "WH",
+       .help = "The code of the plant's warehouse.",
+       .names_target = true},
       {.name = "mirrored_warehouses",
        .type = setting_type::list,
        .help = "The codes of warehouses that other plants mirror. Their sales and receipts of this "

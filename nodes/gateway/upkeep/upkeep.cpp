@@ -238,7 +238,9 @@ std::vector<std::string> upkeep::led_plants() const {
 void upkeep::resend_open_holds() {
   if (local_.levels().in_force() < static_cast<level_number>(feature::stock_facts)) return;
   if (!g_.endpoint_runtime->ready()) return;  // the plants may have this node's former entries
-  resender_.step(led_plants());
+  const bool compares_secrets =
+      local_.levels().in_force() >= static_cast<level_number>(feature::compared_blocks);
+  resender_.step(led_plants(), compares_secrets ? g_.endpoint_runtime : nullptr);
 }
 
 std::chrono::milliseconds upkeep::review_open_holds() {

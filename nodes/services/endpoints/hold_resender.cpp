@@ -7,6 +7,7 @@
 
 #include <set>
 
+#include "nodes/services/endpoints/endpoint_service.hpp"
 #include "nodes/services/endpoints/hold_verifier.hpp"
 #include "nodes/services/endpoints/next_readable_page.hpp"
 #include "nodes/services/endpoints/target_changes.hpp"
@@ -15,21 +16,29 @@
 
 namespace millrace::endpoints {
 
-void hold_resender::step(const std::vector<std::string>& plants) {
+void hold_resender::step(const std::vector<std::string>& plants, endpoint_service* service) {
   std::erase_if(seen_, [&](const auto& one) { return std::ranges::count(plants, one.first) == 0; });
   for (const auto& plant : plants) {
     const auto view = engine_.read(set_address(plant), consistency::local);
     if (!view) continue;
-    auto& [version, work] = seen_[plant];
+    auto& [version, set, work] = seen_[plant];
     if (const std::pair latest(view->generation, view->sequence); latest != version) {
       version = latest;
-      const auto set = unpack_table<endpoint_set::StateT>(view->state);
-      auto now = std::to_string(view->generation) + ' ' + std::to_string(set.revision);
-      for (const auto system : set.file_systems) now += EnumNameSystem(system);
-      now += file_targets(set, node_) + missing_targets(set);
-      // The second scan finds a hold that was being decided while the system became bound.
-      if (now != work.bindings) work = {now, 2, {}, {}, {}};
+      set = unpack_table<endpoint_set::StateT>(view->state);
     }
+    const auto changes = service != nullptr
+                             ? count_secret_changes(engine_, service->inputs().factory, plant, set)
+                             : result<std::int64_t>(0);
+    if (!changes) continue;
+    const auto secret_changes = *changes > 0 ? " ~" + std::to_string(*changes) : std::string();
+    // Otherwise the holds could still leave through the output with the former address.
+    if (service != nullptr && secret_changes != work.secret_changes)
+      service->outputs().close_outdated();
+    auto now = std::to_string(view->generation) + ' ' + std::to_string(set.revision);
+    for (const auto system : set.file_systems) now += EnumNameSystem(system);
+    now += file_targets(set, node_) + secret_changes + missing_targets(set);
+    // The second scan finds a hold that was being decided while the system became bound.
+    if (now != work.bindings) work = {now, 2, {}, {}, {}, secret_changes};
     if (work.scans_left > 0 && scan(plant, *view, work)) --work.scans_left;
     send_queued(plant, work);
   }
@@ -46,7 +55,7 @@ result<void> hold_resender::scan(const std::string& plant, const actor_view& set
   const auto last = resend_cursor::parse(ledger->cursor);
   const resend_cursor now{std::to_string(set_view.generation) +
                               (*changed > 0 ? ' ' + std::to_string(*changed) : "") +
-                              missing_targets(set),
+                              work.secret_changes + missing_targets(set),
                           file_targets(set, node_)};
   const bool files_differ =
       ledger->cursor.empty() ? replaces_file_entry(set) : last.files != now.files;

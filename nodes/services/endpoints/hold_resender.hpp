@@ -11,14 +11,18 @@
 
 namespace millrace::endpoints {
 
+class endpoint_service;
+
 /// One thread at a time.
 class hold_resender {
  public:
   hold_resender(blocking_engine& target, std::uint64_t node) : engine_(target), node_(node) {}
 
-  /// Call it regularly with the plants that this node leads, from feature level 4. It costs one
-  /// local read per plant unless something has changed. Blocks.
-  void step(const std::vector<std::string>& plants);
+  /// Call it regularly with the plants that this node leads, from feature level 4. It costs two
+  /// local reads per plant unless something has changed. Blocks.
+  void step(const std::vector<std::string>& plants) { step(plants, nullptr); }
+  /// From feature level 5. With `service`, a new address in a secret is a new target too.
+  void step(const std::vector<std::string>& plants, endpoint_service* service);
 
  private:
   struct queued_hold {
@@ -33,9 +37,11 @@ class hold_resender {
     timestamp known_until;  // as in SendAgain
     std::deque<queued_hold> queue;
     std::string cursor;  // to store once the queue is empty; empty if the holds are not repeated
+    std::string secret_changes = {};  // as in that cursor
   };
   struct seen_plant {
     std::pair<std::uint32_t, std::uint64_t> version;  // generation and sequence of the set
+    endpoint_set::StateT set;
     plant_work work;
   };
   result<void> scan(const std::string& plant, const actor_view& set_view, plant_work& work);

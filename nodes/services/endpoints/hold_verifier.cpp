@@ -19,12 +19,18 @@ constexpr std::size_t lots_per_reading_max = 100;
 constexpr std::chrono::milliseconds pause_between_readings{200};
 constexpr std::chrono::seconds failure_tolerance{10}, pause_after_failure{15}, overdue_margin{30};
 constexpr std::chrono::milliseconds lapsed_pause_max{60'000};
-constexpr std::uint32_t hold_rows_per_page = 500;
+constexpr std::uint32_t hold_rows_per_page = 500, holds_per_page = 200;
 constexpr std::uint32_t deliveries_per_lot_max = 100;
 constexpr std::size_t lapse_reason_bytes_max = 900;
 
 std::chrono::seconds interval_of(const resolved_endpoint& endpoint) {
   return std::chrono::seconds(endpoint.context.settings.integer("verify_interval_s"));
+}
+
+/// Whether the system lacks a block that it should have, or has one that it should not.
+bool contradicts(const connectors::block_reading& reading, bool is_released) {
+  return is_released ? reading.what == connectors::block_reading::finding::surplus
+                     : !reading.covers_holds();
 }
 
 auto send_report(const resolved_endpoint& endpoint, const char* command, const std::string& hold,
@@ -89,14 +95,21 @@ void hold_verifier::step(connectors::input& source, const resolved_endpoint& end
     const std::lock_guard lock(mutex_);
     overdue_after_ = overdue_after(endpoint);
   }
+  reads_releases_ = source.finds_surplus();
   request_lapsed_holds();
   load_requested_holds(source, endpoint);
   if (scheduled_.empty() && steady::now() >= next_pass_ && load_open_holds())
     next_pass_ = steady::now() + interval_of(endpoint);
+  if (reads_releases_ && released_.empty() && steady::now() >= next_released_page_ &&
+      load_released_holds() && !hurries_releases_)
+    next_released_page_ = steady::now() + interval_of(endpoint);
   if (steady::now() < next_batch_) return;
   // No further batch is read meanwhile, so that new suspects cannot postpone the old ones.
   if (!suspects_.empty() && read_until < suspected_at_) return;
-  auto& from = !suspects_.empty() ? suspects_ : !requested_.empty() ? requested_ : scheduled_;
+  auto& from = !suspects_.empty()    ? suspects_
+               : !requested_.empty() ? requested_
+               : !scheduled_.empty() ? scheduled_
+                                     : released_;
   if (from.empty()) return;
   read_batch(from, &from == &suspects_, source, endpoint);
   next_batch_ = steady::now() + pause_between_readings;
@@ -106,8 +119,10 @@ result<void> hold_verifier::load_open_holds() {
   const auto started = steady::now();
   std::set<std::string> open;
   claims found;
-  for (const auto* status : open_hold_statuses) {
-    list_query query{plant_, "hold", {{"status", status}}, {}, 200};
+  std::vector<const char*> statuses(open_hold_statuses.begin(), open_hold_statuses.end());
+  if (reads_releases_) statuses.insert(statuses.end(), {"release_requested", "releasing"});
+  for (const auto* status : statuses) {
+    list_query query{plant_, "hold", {{"status", status}}, {}, holds_per_page};
     do {
       const auto page = next_readable_page(engine_, query);
       if (!page) return page.error();
@@ -132,6 +147,19 @@ result<void> hold_verifier::load_open_holds() {
   return {};
 }
 
+/// Their number only grows, so each call takes one page.
+result<void> hold_verifier::load_released_holds() {
+  list_query query{plant_, "hold", {{"status", "released"}}, released_after_, holds_per_page};
+  const auto page = next_readable_page(engine_, query);
+  if (!page) return page.error();
+  for (const auto& one : page->items)
+    if (auto loaded = load(one, released_); !loaded) return loaded;
+  std::ranges::stable_sort(released_, {}, &lot_claim::lot);
+  released_after_ = page->next;
+  if (released_after_.empty()) hurries_releases_ = false;
+  return {};
+}
+
 void hold_verifier::load_requested_holds(connectors::input& source,
                                          const resolved_endpoint& endpoint) {
   std::set<std::string> holds;
@@ -140,7 +168,11 @@ void hold_verifier::load_requested_holds(connectors::input& source,
     holds.swap(pending_);
   }
   const auto disturbed = source.take_disturbed();
-  if (disturbed.all) next_pass_ = {};
+  if (disturbed.all) {
+    next_pass_ = next_released_page_ = {};
+    released_after_.clear();
+    hurries_releases_ = true;
+  }
   for (const auto& id : disturbed.ids)
     if (const auto lot = endpoint.context.reader->state("batch", id); lot && lot->has("holds"))
       for (const auto& entry : lot->find("holds")->items()) holds.insert(entry.text("hold"));
@@ -166,7 +198,7 @@ void hold_verifier::request_lapsed_holds() {
   }
 }
 
-/// Those of this system, for the lots of this plant that are still held.
+/// Those of this system, for the lots of this plant.
 result<std::vector<millrace::hold::AcknowledgerT>> hold_verifier::acknowledgers_of(
     const actor_view& hold) {
   auto state = unpack_table<millrace::hold::StateT>(hold.state);
@@ -184,7 +216,7 @@ result<std::vector<millrace::hold::AcknowledgerT>> hold_verifier::acknowledgers_
   }
   std::erase_if(state.acknowledgers, [&](const auto& one) {
     return one.system != system_ || !one.plant.empty() ||
-           one.status >= millrace::hold::AckStatus::release_asked;
+           (millrace::hold::wants_release(one) && !reads_releases_);
   });
   return std::move(state.acknowledgers);
 }
@@ -192,6 +224,7 @@ result<std::vector<millrace::hold::AcknowledgerT>> hold_verifier::acknowledgers_
 result<void> hold_verifier::load(const actor_view& hold, claims& into) {
   const auto run =
       std::make_shared<hold_run>(hold_run{hold.where.id, steady::now(), gateway::wall_clock()});
+  run->generation = hold.generation;
   const auto all = acknowledgers_of(hold);
   if (!all) return all.error();
   using millrace::hold::needs_reading;
@@ -201,11 +234,13 @@ result<void> hold_verifier::load(const actor_view& hold, claims& into) {
     lapsed_.erase(run->hold);
   for (const auto& one : *all) {
     // An acknowledgement without a document is that of a delivery that was not sent.
-    if (!millrace::hold::can_be_read_back(one) || (one.document.empty() && !needs_reading(one))) {
-      run->problem = "Lot " + one.batch + " was not acknowledged yet at the last verification.";
+    const bool is_released = millrace::hold::wants_release(one);
+    if (!millrace::hold::is_comparable(one) || (one.document.empty() && !needs_reading(one))) {
+      if (!is_released)
+        run->problem = "Lot " + one.batch + " was not acknowledged yet at the last verification.";
       continue;
     }
-    into.push_back({one.batch, one.round, run, needs_reading(one)});
+    into.push_back({one.batch, one.round, run, needs_reading(one), is_released});
     ++run->open;
   }
   if (run->open == 0) publish(*run);
@@ -248,7 +283,6 @@ hold_verifier::lot_activity hold_verifier::activity_of(const std::string& lot,
 
 void hold_verifier::read_batch(claims& from, bool again, connectors::input& source,
                                const resolved_endpoint& endpoint) {
-  using finding = connectors::block_reading::finding;
   std::map<std::string, std::vector<lot_claim>> by_lot;
   for (; !from.empty() && (by_lot.size() < lots_per_reading_max || by_lot.contains(from[0].lot));
        from.pop_front())
@@ -266,6 +300,7 @@ void hold_verifier::read_batch(claims& from, bool again, connectors::input& sour
                  why);
     for (const auto& entry : by_lot)
       for (const auto& claim : entry.second) finish(claim, why);
+    if (&from == &released_) return;  // that says nothing about the open holds
     pass_failed_ = true;
     return note_failure(why.empty() ? "no reason given" : why);
   }
@@ -274,7 +309,11 @@ void hold_verifier::read_batch(claims& from, bool again, connectors::input& sour
     const auto& reading = readings->at(i);
     const auto& all = by_lot[lots[i]];
     if (all.empty()) continue;
-    if (!again && (reading.what == finding::too_small || reading.what == finding::gone)) {
+    const auto differs = [&](const lot_claim& one) {
+      return contradicts(reading, one.is_released);
+    };
+    if (!again && reading.what != connectors::block_reading::finding::repaired &&
+        std::ranges::any_of(all, differs)) {
       suspects_.insert(suspects_.end(), all.begin(), all.end());
       suspected_at_ = steady::now();
       continue;
@@ -291,20 +330,42 @@ void hold_verifier::judge(const std::vector<lot_claim>& all,
                           const std::optional<lot_activity>& before,
                           const resolved_endpoint& endpoint) {
   using finding = connectors::block_reading::finding;
-  if (reading.what == finding::intact) {
-    for (const auto& claim : all)
-      finish(claim, claim.needs_reading ? report_intact(claim, endpoint) : std::string());
-    return;
-  }
-  const auto now = activity_of(all.front().lot, all);
-  // A further hold or a receipt on its way explains a smaller block, but not a missing one.
-  const bool explained = reading.what == finding::too_small &&
-                         (now.busy || (before && (before->busy || before->holds != now.holds)));
+  std::optional<lot_activity> now;
   for (const auto& claim : all) {
-    const bool released = now.holds && !now.holds->contains(claim.run->hold);
-    if (!explained && !released) report_lapse(claim, reading.detail, endpoint);
+    if (!contradicts(reading, claim.is_released)) {
+      finish(claim, claim.needs_reading ? report_intact(claim, endpoint) : std::string());
+      continue;
+    }
+    if (!now) now = activity_of(claim.lot, all);
+    // A further hold, a release or a posting on its way explains a block of another size, but not a
+    // missing one.
+    const bool explained = (reading.what == finding::too_small || claim.is_released) &&
+                           (now->busy || (before && (before->busy || before->holds != now->holds)));
+    const bool is_held = !now->holds || now->holds->contains(claim.run->hold);
+    if (!explained && claim.is_released)
+      report_surplus(claim, reading.detail, endpoint);
+    else if (!explained && is_held)
+      report_lapse(claim, reading.detail, endpoint);
     finish(claim, reading.detail + (explained ? " Deliveries for the lot are still open." : ""));
   }
+}
+
+/// After a restore or a failover, the block may be that of a hold which the plant has lost. Only a
+/// person can tell, so the release is not sent then.
+void hold_verifier::report_surplus(const lot_claim& claim, const std::string& reason,
+                                   const resolved_endpoint& endpoint) {
+  const auto& id = claim.run->hold;
+  const bool keeps_block = claim.run->generation > 1;
+  auto why = display_text(reason.substr(0, lapse_reason_bytes_max));
+  if (keeps_block) why += " Use send-again unless that is a hold which the plant has lost.";
+  const auto body = json_value::make_object(
+      {{"batch", claim.lot}, {"round", claim.round}, {"reason", why}, {"keep_block", keeps_block}});
+  if (keeps_block && claim.needs_reading) return;  // it has been reported
+  const auto sent = send_report(endpoint, "report-surplus", id, body, claim.run->started_at);
+  if (!sent && sent.error().code == "hold.not_acknowledged") return;
+  spdlog::warn("plant={} hold={} is released, but {} {}", plant_, id, why,
+               sent ? "" : "That could not be reported: " + sent.error().detail);
+  if (sent) lapsed_.try_emplace(id);
 }
 
 /// The hold rejects the report if it has asked the ERP again since the claim was read.

@@ -1,4 +1,5 @@
-// Reads a plant's open holds back from one system, in batches between the polls of its input.
+// Reads a plant's holds back from one system, in batches between the polls of its input: the open
+// ones in each pass, and the released ones in turn.
 // Only lapses and their ends are journaled; the time of a verification stays in the leader's
 // memory.
 #pragma once
@@ -76,6 +77,7 @@ class hold_verifier {
     timestamp started_at;
     std::size_t open = 0;
     std::string problem = {};
+    std::uint32_t generation = 1;  // of the plant
   };
   /// The system's acknowledgement of one hold for one lot.
   struct lot_claim {
@@ -83,6 +85,7 @@ class hold_verifier {
     std::uint32_t round = 0;
     std::shared_ptr<hold_run> run;  // null: the lot is only read
     bool needs_reading = false;     // the hold waits for it
+    bool is_released = false;
   };
   using claims = std::deque<lot_claim>;
   struct next_reading {
@@ -95,6 +98,7 @@ class hold_verifier {
   };
 
   result<void> load_open_holds();
+  result<void> load_released_holds();
   void load_requested_holds(connectors::input& source, const resolved_endpoint& endpoint);
   void request_lapsed_holds();
   result<std::vector<millrace::hold::AcknowledgerT>> acknowledgers_of(const actor_view& hold);
@@ -107,6 +111,8 @@ class hold_verifier {
              const std::optional<lot_activity>& before, const resolved_endpoint& endpoint);
   void report_lapse(const lot_claim& claim, const std::string& reason,
                     const resolved_endpoint& endpoint);
+  void report_surplus(const lot_claim& claim, const std::string& reason,
+                      const resolved_endpoint& endpoint);
   /// Why the hold has not accepted the report; else empty.
   static std::string report_intact(const lot_claim& claim, const resolved_endpoint& endpoint);
   void note_failure(const std::string& why);
@@ -117,8 +123,11 @@ class hold_verifier {
   std::string plant_;
   System system_;
   std::function<void()> on_lapse_;
-  claims scheduled_, requested_, suspects_;
-  steady::time_point next_pass_, next_batch_, suspected_at_;
+  claims scheduled_, requested_, suspects_, released_;
+  steady::time_point next_pass_, next_batch_, suspected_at_, next_released_page_;
+  std::string released_after_;     // where the next page of released holds starts
+  bool reads_releases_ = false;    // the connector can find a surplus
+  bool hurries_releases_ = false;  // after a restore, their pages follow without a pause
   std::optional<steady::time_point> failing_since_;
   std::string failure_;
   std::map<std::string, next_reading> lapsed_;  // the holds that wait for a reading

@@ -2,39 +2,47 @@
 #include "nodes/services/endpoints/target_changes.hpp"
 
 #include <algorithm>
-#include <array>
 #include <map>
 
 #include "cluster/api/bindings.hpp"
 #include "nodes/adapters/custom_connectors.hpp"
+#include "nodes/adapters/kit/redaction.hpp"
 #include "nodes/adapters/kit/rest_settings.hpp"
 
 namespace millrace::endpoints {
 namespace {
 
-/// The settings of any connector that say where a delivery is booked.
-constexpr std::array target_settings{"url",
-                                     "secret_url",
-                                     "host",
-                                     "port",
-                                     "odbc",
-                                     "database",
-                                     "schema",
-                                     "client",
-                                     "sap_plant",
-                                     "warehouse",
-                                     "output_directory",
-                                     "output_table",
-                                     "command_topic"};
+std::vector<connectors::setting> target_settings(const definition& endpoint) {
+  std::vector<connectors::setting> out;
+  if (const auto* protocol = connectors::find_connector(endpoint.connector))
+    std::ranges::copy_if(protocol->settings, std::back_inserter(out),
+                         &connectors::setting::names_target);
+  return out;
+}
 
 bool keeps_target(const endpoint_set::EndpointT& before, const endpoint_set::EndpointT& after) {
   const auto &old = *before.definition, &now = *after.definition;
   const auto old_values = values_of(old), values = values_of(now);
   return old.name == now.name && after.version == before.version + 1 &&
          old.connector == now.connector && !may_change_custom_target(old, now) &&
-         std::ranges::all_of(target_settings, [&](const char* name) {
-           return old_values.list(name) == values.list(name);
+         std::ranges::all_of(target_settings(now), [&](const connectors::setting& one) {
+           return old_values.list(one.name) == values.list(one.name);
          });
+}
+
+/// Of the secrets that name the endpoint's target. The digest is stored, so it leaves out what
+/// could be guessed with its help, and a new password is no new target. Empty if there is no such
+/// secret, or this node lacks it.
+std::string secret_target(const endpoint_factory& factory, const definition& endpoint) {
+  const auto given = values_of(endpoint);
+  std::string all;
+  for (const auto& one : target_settings(endpoint)) {
+    if (!one.secret || !given.has(one.name)) continue;
+    const auto value = factory.secret(given.text(one.name));
+    if (!value) return {};
+    all += connectors::without_password(*value) + '\n';
+  }
+  return all.empty() ? all : short_digest(all).substr(0, 8);
 }
 
 /// Whether the report drops an entry of its node, or has another one than any node had.
@@ -97,6 +105,37 @@ result<std::uint32_t> last_target_change(blocking_engine& source, const std::str
     before = &endpoint;
   }
   return changed;
+}
+
+result<std::int64_t> count_secret_changes(blocking_engine& target, const endpoint_factory& factory,
+                                          const std::string& plant,
+                                          const endpoint_set::StateT& set) {
+  std::map<std::string, std::string> digests;
+  for (const auto& one : set.endpoints)
+    if (auto digest = secret_target(factory, *one.definition);
+        one.definition->output && !digest.empty())
+      digests[one.definition->name] = std::move(digest);
+  if (set.revision == 0) return 0;
+  input_ledger ledger(target, plant, "(secret targets)");
+  const auto stored = ledger.state();
+  if (!stored) return stored.error();
+  // {"changes": N, "digests": {ENDPOINT: DIGEST}}
+  const auto parsed = json_value::parse(stored->cursor);
+  const auto known = parsed ? *parsed : json_value();
+  auto changes = known.has("changes") ? known.find("changes")->integer() : 0;
+  auto all = known.has("digests") ? *known.find("digests") : json_value::make_object();
+  bool is_news = false;
+  for (const auto& [name, digest] : digests) {
+    if (all.text(name) == digest) continue;
+    changes += all.has(name) ? 1 : 0;
+    all.set(name, digest);
+    is_news = true;
+  }
+  if (!is_news) return changes;
+  const auto next = json_value::make_object({{"changes", changes}, {"digests", all}});
+  if (auto moved = ledger.move_cursor(next.dump(), 0, stored->cursor_version); !moved)
+    return moved.error();
+  return changes;
 }
 
 std::string file_targets(const endpoint_set::StateT& set, std::uint64_t node) {

@@ -15,6 +15,13 @@ namespace millrace::endpoints {
 [[nodiscard]] result<std::uint32_t> last_target_change(blocking_engine& source,
                                                        const std::string& plant);
 
+/// How often a secret that names an output's target has got another value. Stores what it sees.
+/// Blocks.
+[[nodiscard]] result<std::int64_t> count_secret_changes(blocking_engine& target,
+                                                        const endpoint_factory& factory,
+                                                        const std::string& plant,
+                                                        const endpoint_set::StateT& set);
+
 /// The fingerprints of the [[endpoints]] entries through which `node` delivers.
 [[nodiscard]] std::string file_targets(const endpoint_set::StateT& set, std::uint64_t node);
 /// The systems that have lost their output, and how often one was abandoned. Open holds start or
@@ -27,8 +34,9 @@ namespace millrace::endpoints {
 
 /// The targets that last got all open holds, stored as "replicated|files".
 struct resend_cursor {
-  std::string replicated = "1";  // the generation, last_target_change unless 0, missing_targets
-  std::string files;             // file_targets
+  /// The generation, last_target_change and count_secret_changes unless 0, and missing_targets.
+  std::string replicated = "1";
+  std::string files;  // file_targets
 
   [[nodiscard]] static resend_cursor parse(const std::string& text);
   [[nodiscard]] std::string to_string() const { return replicated + '|' + files; }

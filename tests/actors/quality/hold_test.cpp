@@ -92,6 +92,72 @@ BOOST_AUTO_TEST_CASE(each_bound_system_is_asked_in_the_hold_lane_and_awaited) {
   BOOST_CHECK_EQUAL(g.state().acknowledgers.at(1).document, "4711");
 }
 
+namespace {
+
+given<hold_kind> released_in_the_erp() {
+  auto g = fresh();
+  g.bound(System::erp)
+      .when_from("batch/A", start("A"))
+      .when_delivered("place~A", System::erp)
+      .when_from("batch/A", release("A"))
+      .when_delivered("lift~A", System::erp)
+      .then_state(status(Status::released));
+  return g;
+}
+
+process::ReportSurplusT surplus(bool keep_block) {
+  process::ReportSurplusT c;
+  c.batch = "A";
+  c.reason = "restored";
+  c.keep_block = keep_block;
+  return c;
+}
+
+process::ReportIntactT intact() {
+  process::ReportIntactT c;
+  c.batch = "A";
+  return c;
+}
+
+}  // namespace
+
+BOOST_AUTO_TEST_CASE(a_block_that_comes_back_is_released_again_until_it_is_read_to_be_gone) {
+  released_in_the_erp()
+      .when(surplus(false), System::erp)
+      .then_effects({"deliver erp batch/A lift~A"})
+      .then_state(status(Status::releasing))
+      .when(intact(), System::erp)
+      .then_refused("hold.not_acknowledged")
+      .when_delivered("lift~A", System::erp)
+      .then_state(status(Status::releasing))
+      .when(intact(), System::erp)
+      .then_state(status(Status::released));
+}
+
+BOOST_AUTO_TEST_CASE(a_block_that_may_be_a_lost_hold_stays_until_a_person_sends_the_release) {
+  process::SendAgainT by_a_node;
+  by_a_node.unsent_only = true;
+  released_in_the_erp()
+      .when(surplus(true), System::erp)
+      .then_effects({})
+      .then_state(status(Status::releasing))
+      .when(by_a_node, System::ops)
+      .then_effects({})
+      .when(process::SendAgainT(), System::ops)
+      .then_effects({"deliver erp batch/A lift~A"})
+      .when_delivered("lift~A", System::erp)
+      .then_state(status(Status::released));
+}
+
+BOOST_AUTO_TEST_CASE(no_report_of_a_surplus_releases_an_open_hold) {
+  fresh()
+      .bound(System::erp)
+      .when_from("batch/A", start("A"))
+      .when_delivered("place~A", System::erp)
+      .when(surplus(false), System::erp)
+      .then_refused("hold.not_acknowledged");
+}
+
 BOOST_AUTO_TEST_CASE(a_hold_that_is_sent_again_counts_no_more_units_than_are_in_stock) {
   auto c = start("A");
   c.serials = {"S-1", "S-2", "S-3"};
