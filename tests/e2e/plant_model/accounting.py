@@ -115,7 +115,7 @@ async def compare(h, plant, name, material=None, by_place=True):
 async def reconcile(h, c):
     """The clerk approves each difference that Millrace puts down to a posting in the ERP."""
     plant, name, lost = c.variant("plant", "a", *h.plants), c.new("reconciliation", "REC"), None
-    require(not h.erp.down and not h.paused)
+    require(h.erp_is_reachable())
     if c.flag("given_up", 0.1):
         if await h.ask("erp", plant, f"stock-reconciliations/{name}/run"):
             await h.must("erp", plant, f"stock-reconciliations/{name}/cancel")

@@ -142,7 +142,8 @@ def parked_at(h, books, lot):
         if here and one["command"] == "consume":
             consumed += count(one["body"]["quantity"]) - parked_returns(books, one)
         elif here:
-            unclear |= one["command"] != "depart"  # a departure leaves the stock although it raises an exception
+            # A departure of stock that the books have is recorded, although it may raise an exception.
+            unclear |= one["command"] != "depart" or one["code"] in ("batch.short_stock", "batch.serials_mismatch")
         elif not one["actor"].startswith("batch/"):
             unclear |= lot.name in words_in(one)
     return consumed, unclear
@@ -164,7 +165,7 @@ async def stock_differences(h, books):
         if h.tally.judges(tally.PLACES, key, excuse or lot.misplaced and "misplaced") and ours != real:
             failures.append(Failure("Millrace has the stock in another place or type than the floor", detail))
         excuse = key in blocked and "dead letter" or key in h.erp.ahead and lot.name in named and "parked report of the ERP"
-        if h.tally.judges(tally.ERP_STOCK, key, excuse) and ours != theirs:
+        if h.tally.judges(tally.ERP_STOCK, key, "ERP abandoned" if h.abandoned == "erp" else excuse) and ours != theirs:
             failures.append(Failure("the ERP has other stock than Millrace", detail))
     return failures
 
@@ -206,8 +207,8 @@ def open_problems(books):
 
 
 def excuses_anything(doubt):
-    """Something could not be read. The other causes of that class concern what this floor never does, or name their lots."""
-    return doubt["class"] == "unread" and doubt["cause"] not in ("no_receipt", "before_history")
+    """This floor reports every receipt, ships nothing before its history, and reports without the ERP's input."""
+    return doubt["class"] == "unread" and doubt["cause"] not in ("no_receipt", "before_history", "system_missing")
 
 
 def doubted_uses(h, doubts):
@@ -230,6 +231,11 @@ async def recall_faults(h, supplier_lot, final):
     # Histories share a cluster and its materials, so a return of unknown origin in another history's plant is a doubt too.
     own = [doubt for doubt in doubts if doubt["cause"] != "no_receipt"
            and not (doubt["cause"] == "unknown_return" and all(lot["plant"] not in plants for lot in doubt["lots"]))]
+    missing = {plants.get(doubt["plant"]) for doubt in doubts if doubt["cause"] == "system_missing"}
+    if missing - set(h.missing):
+        return [Failure("a recall doubts a system that is not missing", f"{supplier_lot}: {doubts}")]
+    if any(page["complete"] for plant, page in zip(h.plants, pages) if plant in h.missing):
+        return [Failure("a recall is complete without the ERP's endpoint", supplier_lot)]
     if own and final and h.setup.routine:
         return [Failure("the recall of a routine history is incomplete", f"{supplier_lot}: {own}")]
     unread = "+".join(sorted({doubt["cause"] for doubt in own if excuses_anything(doubt)}))

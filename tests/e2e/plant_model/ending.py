@@ -4,6 +4,7 @@ import asyncio
 import time
 
 import checks
+import endpoints
 import faults
 import holds
 import inspection
@@ -34,6 +35,7 @@ async def decide_on_good_lots(h):
 
 async def finish_work(h):
     h.erp.issues_to_refuse = h.erp.responses_to_lose = 0  # each further failure would keep an open breaker open for up to 30 s
+    await endpoints.bring_back(h)
     await faults.restore(h)
     await h.send(lambda report: True)
     for shipment in list(h.records["shipments"]):
@@ -60,8 +62,9 @@ async def settle(h):
         if time.monotonic() > deadline:
             raise Failed(Failure("Millrace does not come to rest", str(previous)))
         books, failures = await checks.Books.read(h), None
-        for letter in [letter for letter in books.dead_letters if CLOSED in letter["last_error"]]:
-            await h.site.client.request("POST", f"/v1/deadletters/{letter['id']}/retry", {})
+        for letter in books.dead_letters:
+            if h.abandoned == "erp" or CLOSED in letter["last_error"]:
+                await h.site.client.request("POST", f"/v1/deadletters/{letter['id']}/{'retry' if h.has_output() else 'discard'}", {})
         if books != previous:
             previous, changed = books, time.monotonic()
         elif not books.waiting and not (failures := await checks.at_the_end(h, books)):

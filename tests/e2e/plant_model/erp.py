@@ -14,6 +14,15 @@ ADDS = {"101", "651", "531", "123", "262", "332", "334", "336", "552", "554", "5
 TAKES = {"102", "652", "532", "122", "261", "331", "333", "335", "551", "553", "555"}
 NUMBER_PREFIX = "ERP-"  # of its own lot numbers
 CLOSED = "the posting period is closed"
+# Its endpoint has both directions, so that it can lose one. The ERP's reports are commands, and do not use the inbound rule.
+MAPPING = {
+    "mapping": "erp",
+    "version": 1,
+    "deliveries": {"*": {"path": "/", "document": "/document",
+                         "body": {name: {"$from": f"/{name}"} for name in ("id", "plant", "type", "data")}}},
+    "inbound": {"key": "{/id}", "rules": [{"commands": [
+        {"kind": "batch", "id": "{/lot}", "command": "set-reference", "body": {"erp_id": {"$from": "/id"}}}]}]},
+}
 
 
 class Refused(Exception):
@@ -51,6 +60,9 @@ class Erp:
             self.responses_to_lose -= 1
             return None
         return reply
+
+    def documents(self):
+        return {reply.json["document"] for reply in self.booked.values()}
 
     def decide(self, plant, kind, data):
         if kind == "logistics.shipment.goods_issue.v1" and self.issues_to_refuse:

@@ -22,7 +22,7 @@ async def restore(h):
 
 @action(routine=1.5, rough=1.5)
 async def erp_down(h, c):
-    require(not h.erp.down and not h.paused)
+    require(h.erp_is_reachable())
     if c.flag("unannounced", 0.3):
         h.erp.down = OUTAGE_REQUESTS
     else:
@@ -51,3 +51,11 @@ async def erp_refuses_goods_issue(h, c):
 async def kill_leader(h, c):
     require(h.setup.nodes > 1)
     await h.site.kill_leader(h.plants[c.variant("plant", *h.plants)])
+
+
+@action(routine=0, rough=0)
+async def upgrade(h, c):
+    """The next node gets the new version, or the upgrade is finished. Late reports and waiting deliveries outlast it."""
+    require(not h.site.upgraded)
+    await h.send(lambda report: report.task)
+    await h.site.upgrade_together()

@@ -9,7 +9,7 @@ import urllib.parse
 import uuid
 
 from api import fields_in, timestamp
-from erp import Erp
+from erp import MAPPING, Erp
 from millrace_cluster import PATIENCE_S
 from physical import BACKFLUSHED, INSPECTED, PRODUCED, PURCHASED, SECOND_GRADE, SERIALISED, Floor, thing
 from suspicion import Suspicion
@@ -65,6 +65,7 @@ class History:
         self.tally = Tally()
         self.subjects = set()  # the `about` of all reports
         self.step_number, self.details, self.paused = 0, False, False
+        self.missing, self.abandoned = {}, None  # what each plant's endpoint has lost; "input" or "erp" once that is declared gone
 
     def shared(self, name):
         """The name under which Millrace knows something that all plants of a cluster share."""
@@ -75,6 +76,7 @@ class History:
             self.site.erps[real] = self.erp
             await self.operate("POST", f"/v1/plants/{real}/commission", {"region": "local", "time_zone": "UTC"})
             await self.site.client.wait_for_plant(real)
+            await self.connect(plant)
             rules = {"work.page_size": str(self.setup.page_size)} if self.setup.page_size != 200 else {}
             if self.setup.routine and self.api.has("batches/explain-difference"):
                 rules["recall.doubt_backflush"] = "nowhere"  # this floor always takes the lot that expires first
@@ -83,6 +85,11 @@ class History:
             for material in (*PURCHASED, *PRODUCED, *BACKFLUSHED, SECOND_GRADE):
                 await self.define(plant, material)
         self.transcript.clear()
+
+    async def connect(self, plant):
+        settings = {"url": f"http://127.0.0.1:{self.site.port}", "mapping": MAPPING}
+        body = {"name": "erp", "system": "erp", "connector": "rest", "settings": settings}
+        await self.operate("POST", f"/v1/plants/{self.plants[plant]}/endpoints", body)
 
     async def define(self, plant, material):
         if (plant, material) in self.materials:
@@ -214,9 +221,17 @@ class History:
         return await self.until(probe, seconds)
 
     async def outboxes(self):
-        """A plant's endpoint cannot be read while the plant has no leader."""
+        """A plant's endpoint cannot be read while the plant has no leader. One that is gone and was never used does not exist."""
         paths = [f"/v1/endpoints/{real}/erp" for real in self.plants.values()]
+        if self.abandoned == "erp":
+            return [await self.get(path) or {"dead": 0, "waiting": 0} for path in paths]
         return [await self.until(lambda: self.get(path), PATIENCE_S) for path in paths]
+
+    def has_output(self):
+        return self.abandoned != "erp" and all(what == "input" for what in self.missing.values())
+
+    def erp_is_reachable(self):
+        return not self.erp.down and not self.paused and self.has_output()
 
     async def erp_is_current(self):
         """Waits until the ERP has all postings, if it can get them."""
@@ -225,7 +240,7 @@ class History:
             outboxes = await self.outboxes()
             return (any(outbox["dead"] for outbox in outboxes) or not any(outbox["waiting"] for outbox in outboxes)) and outboxes
 
-        outboxes = not self.erp.down and not self.paused and await self.until(at_rest)
+        outboxes = self.erp_is_reachable() and await self.until(at_rest)
         return bool(outboxes) and not any(outbox["dead"] for outbox in outboxes)
 
 

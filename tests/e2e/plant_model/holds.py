@@ -42,7 +42,7 @@ async def hold(h, c):
     require(not earlier or all(scope.whole for scope in earlier.scopes.values()) and not earlier.cleared)
     if fields or lot.in_bin or not any(piece.report.acknowledged for piece in h.floor.pieces if lot in piece.trail):
         await h.catch_up(lot)
-    watched = not earlier and not h.erp.down and not h.paused and c.flag("watched", 0.4)
+    watched = not earlier and h.erp_is_reachable() and c.flag("watched", 0.4)
     if watched:
         await h.send(lambda report: report.task)  # or nobody would know whether `enforced` has to cover these reports
     if not await h.ask(AUTHORITY[kind], lot.plant, f"batches/{lot.name}/place-hold", {"hold": name, "type": kind} | fields):

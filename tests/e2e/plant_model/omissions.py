@@ -26,7 +26,7 @@ LEFT_OUT = {
     "holds/report-escape": READ_BACK,
     "holds/report-intact": READ_BACK,
     "holds/report-lapse": READ_BACK,
-    "holds/send-again": "Nodes send it after a restore or a change of endpoints, and a history has neither.",
+    "holds/send-again": "Nodes send it themselves, after a restore or a change of endpoints.",
     "holds/verify": READ_BACK,
     "inspections/* characteristics.optional": LIMITS,
     "inspections/* characteristics.target": LIMITS,

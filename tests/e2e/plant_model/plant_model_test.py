@@ -1,10 +1,11 @@
 """A short run of the plant model, and proof that it notices a Millrace that is unsafe or useless."""
 
+import collections
 import unittest
 
 import tally
 import wire
-from millrace_cluster import PROGRAM
+from millrace_cluster import PREVIOUS, PROGRAM
 from player import setup_of
 from run import describe
 from script import Script
@@ -18,6 +19,15 @@ receive lot=L1 material=RAW quantity=100
 order order=O1 material=MIX
 consume order=O1 lot=a/L1 quantity=10
 produce order=O1 quantity=5
+"""
+WITHOUT_ERP = """
+receive lot=L1 quantity=100
+receive lot=L2 quantity=100
+hold lot=a/L2 hold=H1 watched
+order order=O1 material=MIX
+lose-endpoint what={}
+consume order=O1 lot=a/L1 quantity=10
+hold lot=a/L1 hold=H2
 """
 
 
@@ -38,21 +48,50 @@ def rejecting(*commands):
     return tampering(lambda path: wire.Reply(409, {"code": "batch.held"}) if path.endswith(commands) else None)
 
 
+def seeds_on_one_node(upgrades):
+    return [seed for seed in range(24) if (setup_of(seed).nodes, setup_of(seed).upgrades) == (1, upgrades)]
+
+
 class Histories(unittest.TestCase):
     def check(self, outcomes):
         self.assertFalse(failed := [describe(outcome) for outcome in outcomes if outcome.failures], "\n\n".join(failed[:1]))
 
-    def check_script(self, text):
-        script = Script.parse(text)
-        [outcome] = play_round(PROGRAM, script.setup.nodes, PATIENCE_S, [script])
-        self.check([outcome])
-        self.assertEqual(len(outcome.script.steps), len(script.steps), "a step was not possible")
+    def check_script(self, *texts):
+        scripts = [Script.parse(text) for text in texts]
+        outcomes = play_round(PROGRAM, scripts[0].setup.nodes, PATIENCE_S, scripts, previous=scripts[0].setup.upgrades and PREVIOUS)
+        self.check(outcomes)
+        for script, outcome in zip(scripts, outcomes):
+            self.assertEqual(len(outcome.script.steps), len(script.steps), "a step was not possible")
 
     def test_seeds_on_one_node(self):
-        outcomes = play_round(PROGRAM, 1, PATIENCE_S, [seed for seed in range(24) if setup_of(seed).nodes == 1])
+        outcomes = play_round(PROGRAM, 1, PATIENCE_S, seeds_on_one_node(upgrades=False))
         print(tally.table(counts := tally.total(outcomes)))
         self.check(outcomes)
         self.assertEqual(tally.skipped_too_often(counts), [])
+
+    def test_seeds_that_upgrade(self):
+        outcomes = play_round(PROGRAM, 1, PATIENCE_S, seeds_on_one_node(upgrades=True), previous=PREVIOUS)
+        self.check(outcomes)
+        self.assertTrue(all("upgrade" in [step.action for step in outcome.script.steps] for outcome in outcomes))
+
+    def test_three_nodes_are_upgraded_in_turn(self):
+        self.check_script("""
+            setup nodes=3 upgrades
+            receive lot=L quantity=100
+            order order=O material=MIX
+            upgrade
+            consume order=O lot=a/L quantity=10
+            upgrade
+            produce order=O quantity=5
+            upgrade
+            hold lot=a/L watched
+            upgrade
+            lose-endpoint""")
+
+    def test_the_erp_loses_its_endpoint(self):
+        endings = "endpoint-back", "abandon"
+        self.check_script(*(f"setup retires_erp plants=2{WITHOUT_ERP.format(what)}{ending}"
+                            for what in ("endpoint", "input", "output") for ending in endings))
 
     def test_a_leader_is_killed(self):
         script = ROUTINE.replace("setup routine", "setup routine nodes=3 plants=2").replace("produce", "kill-leader\nproduce")
@@ -126,6 +165,7 @@ class Sensitivity(unittest.TestCase):
     def assert_fails(self, kind, script, client):
         [outcome] = play_round(PROGRAM, 1, 3, [Script.parse(script)], client=client)
         self.assertIn(kind, outcome.kinds())
+        return outcome
 
     def test_rejecting_every_request_fails(self):
         client = rejecting("/allocate", "/post-movement", "/transfer-stock", "/split")
@@ -147,6 +187,38 @@ class Sensitivity(unittest.TestCase):
         client = tampering(lambda path: {"possible_batches": []} if "/recall" in path else None)
         for step in "share-bin", "import-opening-stock":
             self.assert_fails("a recall omits a lot that no doubt covers", step, client)
+
+    def test_a_count_loss_excuses_no_reported_use(self):
+        client = tampering(lambda path: {"batches": []} if "/recall" in path else None)
+        script = ROUTINE.replace("routine", "") + "count-short lot=a/L1 quantity=50"
+        self.assert_fails("a recall omits a lot that no doubt covers", script, client)
+
+    def test_a_misplaced_lot_is_judged_by_its_totals(self):
+        client = tampering(lambda path: wire.Reply(200, {}) if path.endswith("/place-hold") else None)
+        script = "receive lot=L quantity=9\nreceive into=a/L quantity=9 location=STORE\nforget-consumption\nhold lot=a/L"
+        self.assert_fails("suspect stock is free (hold on a lot)", script, client)
+
+    def test_a_dead_letter_excuses_only_its_lot(self):
+        client = tampering(lambda path: wire.Reply(200, {}) if path.endswith(("/retry", "/LOST/receive")) else None)
+        script = "receive lot=L quantity=9\nreceive lot=LOST by=erp\nerp-refuses-goods-issue\nship lot=a/L quantity=1"
+        script += "\ncount-short" * 20  # each waits a while for the ERP, and is not possible once there is a dead letter
+        outcome = self.assert_fails("the ERP has other stock than Millrace", script, client)
+        self.assertEqual({failure.detail.partition(":")[0] for failure in outcome.failures if "ERP has" in failure.kind}, {"a/LOST"})
+        self.assertEqual(tally.skipped(outcome.tally, tally.ERP_STOCK), {"dead letter": 1})
+
+    def test_good_statuses_without_the_erp_fail(self):
+        posted = {"items": [{"row": {"report": "R", "status": "posted"}}]}
+        claims = {"/verification": {"status": "enforced"}, "&batch=": {"complete": True}, "/transactions": posted}
+        client = tampering(lambda path: next((claim for part, claim in claims.items() if part in path), None))
+        script = ROUTINE + "hold lot=a/L1 watched\nlose-endpoint"
+        outcome = self.assert_fails("a hold is enforced without the ERP's endpoint", script, client)
+        self.assertIn("a recall is complete without the ERP's endpoint", outcome.kinds())
+        self.assertIn("a report is posted, but the ERP does not have it", outcome.kinds())
+
+    def test_only_safety_checks_have_a_limit_on_skipping(self):
+        counts = {(tally.RECALLS, None): 94, (tally.RECALLS, "trace_cut"): 6, (tally.PLACES, "misplaced"): 1,
+                  (tally.ERP_STOCK, None): 95, (tally.ERP_STOCK, "dead letter"): 5}
+        self.assertEqual(tally.skipped_too_often(collections.Counter(counts)), [tally.RECALLS])
 
     def test_a_lost_report_fails(self):
         client = tampering(lambda path: wire.Reply(200, {}) if path.endswith("/report-consumption") else None)

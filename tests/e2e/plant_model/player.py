@@ -10,7 +10,8 @@ from actions import ACTIONS
 from history import Failed, History
 from script import Choices, Script, Setup, Skip, Step
 
-ROLES = "receiving warehouse production assembly repacking shipping departures holds inspection nonconformance accounting faults"
+ROLES = """receiving warehouse production assembly repacking shipping departures holds inspection nonconformance accounting faults
+    endpoints"""
 for role in ROLES.split():
     importlib.import_module(role)  # registers its actions
 
@@ -30,7 +31,8 @@ class Outcome:
 
 def setup_of(seed):
     rng = random.Random(f"setup {seed}")
-    return Setup(routine=seed % 3 == 0, plants=rng.choice((1, 1, 2)), nodes=3 if seed % 20 == 19 else 1, page_size=rng.choice((200, 2, 3)))
+    return Setup(routine=seed % 3 == 0, plants=rng.choice((1, 1, 2)), nodes=3 if seed % 20 == 19 else 1, page_size=rng.choice((200, 2, 3)),
+                 upgrades=seed % 7 == 6, retires_erp=seed % 30 == 26)
 
 
 async def take_step(h, name, choices, done):
@@ -58,8 +60,12 @@ async def generate(h, seed, steps, done):
     """Each seed favours other actions, so that rare ones also meet each other."""
     rng = random.Random(seed)
     weights = [(one.routine if h.setup.routine else one.rough) * rng.choice((0.3, 1, 1, 3)) * offered(h, one) for one in ACTIONS.values()]
+    weights[list(ACTIONS).index("lose-endpoint")] *= 10 if h.setup.retires_erp else 1
+    upgrades = sorted(rng.randrange(steps // 5, steps * 4 // 5 + 1) for _ in h.site.upgrade_stages)
     while len(done) < steps:
         name = "receive" if len(done) < 2 else rng.choices(list(ACTIONS), weights)[0]
+        if upgrades and upgrades[0] <= len(done):
+            name, upgrades = "upgrade", upgrades[1:]
         await take_step(h, name, Choices(h.setup.routine, rng, number=len(done) + 1), done)
 
 
@@ -73,6 +79,7 @@ async def play(site, task, steps=100):
     """`task` is a seed or a Script."""
     seed = None if isinstance(task, Script) else task
     h, done, failures = History(site, site.new_name(), task.setup if seed is None else setup_of(seed)), [], ()
+    h.setup = dataclasses.replace(h.setup, upgrades=not site.upgraded)
     try:
         await h.commission()
         await (replay(h, task.steps, done) if seed is None else generate(h, seed, steps, done))

@@ -84,7 +84,7 @@ async def order(h, c):
         await plan(h, new, "check-release")
         await plan(h, new, "request-release", {"operations": ["10"], "quantity": "500"})
         await h.report(None, "erp", new.plant, f"orders/{new}/release", {"operations": ["20"], "quantity": "600"}, (new,))
-    if how == "requested" and not h.erp.down and not h.paused:
+    if how == "requested" and h.erp_is_reachable():
         await plan(h, new, "request-release")
     else:
         await h.report(c, "erp", new.plant, f"orders/{new}/release", {}, (new,), own_id=False)

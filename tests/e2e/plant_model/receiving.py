@@ -70,6 +70,7 @@ async def receive(h, c):
 @action(routine=0, rough=0.5, needs="batches/receive opening_stock")
 async def import_opening_stock(h, c):
     """A warehouse joins the plant. A part of one of its lots had gone into a product, which no report says."""
+    require(h.site.upgraded)  # below feature level 5, a receipt loses `opening_stock`
     plant, supplier_lot = c.variant("plant", "a", *h.plants), c.variant("supplier_lot", *SUPPLIER_LOTS)
     rest, product = (h.floor.new_lot(plant, c.new(name, prefix), material) for name, prefix, material in (
         ("lot", "L", "RAW"), ("product", "OLD", SECOND_GRADE)))

@@ -25,25 +25,35 @@ def options():
     parser.add_argument("--seed", type=int, help="the first seed; new ones by default")
     parser.add_argument("--steps", type=int, default=100)
     parser.add_argument("--program", default=PROGRAM, help="the binary to test")
+    parser.add_argument("--previous", help="the binary to upgrade from; millrace_previous beside the program by default")
     parser.add_argument("--replay", type=pathlib.Path, metavar="FILE", help="play this script instead")
     parser.add_argument("--keep-going", action="store_true", help="play all seeds, and list the failures by kind")
     parser.add_argument("--shrink", metavar="TEXT", help="shrink one failure of each kind that contains the text; also with the two above")
     parser.add_argument("--save", type=pathlib.Path, metavar="DIR", help="write each failing history there, as it was played")
     parser.add_argument("--jobs", type=int, default=2 * os.cpu_count(), help="clusters at a time; each spends time waiting")
     parser.add_argument("--patience", type=float, default=10, metavar="SECONDS", help="how long a wrong state must last")
-    return parser.parse_args()
+    args = parser.parse_args()
+    if not args.previous:
+        beside = pathlib.Path(args.program).with_name("millrace_previous")
+        if beside.exists():
+            args.previous = str(beside)
+        else:
+            print(f"No history upgrades, because {beside} does not exist. Build the target millrace_previous, or pass --previous.")
+    return args
 
 
 def rounds(seeds):
     for nodes, size in sorted(HISTORIES_PER_CLUSTER.items(), reverse=True):
-        mine = [seed for seed in seeds if setup_of(seed).nodes == nodes]
-        yield from ((nodes, mine[start: start + size]) for start in range(0, len(mine), size))
+        for upgrades in True, False:
+            mine = [seed for seed in seeds if (setup_of(seed).nodes, setup_of(seed).upgrades) == (nodes, upgrades)]
+            yield from ((nodes, upgrades, mine[start: start + size]) for start in range(0, len(mine), size))
 
 
 def play_seeds(args, seeds):
     outcomes = []
     with concurrent.futures.ProcessPoolExecutor(args.jobs) as pool:
-        jobs = [pool.submit(play_round, args.program, nodes, args.patience, some, args.steps) for nodes, some in rounds(seeds)]
+        jobs = [pool.submit(play_round, args.program, nodes, args.patience, some, args.steps, previous=upgrades and args.previous)
+                for nodes, upgrades, some in rounds(seeds)]
         try:
             for job in concurrent.futures.as_completed(jobs):
                 outcomes += job.result()
@@ -55,10 +65,11 @@ def play_seeds(args, seeds):
 
 
 def play_scripts(args, scripts, patience_s):
-    by_nodes = collections.defaultdict(list)
+    by_cluster = collections.defaultdict(list)
     for script in scripts:
-        by_nodes[script.setup.nodes].append(script)
-    return [outcome for nodes, some in by_nodes.items() for outcome in play_round(args.program, nodes, patience_s, some)]
+        by_cluster[script.setup.nodes, script.setup.upgrades].append(script)
+    return [outcome for (nodes, upgrades), some in by_cluster.items()
+            for outcome in play_round(args.program, nodes, patience_s, some, previous=upgrades and args.previous)]
 
 
 def describe(outcome):

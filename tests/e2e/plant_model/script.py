@@ -29,6 +29,8 @@ class Setup:
     plants: int = 1
     nodes: int = 1
     page_size: int = 200
+    upgrades: bool = False  # the nodes start at the previous feature level
+    retires_erp: bool = False  # an ERP that has lost its output may be declared gone
 
 
 @dataclasses.dataclass

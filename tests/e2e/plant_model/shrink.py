@@ -15,7 +15,7 @@ def without_steps(script, size):
 
 def plainer(script):
     """The script with one optional choice less, or a simpler setup."""
-    for name, value in {"nodes": 1, "plants": 1, "page_size": 200}.items():
+    for name, value in {"nodes": 1, "plants": 1, "page_size": 200, "upgrades": False, "retires_erp": False}.items():
         if getattr(script.setup, name) != value:
             yield Script(dataclasses.replace(script.setup, **{name: value}), script.steps)
     for index, step in enumerate(script.steps):
