@@ -305,7 +305,7 @@ class Users(Connected, unittest.TestCase):
         # The node that found the lapse counts it, and balancing may have moved the plant since. The alert sums over nodes too.
         counter = re.compile(rb'^millrace_hold_lapses_total{plant="hamburg"} (\d+)$', re.M)
         eventually("it is counted once", lambda: sum(
-            int(counter.search(node.request("GET", "/metrics").body)[1]) for node in self.cluster.nodes) == 1)
+            int(count) for node in self.cluster.nodes for count in counter.findall(node.request("GET", "/metrics").body)) == 1)
 
 
 if __name__ == "__main__":
