@@ -288,8 +288,11 @@ static bool may_open_shortfall(const po::schema::event& event) {
 result<void> order::evolve(schema::state& state, const schema::event& event, evolution& evo) {
   auto evolved = evolve_order(state, event, evo);
   const auto* report = event.AsConsumptionReported();  // a backflush has a location from level 4 on
-  const bool located = report != nullptr && report->movement && report->movement->backflush &&
-                       !report->movement->location.empty();
+  const auto* assigned = event.AsMovementAssigned();
+  const auto is_late = [](const auto* e) { return e && e->movement && e->movement->predates_lot; };
+  const bool located = (report != nullptr && report->movement && report->movement->backflush &&
+                        !report->movement->location.empty()) ||
+                       is_late(report) || is_late(assigned);
   if (evolved && (!state.unreported.empty() || located || may_open_shortfall(event)))
     state.unreported = unreported_value(state, located);
   return evolved;

@@ -564,12 +564,22 @@ made resume_movements(const po::StateT& state, std::string_view rows, const cont
   return d;
 }
 
+/// A late backflush is booked from the lots that are there now, which the floor cannot have taken.
+static bool predates_lot(const po::MovementT& m, context& ctx) {
+  if (!m.backflush || !m.occurred_at.given() || !in_force(ctx, feature::doubts)) return false;
+  const auto* source = ctx.look_up_state<lot::schema>(m.batch);
+  return source != nullptr &&
+         m.occurred_at <
+             (source->in_plant_since.given() ? source->in_plant_since : source->received_at);
+}
+
 void consume(made& d, const po::StateT& state, po::MovementT movement, context& ctx) {
   static_cast<void>(choose_lot(movement, ctx));
   // A lot that nobody names is waited for under the material's name, where a
   // person sees it.
   if (movement.batch.empty()) movement.batch = movement.material;
   movement.linked = can_be_linked(movement, ctx);
+  movement.predates_lot = predates_lot(movement, ctx);
   ask_lot<po::ConsumptionReportedT>(d, state, std::move(movement), ctx);
 }
 
@@ -578,6 +588,7 @@ void assign_lot(made& d, const po::StateT& state, po::MovementT movement, contex
   movement.code.clear();
   movement.reason.clear();
   movement.linked = can_be_linked(movement, ctx);
+  movement.predates_lot = predates_lot(movement, ctx);
   ask_lot<po::MovementAssignedT>(d, state, std::move(movement), ctx);
 }
 

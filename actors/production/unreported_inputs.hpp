@@ -19,8 +19,8 @@ inline constexpr std::string_view backflush_doubt_rule = "recall.doubt_backflush
 
 /// True if the order has an output, and a component whose lot a backflush chooses.
 [[nodiscard]] bool has_chosen_lots(const millrace::order::StateT& state);
-/// Ends a value of the index `unreported` once a backflush has named its location. Most recalls
-/// need only those orders, and not every order that ever backflushed.
+/// Ends a value of the index `unreported` once a backflush has named its location, or predates its
+/// lot. Most recalls need only those orders, and not every order that ever backflushed.
 inline constexpr std::string_view at_named_location = " at a location";
 /// The order's value in the index `unreported`: none, "inputs", or "inputs" or "lots" followed by
 /// `at_named_location`.

@@ -19,7 +19,7 @@ void place_history::add(const millrace::batch::EventUnion& event, timestamp at) 
   if (!replayable_) return;
   if (const auto* e = event.AsStockAdjusted();
       e && e->write_off == millrace::batch::WriteOff::count && erp_order_in(e->document).empty())
-    counts_.push_back({e->document, e->location, e->quantity, at});
+    counts_.push_back({e->document, e->location, e->quantity, at, any_hold(replayed_)});
   if (const auto* e = event.AsReceived(); e && e->counted_in)
     counts_.push_back({e->document, e->location, e->quantity, at});
   std::set<std::string> any, usable;

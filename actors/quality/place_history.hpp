@@ -15,6 +15,7 @@ class place_history {
     std::string document, location;
     decimal quantity;  // negative if stock was missing
     timestamp at;
+    bool was_held = false;  // the lot had a hold
   };
 
   /// `now` is the lot's present state. It tells whether the events cover the lot's whole life.

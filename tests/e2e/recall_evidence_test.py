@@ -129,6 +129,7 @@ class WriteOffs(Doubts):
         self.assertEqual(self.adjust(-5, "sample"), (["100", "35", "0"], True))
         self.assertEqual(self.adjust(10, "scrap"), (["100", "25", "0"], True))
         self.assertEqual(self.adjust(-10, "count"), (["100", "25", "10"], False))
+        self.assertEqual(self.adjust(9, "sample"), (["100", "20", "6"], False))
 
 
 class SharedBins(Doubts):
@@ -165,6 +166,17 @@ class SharedBins(Doubts):
         self.shop.send("qms", "batches/Y/release-hold", {"hold": "H", "reason": "fine"})
         self.assemble("B", 100)
         self.has_doubts("supplier_lot=SX", shared_bin=["FB"])
+
+    def test_a_report_from_before_its_lot_arrived_may_have_taken_any_lot_that_was_there(self):
+        self.shop.define("LATE")
+        for lot, year, arrived in ("X", 2091, "2020-01-01T00:00:00Z"), ("Y", 2090, "2020-03-01T00:00:00Z"):
+            self.shop.receive(lot, 100, "LATE", supplier_lot=f"S{lot}", expires=f"{year}-01-01T00:00:00Z", occurred_at=arrived)
+        for order, day in ("A", "2020-04-01"), ("B", "2020-02-01"):
+            self.shop.release(10, flushed("LATE"), order=order)
+            self.shop.confirm("C1", 10, order=order, occurred_at=f"{day}T00:00:00Z")
+            self.shop.produce(f"F{order}", 10, order=order)
+            becomes(lambda: bool(self.shop.inputs(f"F{order}")), True)
+        self.has_doubts("supplier_lot=SX", backflush=["FB"])
 
     def test_a_lot_that_lay_alone_leaves_nothing_behind(self):
         self.fill("X", 2090)
@@ -219,7 +231,7 @@ class Counts(Doubts):
         self.count(-5, "Y", location="STORE")
         self.count(-2, location="STORE")
         self.has_doubts()
-        self.count(2, "Y", location="ELSEWHERE")
+        self.count(2, "Y", location="ELSEWHERE", document="ANOTHER")
         self.has_doubts()
         self.count(2, "Y", location="STORE")
         self.depart("Y", 499)
@@ -229,6 +241,13 @@ class Counts(Doubts):
         self.has_doubts()
         self.count(2, "Y", location="STORE")
         self.has_doubts(count_gain=["Y"])
+
+    def test_held_stock_has_no_tolerance_and_may_turn_up_anywhere(self):
+        self.shop.hold("L")
+        self.count(-1, location="STORE")
+        self.has_doubts(count_loss=[])
+        self.count(1, "Y", location="ELSEWHERE")
+        self.has_doubts(count_loss=[], count_gain=["Y"])
 
     def test_a_signed_loss_does_not_cover_a_further_one(self):
         self.count(-10, location="STORE")

@@ -75,13 +75,32 @@ std::optional<made> why_not_counted(step& s, const lot::AdjustStockT& c, decimal
 struct adjusted_part {
   lot::StockLineT line;
   std::string document;
+  lot::WriteOff write_off = lot::WriteOff::count;
 };
+
+lot::WriteOff write_off_of(const step& s, const lot::AdjustStockT& c) {
+  const bool applies = in_force(s.ctx, feature::write_offs) && erp_order_in(c.document).empty();
+  return applies ? c.write_off : lot::WriteOff::count;
+}
+
+/// A gain takes back at most what was written off for that reason. The rest is found stock.
+std::vector<adjusted_part> parts_of_reversal(step& s, const lot::AdjustStockT& c,
+                                             lot::StockLineT gain) {
+  const auto sum = s.ctx.row<lot::MovementRowT>("movements", write_off_key(c.write_off));
+  auto back = gain;
+  back.quantity = sum ? std::min<decimal>(gain.quantity, sum->quantity) : decimal();
+  gain.quantity -= back.quantity;
+  std::vector<adjusted_part> out{{back, c.document, c.write_off}, {gain, c.document}};
+  std::erase_if(out, [](const auto& one) { return !one.line.quantity.is_positive(); });
+  return out;
+}
 
 /// An ERP's order can return only what it has taken. The rest is found stock.
 /// A connector that takes back one issue cannot tell whether it was booked before a user added it
 /// to the order. Its document therefore names both sums: "erp-order/" order " erp-order/none".
 std::vector<adjusted_part> parts_of_gain(step& s, const lot::AdjustStockT& c,
                                          lot::StockLineT gain) {
+  if (write_off_of(s, c) != lot::WriteOff::count) return parts_of_reversal(s, c, gain);
   auto named = erp_order_in(c.document);
   if (named.empty() || !in_force(s.ctx, feature::mass_balance)) return {{gain, c.document}};
   const auto second_sum = ' ' + erp_issue_document(no_erp_order);
@@ -101,15 +120,6 @@ std::vector<adjusted_part> parts_of_gain(step& s, const lot::AdjustStockT& c,
   return out;
 }
 
-/// A gain beyond what was written off for that reason is found stock.
-lot::WriteOff write_off_of(step& s, const lot::AdjustStockT& c, decimal quantity) {
-  if (!in_force(s.ctx, feature::write_offs) || !erp_order_in(c.document).empty())
-    return lot::WriteOff::count;
-  const auto sum = s.ctx.row<lot::MovementRowT>("movements", write_off_key(c.write_off));
-  return quantity <= (sum ? decimal(sum->quantity) : decimal()) ? c.write_off
-                                                                : lot::WriteOff::count;
-}
-
 }  // namespace
 
 std::vector<lot::StockLineT> lines_of_any_stock(const lot::StateT& state, decimal quantity) {
@@ -123,7 +133,7 @@ made adjust_stock(step& s, const lot::AdjustStockT& c) {
   if (!quantity) return unit_refusal(s, c.unit);
   if (quantity->is_zero())
     return made::refuse(lot::Refusal::quantity_range, "An adjustment by nothing changes nothing.");
-  const auto write_off = write_off_of(s, c, *quantity);
+  const auto write_off = write_off_of(s, c);
   const bool is_issue = write_off != lot::WriteOff::count || !erp_order_in(c.document).empty();
   if (!decimal::checked_add(stock_total(s.next), *quantity) ||
       (is_issue && !decimal::checked_add(s.next.issued, -*quantity)))
@@ -138,7 +148,7 @@ made adjust_stock(step& s, const lot::AdjustStockT& c) {
                         "Only " + text_of(quantity_in(lines), s.next) + " are there.");
   auto parts = loss ? std::vector<adjusted_part>() : parts_of_gain(s, c, lines.front());
   if (loss)
-    for (const auto& line : lines) parts.push_back({line, c.document});
+    for (const auto& line : lines) parts.push_back({line, c.document, write_off});
   for (const auto& part : parts) {
     const auto& line = part.line;
     lot::StockAdjustedT event;
@@ -150,7 +160,7 @@ made adjust_stock(step& s, const lot::AdjustStockT& c) {
     event.posting_date = c.posting_date;
     event.by = by_whom(s.ctx);
     event.counted = in_force(s.ctx, feature::mass_balance);
-    event.write_off = write_off;
+    event.write_off = part.write_off;
     if (&part == &parts.front()) event.serials = c.serials;
     s.emit(std::move(event));
   }

@@ -60,7 +60,13 @@ assessment assess(records& known, const recall_evidence& evidence) {
          missed_receipts(known, receipts, [&](const lot_id& lot) { return traced.contains(lot); }));
   if (!receipts.spellings.empty()) all.push_back(no_receipt(known, receipts));
   append(all, regraded_stock(known, traced, evidence.reports, evidence.trace.orders));
-  for (auto one : evidence.met) {
+  auto met = evidence.met;
+  for (auto& loss : held_losses(known, traced, ledger))
+    if (std::ranges::none_of(met, [&](const reason& one) {
+          return one.why == loss.why && one.plant == loss.plant && one.batch == loss.batch;
+        }))
+      met.push_back(std::move(loss));
+  for (auto& one : met) {
     if (one.why == "count_loss") one.when.to = last_count(known, one.plant, one.batch);
     all.push_back(std::move(one));
   }

@@ -32,7 +32,7 @@ std::vector<backflush> guesses_of(records& known, const unreported_query& query,
       const auto& m = row.as<millrace::order::ConsumptionRowT>().movement;
       if (!m || !m->backflush || m->batch.empty() ||
           m->status >= millrace::order::MovementStatus::refused ||
-          (m->location.empty() && query.doubt_backflush != "everywhere") ||
+          (m->location.empty() && query.doubt_backflush != "everywhere" && !m->predates_lot) ||
           (m->line != 0 && m->line <= lines.size() && lines[m->line - 1].batch == m->batch))
         continue;
       out.push_back({id, *state, *m, production_period(*state, *m)});

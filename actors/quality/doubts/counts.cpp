@@ -3,6 +3,7 @@
 #include "actors/quality/doubts/counts.hpp"
 
 #include <algorithm>
+#include <array>
 
 namespace millrace::actors::doubts {
 namespace {
@@ -14,11 +15,14 @@ period around(const count& one) {
   return {one.at.plus_ms(-matching_counts_ms_max), one.at.plus_ms(matching_counts_ms_max)};
 }
 
+/// Two of the three signs suffice. One document covers a whole inventory, and one place many
+/// counts.
 bool counts_match(const count& loss, const count& gain) {
+  const std::array signs{
+      loss.location == gain.location || loss.location.empty() || gain.location.empty(),
+      loss.document == gain.document, gain.quantity == -loss.quantity};
   return loss.quantity.is_negative() && gain.quantity.is_positive() &&
-         around(loss).overlaps({gain.at, gain.at}) &&
-         (loss.location == gain.location || loss.location.empty() || gain.location.empty()) &&
-         (loss.document == gain.document || gain.quantity == -loss.quantity);
+         around(loss).overlaps({gain.at, gain.at}) && std::ranges::count(signs, true) >= 2;
 }
 
 bool may_have_gained(records& known, const std::string& plant, const place_history& loser,
@@ -45,6 +49,21 @@ timestamp last_count(records& known, const std::string& plant, const std::string
     return history->counts().empty() ? timestamp() : history->counts().back().at;
   const auto* lot = known.actor({plant, "batch", batch});
   return lot ? lot->stamp : timestamp();
+}
+
+reasons held_losses(records& known, const genealogy_index& traced, const recall_ledger& ledger) {
+  reasons out;
+  traced.for_each_lot([&](genealogy_index::positions nodes) {
+    const auto& node = traced.nodes()[nodes[0]];
+    const decimal missing = ledger.entries[nodes[0]].balance.unexplained;
+    if (!node.serial.empty() || !missing.is_positive()) return;
+    const auto* history = known.history(node.plant, node.batch);
+    if (history != nullptr && std::ranges::any_of(history->counts(), [](const count& one) {
+          return one.was_held && one.quantity.is_negative();
+        }))
+      out.push_back(reason_of({stock_gap::cause::count, missing}, node));
+  });
+  return out;
 }
 
 reasons count_gains(records& known, const genealogy_index& traced, const recall_ledger& ledger) {

@@ -7,6 +7,10 @@
 
 namespace millrace::actors::doubts {
 
+/// One reason for each recalled lot that has lost stock while it was held. Those may be the very
+/// pieces, so no tolerance applies.
+[[nodiscard]] reasons held_losses(records& known, const genealogy_index& traced,
+                                  const recall_ledger& ledger);
 /// One reason for each recalled lot whose unexplained loss matches such a gain.
 [[nodiscard]] reasons count_gains(records& known, const genealogy_index& traced,
                                   const recall_ledger& ledger);
