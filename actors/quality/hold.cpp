@@ -426,9 +426,11 @@ made report_surplus(step& s, const process::ReportSurplusT& c) {
 }
 
 made report_intact(step& s, const process::ReportIntactT& c) {
-  if (auto no = unfit_reading(s, c.batch, c.round, std::nullopt)) return std::move(*no);
+  const auto system = reporting_system(s).value_or(System::none);
+  const auto of_release = needs_reading(s, c.batch, system) ? std::nullopt : std::optional(false);
+  if (auto no = unfit_reading(s, c.batch, c.round, of_release)) return std::move(*no);
   const auto lot = find_lot(s.lots, {}, c.batch);
-  const auto& known = *find_system(*lot, reporting_system(s).value_or(System::none));
+  const auto& known = *find_system(*lot, system);
   if (!process::needs_reading(known)) return std::move(s.d);
   process::SystemAcknowledgedT event;
   process::HeedT word;

@@ -226,6 +226,21 @@ bool follow_missing_system(step& s, const process::AcknowledgerT& one) {
   return true;
 }
 
+/// A surplus waits for a reading or for a person, and an abandoned system is not read any more.
+void end_surplus(step& s, const process::LotRowT& lot, System system, bool keep_block) {
+  if (!is_abandoned(s.ctx, system)) {
+    if (!keep_block) send_release(s, system, lot);
+    return;
+  }
+  process::HeedT word;
+  word.batch = lot.member->batch;
+  word.system = system;
+  word.status = AckStatus::released;
+  word.not_sent = true;
+  take_word(s, word, {});
+  tell_homes(s, word.batch, word);
+}
+
 }  // namespace
 
 bool is_abandoned(context& ctx, System system) {
@@ -384,8 +399,7 @@ void send_again(step& s, const process::SendAgainT& c) {
         (s.ctx.bound(one.system) ? first_sent : left_out).insert(one.system);
         if (s.ctx.bound(one.system)) send_release(s, one.system, *lot);
       }
-      if (!c.unsent_only && has_surplus(one) && s.ctx.bound(one.system))
-        send_release(s, one.system, *lot);
+      if (has_surplus(one)) end_surplus(s, *lot, one.system, c.keep_blocks);
       if (lot->member->lifted) continue;
       if (one.system == System::none || one.status >= AckStatus::release_asked) continue;
       if (follow_missing_system(s, one)) {

@@ -374,6 +374,9 @@ class LifeCycle:
         self.assertFalse(self.site.recall(self.lot)["complete"])
         eventually("the block is placed again", lambda: self.stock(Place.HOLD) >= 3)
         self.wait_for(f"holds/{hold.id}", status="enforced")
+        self.wait_for(f"holds/{released[1].id}", status="releasing")  # its lot is still held, so a person decides
+        self.assertEqual(Books(self.h).stock[part, Place.HOLD], 5)
+        self.assertEqual(self.site.command("ops", f"holds/{released[1].id}/send-again").status, 200)
         eventually("the released blocks are gone again", lambda: [Books(self.h).stock[lot, Place.HOLD] for lot in (whole, part)] == [0, 3])
         for one in released:
             self.wait_for(f"holds/{one.id}", status="released")

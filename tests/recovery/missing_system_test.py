@@ -80,6 +80,24 @@ class MissingSystem(unittest.TestCase):
         self.assertEqual([one["hold"] for one in self.sent("lift")], ["REFUSED", "LATE"])
         self.assertEqual(self.cluster.get("/v1/deadletters")["items"], [])
 
+    def test_a_surplus_waits_for_a_person_also_at_a_new_target_and_ends_with_its_system(self):
+        self.hold("C", "H")
+        self.cluster.must("qms", PLANT, "batches/C/release-hold", {"hold": "H", "reason": "retested", "this_lot_only": True})
+        eventually("the ERP has the release", lambda: self.sent("lift"))
+        surplus = {"batch": "C", "reason": "restored", "keep_block": True}
+        eventually("it is reported", lambda: self.cluster.command("erp", PLANT, "holds/H/report-surplus", surplus).status == 200)
+        self.becomes("partially_enforced")
+        self.cluster.request("DELETE", ENDPOINT)
+        self.connect()
+        eventually("the hold is sent again", lambda: [one for one in self.sent("place") if one["again"]])
+        self.release("B", "H")
+        self.becomes("releasing")
+        eventually("the ERP has the other release", lambda: [one for one in self.sent("lift") if one["batch"] == "B"])
+        self.assertEqual([one["batch"] for one in self.sent("lift")], ["C", "B"])
+        self.cluster.request("DELETE", ENDPOINT)
+        self.declare_gone()
+        self.is_released("H")
+
     def test_a_refused_release_is_a_finding(self):
         self.erp.respond = lambda _: (422, {})
         self.release("B", "H")

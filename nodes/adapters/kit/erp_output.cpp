@@ -190,6 +190,8 @@ void erp_output::stop_waiting_lots(const std::string& hold) {
   constexpr std::int64_t waiting_min = 10;
   constexpr std::size_t lots_per_call = 200;
   auto& s = connection();
+  const auto started = std::chrono::steady_clock::now();
+  if (started < next_stop_ahead_) return;
   auto& plant = *s.endpoint().reader;
   const auto state = s.need(state_or_null(plant, "hold", hold));
   auto seen = hold + ' ' + state.text("lots");
@@ -205,7 +207,11 @@ void erp_output::stop_waiting_lots(const std::string& hold) {
     stop_ahead(std::span(waiting).subspan(from, std::min(lots_per_call, waiting.size() - from)));
   // Each lot's own delivery reports what the ERP refuses.
   static_cast<void>(s.take_rejection());
-  if (s.ok()) stopped_ahead_ = std::move(seen);
+  if (!s.ok()) return;
+  stopped_ahead_ = std::move(seen);
+  // A hold that is still spreading gets more lots with each delivery.
+  const auto now = std::chrono::steady_clock::now();
+  next_stop_ahead_ = now + 4 * (now - started);
 }
 
 std::string erp_output::place_hold(const delivery& d) {

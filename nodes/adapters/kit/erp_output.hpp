@@ -97,6 +97,7 @@ class erp_output : public output_connection {
   std::string erp_name_, path_, mirror_prefix_;
   std::uint32_t timeout_ms_;
   std::string stopped_ahead_;  // the last hold for which that was done, and its number of lots
+  std::chrono::steady_clock::time_point next_stop_ahead_;
 };
 
 /// The fields of a confirmation, one on each line.

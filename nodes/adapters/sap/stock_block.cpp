@@ -11,6 +11,27 @@ namespace {
 constexpr const char* hold_text = "Millrace hold";
 constexpr std::size_t lots_per_query = 25;  // keeps the URL below 4 KiB
 
+/// Replays the movements of a lot's blocked stock; with `issue`, those before that item.
+/// Issues and transfers share a number range. Receipts have a higher one, and so come last.
+erp::blocked_stock blocked_before(odata_session& s, json_value key, const json_value* issue) {
+  const auto sequence_of = [](const json_value& item) {
+    return std::pair(item.text("MaterialDocumentYear"), item.text("MaterialDocument"));
+  };
+  auto items = s.find("A_MaterialDocumentItem", key.set("InventoryStockType", "07"));
+  std::ranges::stable_sort(items, {}, sequence_of);
+  erp::blocked_stock blocked;
+  for (const auto& item : items) {
+    const auto type = movement_type_of(item.text("GoodsMovementType"));
+    if (issue != nullptr && sequence_of(item) >= sequence_of(*issue)) break;
+    if (!type || type->from == type->to) continue;
+    const auto amount = s.quantity(item, "QuantityInBaseUnit");
+    blocked.add(type->from.empty() || type->to == "blocked" ? amount : -amount,
+                item.text("MaterialDocumentItemText") == hold_text,
+                type->to.empty() ? std::nullopt : std::optional(erp::stock_place()));
+  }
+  return blocked;
+}
+
 }  // namespace
 
 stock_block::stock_block(odata_session& s, plant_lot lot) : session_(s), lot_(std::move(lot)) {
@@ -94,23 +115,8 @@ decimal stock_block::held_part_of(odata_session& s, const json_value& issue) {
                               unpadded(issue.text("Material"))))
            .any_blocked())
     return {};
-  // Issues and transfers share a number range. Receipts have a higher one, and are left out.
-  const auto sequence_of = [](const json_value& item) {
-    return std::pair(item.text("MaterialDocumentYear"), item.text("MaterialDocument"));
-  };
-  auto items = s.find(
-      "A_MaterialDocumentItem",
-      documents::members_of(issue, {"Material", "Plant", "Batch"}).set("InventoryStockType", "07"));
-  std::ranges::stable_sort(items, {}, sequence_of);
-  erp::blocked_stock blocked;
-  for (const auto& item : items) {
-    const auto type = movement_type_of(item.text("GoodsMovementType"));
-    if (!type || type->from == type->to || sequence_of(item) >= sequence_of(issue)) continue;
-    const auto amount = s.quantity(item, "QuantityInBaseUnit");
-    blocked.add(type->from.empty() || type->to == "blocked" ? amount : -amount,
-                item.text("MaterialDocumentItemText") == hold_text,
-                type->to.empty() ? std::nullopt : std::optional(erp::stock_place()));
-  }
+  const auto blocked =
+      blocked_before(s, documents::members_of(issue, {"Material", "Plant", "Batch"}), &issue);
   return blocked.held_part(s.quantity(issue, "QuantityInBaseUnit"),
                            stock_type_of(issue.text("InventoryStockType")) == "blocked");
 }
@@ -174,9 +180,12 @@ bool stock_block::blocks_more_than_wanted() const {
   });
 }
 
+/// `blocked_by_us` stays if a user has freed Millrace's block, so it cannot tell whose a later one
+/// is.
 bool stock_block::has_stock_to_free() const {
-  return std::ranges::any_of(positions_,
-                             [this](const auto& one) { return to_free(one.first).is_positive(); });
+  return std::ranges::any_of(
+             positions_, [this](const auto& one) { return to_free(one.first).is_positive(); }) &&
+         blocked_before(session_, key_, nullptr).own > held_and_unusable().first;
 }
 
 std::pair<decimal, decimal> stock_block::held_and_unusable() const {

@@ -14,7 +14,7 @@ class stock_block {
   /// Reads both sides.
   stock_block(odata_session& s, const std::string& lot_id);
 
-  /// As `input::read_blocks`, with one query for every 25 lots, and two for a lot that seems to
+  /// As `input::read_blocks`, with one query for every 25 lots, and more for a lot that seems to
   /// have a surplus.
   [[nodiscard]] static std::vector<block_reading> read_all(odata_session& s,
                                                            std::span<const std::string> ids);

@@ -89,7 +89,10 @@ result<void> hold_resender::enqueue(const std::string& plant, const endpoint_set
       if (!page) return page.error();
       for (const auto& one : page->items) {
         const auto state = unpack_table<millrace::hold::StateT>(one.state);
-        if ((!unsent_only || std::ranges::any_of(state.not_notified, is_bound)) &&
+        const bool may_wait_in_vain =
+            repeats && state.systems_failed != 0;  // for an abandoned system
+        if ((!unsent_only || may_wait_in_vain ||
+             std::ranges::any_of(state.not_notified, is_bound)) &&
             queued.insert(one.where.id).second)
           queue.push_back({one.where.id, state.lots, 0, unsent_only});
       }
@@ -126,6 +129,7 @@ result<void> hold_resender::send(const std::string& plant, queued_hold& one,
   millrace::hold::SendAgainT command;
   command.unsent_only = one.unsent_only;
   command.known_until = known_until;
+  command.keep_blocks = true;
   for (; one.sent < one.lots; one.sent += millrace::hold::lots_per_send_again) {
     command.after = one.sent;
     auto r = service_request<millrace::hold::schema>({plant, "hold", one.id}, command);

@@ -228,13 +228,14 @@ result<void> hold_verifier::load(const actor_view& hold, claims& into) {
   const auto all = acknowledgers_of(hold);
   if (!all) return all.error();
   using millrace::hold::needs_reading;
-  if (std::ranges::any_of(*all, needs_reading))
-    lapsed_.try_emplace(run->hold);
-  else
-    lapsed_.erase(run->hold);
+  const bool waits = std::ranges::any_of(*all, needs_reading);
+  if (waits) lapsed_.try_emplace(run->hold);
+  // The last look at a hold that has lapsed is no reason to read its releases out of turn.
+  const bool was_lapsed = !waits && lapsed_.erase(run->hold) != 0;
   for (const auto& one : *all) {
     // An acknowledgement without a document is that of a delivery that was not sent.
     const bool is_released = millrace::hold::wants_release(one);
+    if (is_released && was_lapsed) continue;
     if (!millrace::hold::is_comparable(one) || (one.document.empty() && !needs_reading(one))) {
       if (!is_released)
         run->problem = "Lot " + one.batch + " was not acknowledged yet at the last verification.";
@@ -248,13 +249,16 @@ result<void> hold_verifier::load(const actor_view& hold, claims& into) {
 }
 
 /// A dead letter may stay for days, and must not hide a lapse for that long.
-bool hold_verifier::has_open_deliveries(const std::string& lot) {
+void hold_verifier::add_deliveries(const std::string& lot, lot_activity& out) {
   const auto queued = engine_.call<std::vector<delivery_view>>([&](engine_api& api, auto cb) {
     api.queued_deliveries(plant_, std::string(subject_key) + lot, deliveries_per_lot_max, cb);
   });
-  return !queued || std::ranges::any_of(*queued, [](const delivery_view& one) {
-    return one.state != "dead" && one.state != "refused" && one.deadletter.empty();
-  });
+  out.busy = !queued;
+  if (!queued) return;
+  for (const auto& one : *queued) {
+    const bool is_dead = one.state == "dead" || one.state == "refused" || !one.deadletter.empty();
+    (is_dead ? out.has_dead_posting : out.busy) = true;
+  }
 }
 
 /// A lot commits a hold before the hold's process hears of it and enqueues the delivery.
@@ -270,7 +274,8 @@ hold_verifier::lot_activity hold_verifier::activity_of(const std::string& lot,
         process ? unpack_table<millrace::hold::StateT>(process->state).status : Status::requested;
     return status == Status::enforced || status == Status::enforced_with_escapes;
   };
-  lot_activity out{std::set<std::string>(), has_open_deliveries(lot)};
+  lot_activity out{std::set<std::string>()};
+  add_deliveries(lot, out);
   for (const auto& entry : state.holds) {
     if (entry.status == batch::HoldStatus::future || entry.cleared_at.given()) continue;
     out.holds->insert(entry.hold);
@@ -333,31 +338,35 @@ void hold_verifier::judge(const std::vector<lot_claim>& all,
   std::optional<lot_activity> now;
   for (const auto& claim : all) {
     if (!contradicts(reading, claim.is_released)) {
-      finish(claim, claim.needs_reading ? report_intact(claim, endpoint) : std::string());
+      // A connector that finds a block too small has not looked for a surplus.
+      const bool confirms = !claim.is_released || reading.what == finding::intact;
+      finish(claim,
+             claim.needs_reading && confirms ? report_intact(claim, endpoint) : std::string());
       continue;
     }
     if (!now) now = activity_of(claim.lot, all);
     // A further hold, a release or a posting on its way explains a block of another size, but not a
-    // missing one.
-    const bool explained = (reading.what == finding::too_small || claim.is_released) &&
-                           (now->busy || (before && (before->busy || before->holds != now->holds)));
-    const bool is_held = !now->holds || now->holds->contains(claim.run->hold);
+    // missing one. Stock that Millrace has scrapped stays blocked until the ERP has booked that.
+    const bool in_flux = now->busy || (before && (before->busy || before->holds != now->holds));
+    const bool explained = claim.is_released ? in_flux || now->has_dead_posting
+                                             : in_flux && reading.what == finding::too_small;
     if (!explained && claim.is_released)
-      report_surplus(claim, reading.detail, endpoint);
-    else if (!explained && is_held)
+      report_surplus(claim, reading.detail, !now->holds || !now->holds->empty(), endpoint);
+    else if (!explained && (!now->holds || now->holds->contains(claim.run->hold)))
       report_lapse(claim, reading.detail, endpoint);
     finish(claim, reading.detail + (explained ? " Deliveries for the lot are still open." : ""));
   }
 }
 
-/// After a restore or a failover, the block may be that of a hold which the plant has lost. Only a
-/// person can tell, so the release is not sent then.
-void hold_verifier::report_surplus(const lot_claim& claim, const std::string& reason,
+/// If the lot `is_held` still, the surplus may be suspect stock that Millrace has written off.
+/// After a restore or a failover, it may be that of a hold which the plant has lost. Only a person
+/// can tell, so the release is not sent then.
+void hold_verifier::report_surplus(const lot_claim& claim, const std::string& reason, bool is_held,
                                    const resolved_endpoint& endpoint) {
   const auto& id = claim.run->hold;
-  const bool keeps_block = claim.run->generation > 1;
+  const bool keeps_block = is_held || claim.run->generation > 1;
   auto why = display_text(reason.substr(0, lapse_reason_bytes_max));
-  if (keeps_block) why += " Use send-again unless that is a hold which the plant has lost.";
+  if (keeps_block) why += " If that stock is good, release it with send-again.";
   const auto body = json_value::make_object(
       {{"batch", claim.lot}, {"round", claim.round}, {"reason", why}, {"keep_block", keeps_block}});
   if (keeps_block && claim.needs_reading) return;  // it has been reported

@@ -95,6 +95,7 @@ class hold_verifier {
   struct lot_activity {
     std::optional<std::set<std::string>> holds;  // nothing if they are not all known
     bool busy = true;                            // a hold, release or posting is on its way
+    bool has_dead_posting = false;
   };
 
   result<void> load_open_holds();
@@ -105,13 +106,13 @@ class hold_verifier {
   result<void> load(const actor_view& hold, claims& into);
   void read_batch(claims& from, bool again, connectors::input& source,
                   const resolved_endpoint& endpoint);
-  [[nodiscard]] bool has_open_deliveries(const std::string& lot);
+  void add_deliveries(const std::string& lot, lot_activity& out);
   [[nodiscard]] lot_activity activity_of(const std::string& lot, const std::vector<lot_claim>& all);
   void judge(const std::vector<lot_claim>& all, const connectors::block_reading& reading,
              const std::optional<lot_activity>& before, const resolved_endpoint& endpoint);
   void report_lapse(const lot_claim& claim, const std::string& reason,
                     const resolved_endpoint& endpoint);
-  void report_surplus(const lot_claim& claim, const std::string& reason,
+  void report_surplus(const lot_claim& claim, const std::string& reason, bool is_held,
                       const resolved_endpoint& endpoint);
   /// Why the hold has not accepted the report; else empty.
   static std::string report_intact(const lot_claim& claim, const resolved_endpoint& endpoint);

@@ -136,7 +136,7 @@ BOOST_AUTO_TEST_CASE(a_block_that_comes_back_is_released_again_until_it_is_read_
 
 BOOST_AUTO_TEST_CASE(a_block_that_may_be_a_lost_hold_stays_until_a_person_sends_the_release) {
   process::SendAgainT by_a_node;
-  by_a_node.unsent_only = true;
+  by_a_node.keep_blocks = true;
   released_in_the_erp()
       .when(surplus(true), System::erp)
       .then_effects({})
@@ -370,12 +370,12 @@ BOOST_AUTO_TEST_CASE(a_dead_delivery_leaves_it_partially_enforced_by_name_until_
       .when_from("batch/A", start("A"))
       .when_delivered("place~A", System::mes)
       .when_delivered("place~A", System::erp, engine::DeliveryEnd::dead, {}, "connection refused")
-      .then_event_names({"SystemFailed", "PartiallyEnforced"})
+      .then_event_names({"DeadRequestChanged", "SystemFailed", "PartiallyEnforced"})
       .then_state(status(Status::partially_enforced));
   BOOST_REQUIRE_EQUAL(g.state().waits_for.size(), 1u);
   BOOST_CHECK_EQUAL(g.state().waits_for[0], "erp for batch/A: connection refused");
   g.when_delivered("place~A", System::erp)
-      .then_event_names({"SystemAcknowledged", "Enforced"})
+      .then_event_names({"DeadRequestChanged", "SystemAcknowledged", "Enforced"})
       .then_state([](const process::StateT& s) { BOOST_CHECK(s.waits_for.empty()); });
 }
 
@@ -557,8 +557,6 @@ BOOST_AUTO_TEST_CASE(every_status_by_every_command_and_delivery) {
   process::ReportLapseT lapse;
   lapse.batch = "A";
   lapse.reason = "a user has unblocked it";
-  process::ReportIntactT intact;
-  intact.batch = "A";
   process::ReportEscapeT escape;
   escape.batch = "A";
   escape.quantity = decimal::from_units(1);
@@ -572,9 +570,12 @@ BOOST_AUTO_TEST_CASE(every_status_by_every_command_and_delivery) {
       {Command::ReportLapse, by<hold_kind>(System::erp, lapse),
        cells("-not_acknowledged -not_acknowledged partially_enforced -not_acknowledged "
              "partially_enforced -not_acknowledged -not_acknowledged -not_acknowledged")},
-      {Command::ReportIntact, by<hold_kind>(System::erp, intact),
+      {Command::ReportIntact, by<hold_kind>(System::erp, intact()),
        cells("-not_acknowledged -not_acknowledged . -not_acknowledged "
              ". -not_acknowledged -not_acknowledged -not_acknowledged")},
+      {Command::ReportSurplus, by<hold_kind>(System::erp, surplus(false)),
+       cells("-not_acknowledged -not_acknowledged -not_acknowledged -not_acknowledged "
+             "-not_acknowledged -not_acknowledged -not_acknowledged releasing")},
       {Command::ReportEscape, by<hold_kind>(System::erp, escape),
        cells("= = enforced_with_escapes = = . . .")},
       // One more lot, and one more descendant: the ERP has to follow there as well.
