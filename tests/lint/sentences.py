@@ -10,7 +10,8 @@ import sys
 
 from tree import tracked
 
-SEARCH = re.compile(r'\.(?:starts_with|ends_with|r?find|contains|startsWith|endsWith)\(\s*"(?P<words>[^"]*)"|/\^\(?(?P<start>[a-z]+ [a-z]+)')
+SEARCH = re.compile(r'\.(?:starts_with|ends_with|r?find|contains|startsWith|endsWith)\(\s*"(?P<words>[^"]*)"'
+                    r'|/\^\(?(?P<start>[a-z]+ [a-z]+)')
 WORDS = re.compile(r"[A-Za-z]{2,} +\(?[A-Za-z]{2,}")
 PARSERS = {
     "nodes/client/api_session.cpp": "libcurl's messages",
