@@ -176,6 +176,17 @@ class Users(Connected, unittest.TestCase):
         self.clerk("711", 1)
         self.expect_stock({FREE: 13})
 
+    def test_cancelled_receipt_is_no_loss_and_a_cancelled_sale_hides_none(self):
+        self.receive()
+        self.clerk("102", 3)
+        self.clerk("601", 4, Customer="NORDIC", Delivery="80000078")
+        self.clerk("602", 4, Customer="NORDIC", Delivery="80000078")
+        self.expect_stock({FREE: 7})
+        self.assertEqual(self.recall()["incomplete"], [])
+        self.clerk("711", 4)
+        self.expect_stock({FREE: 3})
+        self.assertEqual([one["cause"] for one in self.recall()["doubts"]], ["count_loss"])
+
     def test_production_and_transfer_by_users_are_traced(self):
         self.receive()
         self.clerk("261", 6, ManufacturingOrder=self.name)

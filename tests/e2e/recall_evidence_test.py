@@ -131,6 +131,12 @@ class WriteOffs(Doubts):
         self.assertEqual(self.adjust(-10, "count"), (["100", "25", "10"], False))
         self.assertEqual(self.adjust(9, "sample"), (["100", "20", "6"], False))
 
+    def test_a_correction_is_no_loss_and_hides_none(self):
+        self.shop.receive("W", 100, supplier_lot="SW")
+        self.assertEqual(self.adjust(-50, "correction"), (["50", "0", "0"], True))
+        self.assertEqual(self.adjust(40, "correction"), (["90", "0", "0"], True))
+        self.assertEqual(self.adjust(-40, "count"), (["90", "0", "40"], False))
+
 
 class SharedBins(Doubts):
     def assemble(self, order, quantity):

@@ -80,7 +80,13 @@ struct adjusted_part {
 
 lot::WriteOff write_off_of(const step& s, const lot::AdjustStockT& c) {
   const bool applies = in_force(s.ctx, feature::write_offs) && erp_order_in(c.document).empty();
-  return applies ? c.write_off : lot::WriteOff::count;
+  return applies && c.write_off != lot::WriteOff::correction ? c.write_off : lot::WriteOff::count;
+}
+
+/// Otherwise a cancelled sale would offset a later loss.
+bool is_correction(const step& s, const lot::AdjustStockT& c) {
+  return in_force(s.ctx, feature::write_offs) && c.write_off == lot::WriteOff::correction &&
+         erp_order_in(c.document).empty();
 }
 
 /// A gain takes back at most what was written off for that reason. The rest is found stock.
@@ -159,7 +165,7 @@ made adjust_stock(step& s, const lot::AdjustStockT& c) {
     event.document = part.document;
     event.posting_date = c.posting_date;
     event.by = by_whom(s.ctx);
-    event.counted = in_force(s.ctx, feature::mass_balance);
+    event.counted = in_force(s.ctx, feature::mass_balance) && !is_correction(s, c);
     event.write_off = part.write_off;
     if (&part == &parts.front()) event.serials = c.serials;
     s.emit(std::move(event));

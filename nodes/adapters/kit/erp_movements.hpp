@@ -47,7 +47,8 @@ struct erp_movement {
   std::string order = {};
   /// For an input of a production, or one that is taken back, the id of its order if it has one.
   std::string issued_to = {};
-  /// "scrap" or "sample" for such a loss, and for its reversal. Any other is a count difference.
+  /// "scrap" or "sample" for such a loss, and for its reversal; "correction" for a cancelled
+  /// receipt or departure. Any other is a count difference.
   std::string write_off = {};
 };
 

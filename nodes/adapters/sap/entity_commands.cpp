@@ -348,6 +348,7 @@ erp_movement movement_of(translation& t, const json_value& item, const plant_lot
   m.reason = "Movement type " + code + " in SAP";
   if (is_one_of(code, {"551", "552", "553", "554", "555", "556"})) m.write_off = "scrap";
   if (is_one_of(code, {"331", "332", "333", "334", "335", "336"})) m.write_off = "sample";
+  if (is_one_of(code, {"102", "123", "162", "352", "602", "642"})) m.write_off = "correction";
   m.location = item.text("StorageLocation");
   m.stock = stock_type_of(item.text("InventoryStockType"));
   m.posting_date = iso_date(item.text("PostingDate"));
