@@ -8,7 +8,7 @@ from script import require
 
 async def verifications(h, plant):
     """The status of each hold's verification, oldest hold first."""
-    holds = sorted(await h.rows(plant, "holds"), key=lambda one: one["state"].get("placed_at", ""))
+    holds = sorted(await h.rows(plant, "holds"), key=lambda one: one["state"].get("asked_at", ""))
     names = [one["address"].rpartition("/")[2] for one in holds if one["state"]["status"] != "released"]
     return {name: (await h.get(f"/v1/plants/{h.plants[plant]}/holds/{name}/verification")).get("status", "") for name in names}
 

@@ -201,7 +201,7 @@ class Sensitivity(unittest.TestCase):
     def test_a_dead_letter_excuses_only_its_lot(self):
         client = tampering(lambda path: wire.Reply(200, {}) if path.endswith(("/retry", "/LOST/receive")) else None)
         script = "receive lot=L quantity=9\nreceive lot=LOST by=erp\nerp-refuses-goods-issue\nship lot=a/L quantity=1"
-        script += "\ncount-short" * 20  # each waits a while for the ERP, and is not possible once there is a dead letter
+        script += "\ncount-short" * 200  # each waits a while for the ERP, and is not possible once there is a dead letter
         outcome = self.assert_fails("the ERP has other stock than Millrace", script, client)
         self.assertEqual({failure.detail.partition(":")[0] for failure in outcome.failures if "ERP has" in failure.kind}, {"a/LOST"})
         self.assertEqual(tally.skipped(outcome.tally, tally.ERP_STOCK), {"dead letter": 1})
