@@ -399,7 +399,8 @@ void send_again(step& s, const process::SendAgainT& c) {
         (s.ctx.bound(one.system) ? first_sent : left_out).insert(one.system);
         if (s.ctx.bound(one.system)) send_release(s, one.system, *lot);
       }
-      if (has_surplus(one)) end_surplus(s, *lot, one.system, c.keep_blocks);
+      if (has_surplus(one))
+        end_surplus(s, *lot, one.system, c.keep_blocks || c.unsent_only || c.without_reading);
       if (lot->member->lifted) continue;
       if (one.system == System::none || one.status >= AckStatus::release_asked) continue;
       if (follow_missing_system(s, one)) {

@@ -1,4 +1,4 @@
-// A loss and a gain match at one location within a day, if they have one document or one quantity.
+// A loss and a gain match within a day, if two of location, document and quantity are the same.
 // A lot whose events are not all there may have had its counts at any time.
 #include "actors/quality/doubts/counts.hpp"
 
@@ -58,9 +58,11 @@ reasons held_losses(records& known, const genealogy_index& traced, const recall_
     const decimal missing = ledger.entries[nodes[0]].balance.unexplained;
     if (!node.serial.empty() || !missing.is_positive()) return;
     const auto* history = known.history(node.plant, node.batch);
-    if (history != nullptr && std::ranges::any_of(history->counts(), [](const count& one) {
-          return one.was_held && one.quantity.is_negative();
-        }))
+    if (history == nullptr) return;
+    const auto is_held_loss = [](const count& one) {
+      return one.was_held && one.quantity.is_negative();
+    };
+    if (history->is_whole() ? std::ranges::any_of(history->counts(), is_held_loss) : node.held)
       out.push_back(reason_of({stock_gap::cause::count, missing}, node));
   });
   return out;

@@ -191,7 +191,7 @@ void erp_output::stop_waiting_lots(const std::string& hold) {
   constexpr std::size_t lots_per_call = 200;
   auto& s = connection();
   const auto started = std::chrono::steady_clock::now();
-  if (started < next_stop_ahead_) return;
+  if (started < next_stop_ahead_ && stopped_ahead_.starts_with(hold + ' ')) return;
   auto& plant = *s.endpoint().reader;
   const auto state = s.need(state_or_null(plant, "hold", hold));
   auto seen = hold + ' ' + state.text("lots");

@@ -12,13 +12,19 @@ constexpr const char* hold_text = "Millrace hold";
 constexpr std::size_t lots_per_query = 25;  // keeps the URL below 4 KiB
 
 /// Replays the movements of a lot's blocked stock; with `issue`, those before that item.
-/// Issues and transfers share a number range. Receipts have a higher one, and so come last.
+/// Issues and transfers share a number range. Receipts have a higher one, so their turn is not
+/// known.
 erp::blocked_stock blocked_before(odata_session& s, json_value key, const json_value* issue) {
   const auto sequence_of = [](const json_value& item) {
     return std::pair(item.text("MaterialDocumentYear"), item.text("MaterialDocument"));
   };
   auto items = s.find("A_MaterialDocumentItem", key.set("InventoryStockType", "07"));
   std::ranges::stable_sort(items, {}, sequence_of);
+  if (issue == nullptr)
+    std::ranges::stable_partition(items, [](const json_value& item) {
+      const auto type = movement_type_of(item.text("GoodsMovementType"));
+      return type && type->from.empty();
+    });
   erp::blocked_stock blocked;
   for (const auto& item : items) {
     const auto type = movement_type_of(item.text("GoodsMovementType"));

@@ -282,6 +282,8 @@ hold_verifier::lot_activity hold_verifier::activity_of(const std::string& lot,
     const auto is_its_claim = [&](const lot_claim& one) { return one.run->hold == entry.hold; };
     out.busy = out.busy || (std::ranges::none_of(all, is_its_claim) && !is_enforced(entry.hold));
   }
+  out.may_be_suspect = !out.holds->empty() || state.more_holds || !state.issued.is_zero() ||
+                       state.counted.is_negative();
   if (state.more_holds) out.holds.reset();
   return out;
 }
@@ -351,20 +353,20 @@ void hold_verifier::judge(const std::vector<lot_claim>& all,
     const bool explained = claim.is_released ? in_flux || now->has_dead_posting
                                              : in_flux && reading.what == finding::too_small;
     if (!explained && claim.is_released)
-      report_surplus(claim, reading.detail, !now->holds || !now->holds->empty(), endpoint);
+      report_surplus(claim, reading.detail, now->may_be_suspect, endpoint);
     else if (!explained && (!now->holds || now->holds->contains(claim.run->hold)))
       report_lapse(claim, reading.detail, endpoint);
     finish(claim, reading.detail + (explained ? " Deliveries for the lot are still open." : ""));
   }
 }
 
-/// If the lot `is_held` still, the surplus may be suspect stock that Millrace has written off.
-/// After a restore or a failover, it may be that of a hold which the plant has lost. Only a person
-/// can tell, so the release is not sent then.
-void hold_verifier::report_surplus(const lot_claim& claim, const std::string& reason, bool is_held,
-                                   const resolved_endpoint& endpoint) {
+/// The surplus may be suspect stock that Millrace has written off, and the system has got back.
+/// After a restore or a failover of the plant, it may be that of a hold which the plant has lost.
+/// Only a person can tell, so the release is not sent then.
+void hold_verifier::report_surplus(const lot_claim& claim, const std::string& reason,
+                                   bool may_be_suspect, const resolved_endpoint& endpoint) {
   const auto& id = claim.run->hold;
-  const bool keeps_block = is_held || claim.run->generation > 1;
+  const bool keeps_block = may_be_suspect || claim.run->generation > 1;
   auto why = display_text(reason.substr(0, lapse_reason_bytes_max));
   if (keeps_block) why += " If that stock is good, release it with send-again.";
   const auto body = json_value::make_object(

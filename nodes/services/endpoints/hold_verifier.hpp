@@ -96,6 +96,7 @@ class hold_verifier {
     std::optional<std::set<std::string>> holds;  // nothing if they are not all known
     bool busy = true;                            // a hold, release or posting is on its way
     bool has_dead_posting = false;
+    bool may_be_suspect = true;  // it has a hold, or some of it was written off or lost
   };
 
   result<void> load_open_holds();
@@ -112,7 +113,7 @@ class hold_verifier {
              const std::optional<lot_activity>& before, const resolved_endpoint& endpoint);
   void report_lapse(const lot_claim& claim, const std::string& reason,
                     const resolved_endpoint& endpoint);
-  void report_surplus(const lot_claim& claim, const std::string& reason, bool is_held,
+  void report_surplus(const lot_claim& claim, const std::string& reason, bool may_be_suspect,
                       const resolved_endpoint& endpoint);
   /// Why the hold has not accepted the report; else empty.
   static std::string report_intact(const lot_claim& claim, const resolved_endpoint& endpoint);
