@@ -177,7 +177,7 @@ class LifeCycle:
         self.site.catch_up()
         self.h.mes_consumes(by_mes, other, 5)
         self.wait_for_postings(by_mes, 1)
-        self.h.planner_consumes(short, other, 2)
+        self.assertTrue(self.h.planner_consumes(short, other, 2), self.h.log[-1])
         self.h.erp.finish(by_mes.id, made, 5)
         self.assertEqual(self.unbooked(self.lot), [])
         for order in (bare, short):
@@ -187,7 +187,9 @@ class LifeCycle:
             return sorted(int(reason.partition("did not report ")[2].removesuffix(f" EA of {component}"))
                           for reason in self.unbooked(self.lot))
 
-        self.assertEqual(lacking(), [3, 5])
+        eventually("the last order's input is linked", lambda: "2" in (
+            row["link"]["quantity"] for row in self.site.rows(f"batches/{made}/genealogy-up")))
+        self.assertEqual(lacking(), [3, 5], self.site.rows(f"batches/{made}/genealogy-up"))
         for report, quantity, left in (("late", 5, 3), ("later", 3, 0)):
             self.h.must("mes", f"batches/{made}/made-from", report=report,
                         inputs=[{"batch": other, "quantity": str(quantity), "unit": "EA", "already_issued": True}])
