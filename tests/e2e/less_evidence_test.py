@@ -105,7 +105,7 @@ class Plant(Shop):
         self.define("OTHER")
         self.receive("HELD", 1, "OTHER")
         self.send("qms", "batches/HELD/place-hold", {"hold": self.plant, "reason": "test"})
-        becomes(lambda: self.hold_view()["status"], "enforced")
+        becomes(lambda: (self.hold_view() or {}).get("status"), "enforced")  # the process starts after the response
 
     def hold_view(self):
         return self.cluster.get(f"/v1/views/holds/{self.plant}")
