@@ -860,10 +860,10 @@ class Habits(Steps, unittest.TestCase):
     def test_expired_input_from_before_the_connection_is_kept_and_places_no_hold(self):
         def use_expired(name, used):
             lot = self.stocked(f"{name}-IN", product="HOUSING")
+            self.plant.send("erp", f"batches/{name}-IN/set-expiry", expires="2020-01-01T00:00:00Z", reason="test")
             Steps.fault = lambda request, forward: None
             order, _ = self.erp.plan("PUMP", 2, "HOUSING")
             self.erp.finish(order, self.erp.new_lot("PUMP", name), 2, self.erp.line("HOUSING", lot, 2, "STO", "PROD"))
-            self.clerk.write("stock.lot", lot, expiration_date="2020-01-01 00:00:00")
             if used:
                 line = self.clerk.find("stock.move.line", lot_id=lot, location_dest_id=self.erp.location("PROD"))
                 self.admin.write("stock.move.line", line, date=used)
