@@ -15,6 +15,14 @@ void add_marks(session& database, const std::string& plant, std::int64_t mark) {
   }
 }
 
+void move_marks(session& database, const std::string& plant, std::int64_t from, std::int64_t to) {
+  for (const auto* one : tables().of_views())
+    database.add_statement({"UPDATE " + database.name_of(*one) +
+                                " SET copy_run = " + std::to_string(to) +
+                                " WHERE plant = ? AND copy_run = " + std::to_string(from),
+                            {mark_prefix + plant}});
+}
+
 result<bool> has_marks(session& database, const std::string& plant, std::int64_t mark) {
   sql::statement query;
   for (const auto* one : tables().of_views()) {

@@ -8,6 +8,9 @@ namespace millrace::connectors::sql_feed {
 
 /// Collects a row with the number `mark` for each table behind the views. The views hide it.
 void add_marks(session& database, const std::string& plant, std::int64_t mark);
+/// Collects statements that renumber those rows. A row that is lost meanwhile stays lost, so the
+/// next check notices it.
+void move_marks(session& database, const std::string& plant, std::int64_t from, std::int64_t to);
 /// Whether each of those tables has that row.
 [[nodiscard]] result<bool> has_marks(session& database, const std::string& plant,
                                      std::int64_t mark);

@@ -183,9 +183,13 @@ class table_sink final : public feed_sink {
     const auto is_intact = has_marks(database_, plant_, mark_);
     if (!is_intact) return is_intact.error();
     if (*is_intact && is_mark_current_) return {};
-    if (!*is_intact) restart_copy();
-    mark_ = std::max(mark_ + 1, gateway::wall_clock().micros());
-    add_marks(database_, plant_, mark_);
+    const auto former = std::exchange(mark_, std::max(mark_ + 1, gateway::wall_clock().micros()));
+    if (*is_intact) {
+      move_marks(database_, plant_, former, mark_);
+    } else {
+      restart_copy();
+      add_marks(database_, plant_, mark_);
+    }
     auto committed = commit();
     is_mark_current_ = true;
     return committed;
