@@ -128,10 +128,11 @@ async def enforced_is_true(h, hold, origin):
 
 
 def parked_returns(books, consumption):
-    """The return of a parked consumption waits at its order, and names only that report."""
+    """The return of a parked consumption waits at its order, and names only that report. A repeat has its own exception."""
     key = consumption["plant"], f"order/{consumption['body']['order']}", consumption["body"]["report"]
     returns = [one for one in books.exceptions if one["command"] == "return-consumption"]
-    return sum(count(one["body"]["quantity"]) for one in returns if (one["plant"], one["actor"], one["body"]["consumption"]) == key)
+    bodies = {one["body"]["report"]: one["body"] for one in returns if (one["plant"], one["actor"], one["body"]["consumption"]) == key}
+    return sum(count(body["quantity"]) for body in bodies.values())
 
 
 def parked_at(h, books, lot):

@@ -143,6 +143,14 @@ class Histories(unittest.TestCase):
             put-back order=O report=R part quantity=3
             repack lot=a/L from=DOCK quantity=1""")
 
+    def test_a_return_is_reported_twice_while_its_issue_is_parked(self):
+        self.check_script("""
+            receive lot=L quantity=24
+            order order=O material=MIX
+            hold lot=a/L
+            consume order=O lot=a/L quantity=5 report=R
+            put-back order=O report=R part quantity=1 sent=twice""")
+
     def test_a_shared_bin_and_opening_stock(self):
         self.check_script("share-bin quantity=5\nimport-opening-stock\nship lot=a/CLIP1-A1-F1 quantity=1\nship lot=a/OLD2 quantity=1")
 
