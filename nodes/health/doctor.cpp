@@ -154,10 +154,15 @@ void examination::read_endpoints(const std::string&, const json_value& response)
                                 "millrace cluster doctor"));
 }
 
-/// Queues without a replicated endpoint, which is all of them below feature level 3.
+/// A replicated endpoint reports its own failures. There is none below feature level 3.
 void examination::read_queues(const std::string&, const json_value& response) {
   for (const auto& q : items(response, "items")) {
     const auto name = q.text("plant"), where = name + ", " + q.text("system");
+    if (truth(q, "paused") && integer(q, "waiting") > 0)
+      found_.push_back(diagnose(
+          "deliveries_paused", name,
+          where + ": deliveries are paused, so the system lacks " + q.text("waiting") + " of them",
+          "millrace endpoint list --plant " + name));
     if (outputs_.contains({name, q.text("system")})) continue;
     if (integer(q, "waiting") > 0 && q.text("breaker") != "closed")
       found_.push_back(failing_queue(q));
