@@ -59,6 +59,10 @@ inline constexpr auto rows = std::to_array<cause_row>({
      "endpoint {plant}/{subject} has read its source only up to {time}", catch_up},
     {"input_failing", unread, action,
      "endpoint {plant}/{subject} has failed to read its source since {time}", catch_up},
+    {"push_refused", unread, action,
+     "endpoint {plant}/{subject} refused a push at {time}, and has had no record since",
+     "have the sender repeat it, or run `millrace endpoint test {subject} --plant {plant}` if "
+     "nothing is missing"},
     {"records_kept", unread, action,
      "endpoint {plant}/{subject} has rejected or waiting records ({quantity})",
      "correct, retry or discard them"},

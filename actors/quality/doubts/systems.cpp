@@ -36,6 +36,7 @@ reasons uncovered(const plant_systems& seen, question asked) {
       continue;
     }
     if (one.failing_since.given()) add("input_failing", one.failing_since);
+    if (one.push_refused_at.given()) add("push_refused", one.push_refused_at);
     if (one.kept_records != 0)
       add("records_kept").quantity =
           decimal::from_units(static_cast<std::int64_t>(one.kept_records));

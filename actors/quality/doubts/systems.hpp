@@ -16,6 +16,7 @@ struct connection {
   timestamp missing_since = {};
   timestamp failing_since = {};
   timestamp blocks_overdue_since = {};  // it should have read the holds back by then, and has not
+  timestamp push_refused_at = {};       // and no record has arrived since
   std::uint64_t kept_records = 0;
   /// Only if the leader was asked: whether the input has read all that its source had.
   std::optional<bool> current = {};

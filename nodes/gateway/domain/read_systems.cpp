@@ -6,6 +6,7 @@
 
 #include "cluster/api/bindings.hpp"
 #include "nodes/common/wall_clock.hpp"
+#include "nodes/gateway/endpoints/refusal_note.hpp"
 #include "nodes/services/endpoints/hold_verifier.hpp"
 #include "schemas/platform/endpoint_input_generated.h"
 #include "schemas/platform/plant_generated.h"
@@ -46,8 +47,16 @@ void take_endpoints(read_group& reads, plant_systems& out, const actor_view& v) 
   for (const auto& one : set->missing)
     out.connections.push_back({one.system, one.endpoint, one.output, one.since});
   if (set->revision == 0) return;
-  reads.list({out.plant, bindings::input_kind, {}, {}}, [&out, set](const actor_view& ledger) {
-    take_ledger(out, ledger, bindings::named(*set, ledger.where.id));
+  const auto ledgers = std::make_shared<std::map<std::string, endpoint_input::StateT>>();
+  reads.list({out.plant, bindings::input_kind, {}, {}},
+             [&out, set, ledgers](const actor_view& one) {
+               take_ledger(out, one, bindings::named(*set, one.where.id));
+               ledgers->emplace(one.where.id, unpack_table<endpoint_input::StateT>(one.state));
+             });
+  reads.after([&out, set, ledgers] {
+    for (const auto& one : set->endpoints)
+      if (one.definition->input)
+        input_named(out, one.definition->name).push_refused_at = open_refusal_in(*ledgers, one);
   });
 }
 

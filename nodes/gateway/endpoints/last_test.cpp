@@ -8,7 +8,7 @@ namespace {
 
 endpoints::input_ledger test_ledger(endpoints::blocking_engine& engine, const std::string& plant,
                                     const std::string& name, std::string person = {}) {
-  return {engine, plant, "(test of " + name + ')', std::move(person)};
+  return {engine, plant, test_ledger_name(name), std::move(person)};
 }
 
 json_value test_outcome(const json_value& report) {
@@ -24,6 +24,13 @@ json_value test_outcome(const json_value& report) {
 
 }  // namespace
 
+std::string test_ledger_name(const std::string& endpoint) { return "(test of " + endpoint + ')'; }
+
+result<json_value> last_test_in(const endpoint_input::StateT& ledger, std::uint32_t revision) {
+  if (ledger.cursor.empty() || ledger.cursor_epoch != revision) return json_value();
+  return json_value::parse(ledger.cursor);
+}
+
 result<void> save_last_test(const endpoint_call& in, std::uint32_t revision,
                             const json_value& report) {
   auto ledger = test_ledger(in.blocking(), in.plant, in.name, in.person());
@@ -36,8 +43,7 @@ result<json_value> read_last_test(endpoints::blocking_engine& engine, const std:
                                   const std::string& name, std::uint32_t revision) {
   const auto kept = test_ledger(engine, plant, name).state();
   if (!kept) return kept.error();
-  if (kept->cursor.empty() || kept->cursor_epoch != revision) return json_value();
-  return json_value::parse(kept->cursor);
+  return last_test_in(*kept, revision);
 }
 
 }  // namespace millrace::gateway

@@ -6,6 +6,11 @@
 
 namespace millrace::gateway {
 
+[[nodiscard]] std::string test_ledger_name(const std::string& endpoint);
+/// As `read_last_test`, from the state of that ledger.
+[[nodiscard]] result<json_value> last_test_in(const endpoint_input::StateT& ledger,
+                                              std::uint32_t revision);
+
 /// `report` is the response of the test. `revision` is that of the tested definition.
 [[nodiscard]] result<void> save_last_test(const endpoint_call& in, std::uint32_t revision,
                                           const json_value& report);

@@ -14,9 +14,11 @@ namespace {
 
 constexpr std::int64_t refusal_renewed_after_ms = 3'600'000, refusal_open_ms = 86'400'000;
 
+std::string refusal_ledger_name(const std::string& name) { return "(refusals of " + name + ')'; }
+
 endpoints::input_ledger refusal_ledger(endpoints::blocking_engine& engine, const std::string& plant,
                                        const std::string& name) {
-  return {engine, plant, "(refusals of " + name + ')'};
+  return {engine, plant, refusal_ledger_name(name)};
 }
 
 /// Zero if there is no such member.
@@ -25,19 +27,24 @@ timestamp time_of_note(const json_value& note) {
   return at ? *at : timestamp();
 }
 
-/// A refusal before this time is closed.
+/// A refusal before this time is closed. `stored` is null for the built-in endpoint.
+timestamp refusals_closed_until(const endpoint_set::EndpointT* stored, timestamp last_received,
+                                const json_value& test) {
+  return std::max<timestamp>({wall_clock().plus_ms(-refusal_open_ms), last_received,
+                              time_of_note(test),
+                              stored != nullptr ? timestamp(stored->at) : timestamp()});
+}
+
 result<timestamp> refusals_closed_until(endpoints::blocking_engine& engine,
                                         const std::string& plant, const std::string& name) {
   const auto set = engine.state<endpoint_set::StateT>(endpoints::set_address(plant));
   if (!set) return set.error();
-  const auto* stored = bindings::named(*set, name);  // null for the built-in endpoint
+  const auto* stored = bindings::named(*set, name);
   const auto input = endpoints::input_ledger(engine, plant, name).state();
   if (!input) return input.error();
   const auto test = read_last_test(engine, plant, name, stored != nullptr ? stored->revision : 0);
   if (!test) return test.error();
-  return std::max<timestamp>({wall_clock().plus_ms(-refusal_open_ms), input->last_received_at,
-                              time_of_note(*test),
-                              stored != nullptr ? timestamp(stored->at) : timestamp()});
+  return refusals_closed_until(stored, input->last_received_at, *test);
 }
 
 result<void> add_open_refusal(endpoints::blocking_engine& engine, json_value& endpoint) {
@@ -64,6 +71,20 @@ result<void> add_open_refusal(endpoints::blocking_engine& engine, json_value& en
 }
 
 }  // namespace
+
+timestamp open_refusal_in(const std::map<std::string, endpoint_input::StateT>& ledgers,
+                          const endpoint_set::EndpointT& endpoint) {
+  const auto named = [&](const std::string& name) {
+    return ledgers.contains(name) ? ledgers.at(name) : endpoint_input::StateT();
+  };
+  const auto& name = endpoint.definition->name;
+  const auto note = json_value::parse(named(refusal_ledger_name(name)).cursor);
+  if (!note) return {};
+  const auto test = last_test_in(named(test_ledger_name(name)), endpoint.revision);
+  const auto closed =
+      refusals_closed_until(&endpoint, named(name).last_received_at, test ? *test : json_value());
+  return time_of_note(*note) < closed ? timestamp() : time_of_note(*note);
+}
 
 result<void> save_refusal(endpoints::blocking_engine& engine, const std::string& plant,
                           const std::string& name, timestamp at, const std::string& detail) {
