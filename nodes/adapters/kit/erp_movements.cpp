@@ -115,6 +115,10 @@ void apply_arrival(translation& t, erp_movement m) {
   const auto earlier = !is_new && (is_return || m.other_end == counterpart::unknown)
                            ? receipt_in(t, m.lot.id, m.id)
                            : json_value();
+  // Only a count may offset a loss.
+  if (m.write_off.empty() && m.other_end != counterpart::unknown &&
+      m.other_end != counterpart::explained)
+    m.write_off = "correction";
   if (m.receipt.is_null() || (m.other_end == counterpart::unknown && !is_new && earlier.is_null()))
     return send_as_is(t, adjustment_of(m, m.quantity));
   auto body = posting_of(m).set("receipt", m.id);
@@ -251,6 +255,8 @@ json_value receipt_in(translation& t, const std::string& lot, const std::string&
 void take_back_movement(translation& t, erp_movement earlier, const std::string& erp_name) {
   if (!earlier.inbound && earlier.other_end == counterpart::production && earlier.issued_to.empty())
     earlier.issued_to = actors::no_erp_order;
+  if (earlier.other_end != counterpart::unknown && earlier.write_off.empty())
+    earlier.write_off = "correction";
   earlier.inbound = !earlier.inbound;
   earlier.other_end = counterpart::explained;
   earlier.receipt = {};
