@@ -47,6 +47,7 @@ enum class feature : level_number {
   doubts = 5,
   compared_blocks = 5,
   write_offs = 5,
+  ordered_stock = 5,
 };
 
 struct feature_note {
@@ -88,6 +89,8 @@ inline constexpr std::array features{
                  "releases are read back, and withdraw a hold that a system has refused"},
     feature_note{feature::write_offs,
                  "scrap and samples that an ERP books are no count differences"},
+    feature_note{feature::ordered_stock,
+                 "stock without a lot passes holds only to what left after the held input arrived"},
 };
 
 struct program_levels {

@@ -164,9 +164,11 @@ void hold_inherited(lot::StateT& state, const lot::HoldInheritedT& e, timestamp 
     entry.placed_by = e.placed_by;
     entry.placed_at = at;
     entry.process = "hold/" + e.hold;
+    entry.from_movement = e.from_movement;
     one = state.holds.insert(state.holds.end(), std::move(entry));
   }
   one->cleared_at = {};
+  one->from_movement = std::min(one->from_movement, e.from_movement);
   // What comes from an input is in force now, and about all of the lot unless it names units.
   const bool planned = std::exchange(one->status, one->status == lot::HoldStatus::future
                                                       ? lot::HoldStatus::inherited
@@ -373,6 +375,14 @@ void evolve_quality(lot::StateT& state, const lot::EventUnion& event, timestamp 
   }
 }
 
+void note_last_left(lot::StateT& state, const lot::EventUnion& event, timestamp at) {
+  timestamp left;
+  if (const auto* e = event.AsOutputLinked(); e && e->link->input_movement != 0) left = e->link->at;
+  if (const auto* e = event.AsShipped(); e && e->movement != 0)
+    left = e->occurred_at.given() ? timestamp(e->occurred_at) : at;
+  if (left > state.last_left) state.last_left = left;
+}
+
 /// False when the event contradicts the state.
 using lot::Event;
 
@@ -455,6 +465,7 @@ result<void> apply(lot::StateT& state, const lot::EventUnion& event, timestamp a
     return error{"kind.fault", std::string("event ") + EnumNameEvent(event.type) +
                                    " contradicts the lot's stock"};
   forget_unrecognised(state);
+  note_last_left(state, event, at);
   if (state.indexed) {
     evolve_scopes(state, event);
     state.stocked = state.stock.empty() ? std::string() : state.material;

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 
+#include "actors/inventory/batch_without_lot.hpp"
 #include "actors/inventory/facts/facts.hpp"
 #include "actors/inventory/made_from.hpp"
 #include "cluster/feature_level.hpp"
@@ -40,6 +41,7 @@ lot::LinkT link_of(const Command& c, const std::string& other, const std::string
   link.serials = c.serials;
   link.output_serials = c.output_serials;
   link.person = c.person;
+  link.output_movement = c.output_movement;
   return link;
 }
 
@@ -212,6 +214,7 @@ made link_output(step& s, const lot::LinkOutputT& c) {
     link.quantity = *in_unit;
     link.unit = s.next.unit;
   }
+  link.input_movement = number_of_use(s, link);
   link_to_output(s, link);
   return s.done();
 }
@@ -222,6 +225,7 @@ made link_input(step& s, const lot::LinkInputT& c) {
   const auto stored = find_link<lot::GenealogyUpRowT>(s, "up", "genealogy_up",
                                                       end_name(plant, c.input), c.order, c.report);
   auto link = std::make_unique<lot::LinkT>(link_of(c, c.input, plant, s.ctx.now()));
+  link->input_movement = c.input_movement;
   if (c.expired) hold_for_expired_input(s, c, !stored);
   if (!c.unreleased.empty()) hold_for_unreleased_input(s, c);
   if (stored && !c.revived && !awaits(s.next, awaited_name(*link))) return s.done();

@@ -3,6 +3,7 @@
 // not released, or waits for its inputs' holds.
 #include <algorithm>
 
+#include "actors/inventory/batch_without_lot.hpp"
 #include "actors/inventory/facts/facts.hpp"
 #include "actors/inventory/held/held_stock.hpp"
 #include "actors/inventory/unit_places.hpp"
@@ -199,6 +200,7 @@ made ship(step& s, const lot::ShipT& c) {
   event.serials = found->serials;
   event.taken = std::move(*taken);
   event.accounted = accounted;
+  event.movement = number_of_use(s);
   if (accounted) event.occurred_at = c.occurred_at;
   const auto quantity = event.quantity;
   s.emit(std::move(event));

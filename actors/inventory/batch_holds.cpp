@@ -3,6 +3,7 @@
 // in the same decision.
 #include <algorithm>
 #include <set>
+#include <utility>
 
 #include "actors/common/acted_before.hpp"
 #include "actors/inventory/batch_postings.hpp"
@@ -44,13 +45,29 @@ made return_token(step& s, const std::string& hold) {
   return s.done();
 }
 
-/// The process takes a lot's escapes only from its first report, so those of further units need a
-/// message of their own. No units means the whole lot.
-void report_further_escapes(step& s, const lot::HoldEntryT& entry, const serials& units) {
+/// The process takes a lot's escapes only from its first report, so those of further units or of
+/// earlier movements need a message of their own. No units means the whole lot.
+void report_further_escapes(step& s, const lot::HoldEntryT& entry, const serials& units,
+                            movement_span span) {
   process::ExtendT extend;
   extend.batch = s.ctx.id();
-  extend.escaped = escapes(s, entry.hold, {extend.batch, {}}, 0, units);
+  extend.escaped = escapes(s, entry.hold, {extend.batch, {}}, 0, units, span);
   tell_extend(s, entry, std::move(extend));
+}
+
+void emit_inherited(step& s, const lot::InheritHoldT& c, const source& from, const serials& units) {
+  lot::HoldInheritedT event;
+  event.hold = c.hold;
+  event.type = c.type;
+  event.reason = c.reason;
+  event.origin = from.batch;
+  event.origin_plant = from.plant;
+  event.via = c.via;
+  event.via_plant = plant_seen(s.ctx);
+  event.placed_by = c.placed_by;
+  event.serials = units;
+  event.from_movement = c.from_movement;
+  s.emit(std::move(event));
 }
 
 /// A unit that the lot never had and that is known in another lot: this hold would not stop it.
@@ -157,6 +174,8 @@ void raise_hold(step& s, lot::HoldEntryT entry) {
   const auto further_units = was_on_units ? not_held_yet(*before, asked.serials) : std::nullopt;
   // One that is inherited stays: this lot is one more origin.
   if (before) entry = *before;
+  const auto reached_from = std::exchange(entry.from_movement, 0);
+  const auto reached_units = entry.cleared_at.given() ? entry.cleared_units : entry.serials;
   if (inherited) widen(entry, asked);
   weigh(s, entry, {});
   if (!inherited) entry.origins.clear();
@@ -192,7 +211,8 @@ void raise_hold(step& s, lot::HoldEntryT entry) {
     start.escaped = escapes(s, entry.hold, {self, {}}, 0, entry.serials);
   start.erp_id = s.next.erp_id;
   start.work = take_tokens(s);
-  if (further_units) report_further_escapes(s, entry, *further_units);
+  if (further_units) report_further_escapes(s, entry, *further_units, {});
+  if (reached_from != 0) report_further_escapes(s, entry, reached_units, {0, reached_from});
   s.d.tell<process::schema>(entry.hold, start, Lane::hold);
 }
 
@@ -348,7 +368,11 @@ made inherit_hold(step& s, const lot::InheritHoldT& c) {
   const auto units = as_named(s, c.hold, c.serials);
   const auto news = again ? not_held_yet(*open, units) : std::optional(units);
   const bool known_origin = again && comes_from(*open, from.batch, from.plant);
-  if (!news && known_origin) return return_token(s, c.hold);
+  // The hold may reach stock without a lot by a further input, which had arrived earlier.
+  const movement_span earlier{c.from_movement, again ? open->from_movement : 0};
+  const bool reaches_earlier = earlier.from < earlier.before;
+  const auto reached_units = reaches_earlier ? open->serials : serials();
+  if (!news && known_origin && !reaches_earlier) return return_token(s, c.hold);
   const bool first = holds_in_force(s.next) == (again && is_active(*open) ? 1u : 0u);
   // Round a circle of lots a hold and its release could run one behind the other for ever. So where
   // it has ended before the hold waits a turn, and the release, which never waits, catches up. An
@@ -356,28 +380,17 @@ made inherit_hold(step& s, const lot::InheritHoldT& c) {
   // lifted.
   const bool waits = again ? s.ctx.has_row("lifted_origins", key_of(c.hold, from.plant, from.batch))
                            : s.ctx.has_row("holds", c.hold);
-  lot::HoldInheritedT event;
-  event.hold = c.hold;
-  event.type = c.type;
-  event.reason = c.reason;
-  event.origin = from.batch;
-  event.origin_plant = from.plant;
-  event.via = c.via;
-  event.via_plant = plant_seen(s.ctx);
-  const bool via_here = event.via_plant.empty();
-  event.placed_by = c.placed_by;
-  event.serials = units;
-  s.emit(std::move(event));
+  emit_inherited(s, c, from, units);
   weigh_again(s, c.hold, {});
   revoke_grants(s, c.hold);
   auto spread = *find_hold(s, c.hold);
   // What came of the others has been told, and may have been freed since.
-  if (known_origin && !news->empty()) spread.serials = *news;
+  if (known_origin && !reaches_earlier && !news->empty()) spread.serials = *news;
   const auto w =
       waits ? tell_descendants_later(s, spread, from) : tell_descendants(s, spread, from, 0);
   process::ReachedT reached;
   reached.batch = s.ctx.id();
-  if (via_here) reached.via = c.via;
+  if (plant_seen(s.ctx).empty()) reached.via = c.via;
   reached.home = from.plant;
   reached.type = c.type;
   reached.reason = c.reason;
@@ -391,9 +404,10 @@ made inherit_hold(step& s, const lot::InheritHoldT& c) {
   reached.again = again && !news;  // more of the lot is held: the systems hear of that as well
   if (news) reached.serials = *news;
   if (!again || news || !from.plant.empty())
-    reached.escaped = escapes(s, c.hold, from, 0, news.value_or(units));
+    reached.escaped = escapes(s, c.hold, from, 0, news.value_or(units), {spread.from_movement});
   reached.erp_id = s.next.erp_id;
   reached.work = take_tokens(s);
+  if (reaches_earlier) report_further_escapes(s, spread, reached_units, earlier);
   s.d.tell<process::schema>(c.hold, reached, Lane::hold);
   return s.done();
 }
@@ -437,7 +451,8 @@ made continue_hold(step& s, const lot::ContinueHoldT& c) {
   s.token_seed = std::to_string(c.token);
   count_token(s, c.token, from, true);
   if (c.escapes_after != 0) {
-    extend.escaped = escapes(s, c.hold, from, c.escapes_after, open ? open->serials : serials());
+    extend.escaped = escapes(s, c.hold, from, c.escapes_after, open ? open->serials : serials(),
+                             {c.from_movement, c.before_movement});
   } else {
     // If it was released meanwhile, no one else needs to hear of it.
     const auto w = reaches ? tell_descendants(s, *open, from, c.after) : wave();

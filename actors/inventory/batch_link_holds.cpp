@@ -43,7 +43,7 @@ bool send_hold(step& s, const lot::HoldEntryT& entry, const lot::LinkT& link, st
   }
   auto at = origins.upper_bound(origin);
   for (; at != origins.end() && !s.full(); ++at) {
-    tell_inherit(s, entry, at->second, {link.batch, link.plant, *units});
+    tell_inherit(s, entry, at->second, {link.batch, link.plant, *units, link.output_movement});
     origin = at->first;
   }
   process::ExtendT extend;
@@ -88,6 +88,8 @@ void send_link(step& s, const lot::LinkT& link, bool revived) {
   told.serials = link.serials;
   told.output_serials = link.output_serials;
   told.person = link.person;
+  told.input_movement = link.input_movement;
+  told.output_movement = link.output_movement;
   told.revived = revived;
   told.expired = s.expired_use || used_expired(s, link.order, link.report);
   told.unreleased = unreleased_use(s, link.order, link.report);

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 
+#include "actors/inventory/batch_without_lot.hpp"
 #include "actors/inventory/facts/facts.hpp"
 #include "actors/inventory/held/held_stock.hpp"
 #include "actors/inventory/units.hpp"
@@ -20,7 +21,7 @@ std::string posting_key(std::string_view what, std::string_view order, std::stri
   return key_of(what, order, report);
 }
 
-void link_outputs(step& s, const lot::ConsumeT& c, std::optional<decimal> quantity) {
+void link_outputs(step& s, const lot::ConsumeT& c, std::optional<decimal> quantity, bool posts) {
   for (const auto& output : c.outputs) {
     if (output == s.ctx.id()) continue;
     lot::LinkT link;
@@ -35,6 +36,8 @@ void link_outputs(step& s, const lot::ConsumeT& c, std::optional<decimal> quanti
     link.serials = c.serials;
     link.output_serials = c.output_serials;
     link.person = c.person;
+    if (posts) link.input_movement = number_of_use(s);
+    link.output_movement = c.output_movement;
     link_to_output(s, link);
   }
 }
@@ -258,7 +261,7 @@ made consume(step& s, const lot::ConsumeT& c) {
   const bool hold_between = !why && (!s.next.holds.empty() || s.next.more_holds);
   note_use(s, c.order, c.report, hold_between ? timestamp(c.occurred_at) : timestamp(), {});
   if (why || used_before_disposal(s, c)) judge_release(s, c, quantity.value_or(c.quantity));
-  if (s.any_size || !wrong_material) link_outputs(s, c, quantity);
+  if (s.any_size || !wrong_material) link_outputs(s, c, quantity, !why);
   if (why) {
     if (why->why == lot::Refusal::held) alert_quality(s, c, *quantity);
     tell_of_coming(s, c, *why);
@@ -305,8 +308,9 @@ static lot::LinkT link_of(const lot::InputT& input, const std::string& order) {
 
 /// The input's lot has to tell its holds, then the link.
 static void ask_for_link(step& s, const lot::InputT& input, const std::string& order,
-                         const std::string& material) {
+                         const std::string& material, std::uint64_t arrival) {
   lot::LinkOutputT link;
+  link.output_movement = arrival;
   link.output = s.ctx.id();
   link.material = material;
   link.order = order;
@@ -325,11 +329,12 @@ static void ask_for_link(step& s, const lot::InputT& input, const std::string& o
 /// Asks the inputs that are not linked yet; returns the names to wait for.
 static std::vector<std::string> ask_for_links(step& s, const std::string& order,
                                               const std::string& material,
-                                              const std::vector<lot::InputT>& inputs) {
+                                              const std::vector<lot::InputT>& inputs,
+                                              std::uint64_t arrival = 0) {
   std::vector<std::string> names;
   for (const auto& input : inputs_to_link(s, order, inputs)) {
     names.push_back(awaited_name(link_of(input, order)));
-    ask_for_link(s, input, order, material);
+    ask_for_link(s, input, order, material, arrival);
   }
   return names;
 }
@@ -347,7 +352,10 @@ static void emit_with_inputs(step& s, lot::ProducedT event, const lot::ProduceT&
   if (renews && !in_pages)
     for (auto& input : inputs_to_renew(s, c.order, 0, s.next.inputs, remade))
       inputs.push_back(std::move(input));
-  event.awaiting = ask_for_links(s, c.order, c.material, inputs);
+  // The inputs may also be in the order's earlier output.
+  const auto arrival = number_of_arrival(s, c.occurred_at, c.posting_date);
+  const bool is_first = arrival != 0 && !s.ctx.has_row("movements", key_of("output", c.order));
+  event.awaiting = ask_for_links(s, c.order, c.material, inputs, is_first ? arrival : 0);
   if (c.inputs_follow) event.awaiting.push_back(std::string(awaited_order) + c.order);
   if (in_pages) {
     event.awaiting.push_back(std::string(awaited_relinking) + c.order);

@@ -156,6 +156,7 @@ void put_received(const lot::StateT& state, evolution& evo, const lot::ReceivedT
   row.quantity = e.quantity;
   row.lines = {stock_line_of(e.location, e.stock, e.quantity)};
   row.at = evo.stamp();
+  row.number = e.movement;
   if (e.indexed) {
     row.expires = e.named_expiry;
     row.source = std::make_unique<lot::SupplierLotRowT>();

@@ -6,6 +6,7 @@
 
 #include "actors/inventory/batch_postings.hpp"
 #include "actors/inventory/batch_waves.hpp"
+#include "actors/inventory/batch_without_lot.hpp"
 #include "actors/inventory/held/held_stock.hpp"
 #include "cluster/feature_level.hpp"
 
@@ -195,7 +196,9 @@ void take_answered(step& s, const lot::TransitT& transit, const answer& a) {
     event.posting = transit.posting;
     s.emit(std::move(event));
     hold_follows(s, hold, {{}, transit.taken, transit.serials}, {});
-    link_to_output(s, link_of(transit, s.next.unit, s.ctx.now()));
+    auto link = link_of(transit, s.next.unit, s.ctx.now());
+    link.input_movement = number_of_use(s);
+    link_to_output(s, link);
     s.d.settle(transit.command);
     return;
   }

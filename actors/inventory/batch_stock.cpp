@@ -5,12 +5,11 @@
 #include <tuple>
 
 #include "actors/inventory/batch_postings.hpp"
+#include "actors/inventory/batch_without_lot.hpp"
 #include "actors/inventory/facts/facts.hpp"
 #include "actors/inventory/held/held_stock.hpp"
-#include "actors/policy/plant_time.hpp"
 #include "cluster/base/sha256.hpp"
 #include "schemas/text.hpp"
-#include "schemas/time_zone.hpp"
 
 namespace millrace::actors::batches {
 
@@ -42,9 +41,7 @@ timestamp expiry_of(const millrace::material::StateT& material, timestamp named,
 
 timestamp earlier_arrival(step& s, timestamp occurred_at, const std::string& posting_date) {
   if (!in_force(s.ctx, feature::mass_balance)) return {};
-  auto at = occurred_at;
-  if (!at.given() && !posting_date.empty() && posting_date < plant_date(s.ctx))
-    if (const auto day = start_of_day(posting_date, plant_time_zone(s.ctx))) at = *day;
+  const auto at = stated_time(s, occurred_at, posting_date);
   const timestamp known = s.next.in_plant_since.given() ? timestamp(s.next.in_plant_since)
                           : s.next.material.empty()     ? s.ctx.now()
                                                         : timestamp(s.next.received_at);
@@ -229,6 +226,7 @@ std::optional<made> take_receipt(step& s, lot::ReceiveT c) {
       in_force(s.ctx, feature::holds_follow_stock))
     event.arrived_at = c.occurred_at.given() ? timestamp(c.occurred_at) : s.ctx.now();
   event.unknown_origin = returned.unknown_origin || swapped;
+  event.movement = number_of_arrival(s, c.occurred_at, c.posting_date);
   note_unknown_past(s, c, event);
   const auto expires = event.expires;
   const auto arrived = stock_line_of(c.location, event.stock, *quantity);

@@ -64,10 +64,13 @@ wave each_descendant(step& s, std::uint32_t after, const lot::HoldEntryT* hold, 
     if (!units) continue;
     const auto [at, first] = seen.emplace(link.plant + '/' + link.batch, targets.size());
     if (first) {
-      targets.push_back({{link.batch, link.plant, *units}, {units->begin(), units->end()}});
+      targets.push_back(
+          {{link.batch, link.plant, *units, link.output_movement}, {units->begin(), units->end()}});
       for (const auto& unit : *units) bytes += bytes_of(unit);
     } else {
-      bytes += targets[at->second].add(*units, s.any_size);
+      auto& known = targets[at->second];
+      bytes += known.add(*units, s.any_size);
+      known.to.from_movement = std::min(known.to.from_movement, link.output_movement);
     }
   }
   for (const auto& [one, known] : targets) {
@@ -152,6 +155,7 @@ void tell_inherit(step& s, const lot::HoldEntryT& entry, const source& from, con
   inherit.via = s.ctx.id();
   inherit.placed_by = entry.placed_by;
   inherit.serials = to.units;
+  inherit.from_movement = to.from_movement;
   inherit.token = issue_token(s, from, to);
   s.d.tell<lot::schema>(to.batch, inherit, Lane::hold, to.plant);
 }
@@ -231,7 +235,8 @@ std::optional<process::EscapeT> escape_of(const step& s, const lot::ShippedRowT&
 }
 
 std::vector<process::EscapeT> escapes(step& s, const std::string& hold, const source& from,
-                                      std::uint32_t after, const serials& units) {
+                                      std::uint32_t after, const serials& units,
+                                      movement_span span) {
   std::vector<process::EscapeT> out;
   const serial_set held(units.begin(), units.end());
   const std::size_t room = !s.any_size ? escapes_max : s.full() ? 1 : s.page();
@@ -239,7 +244,7 @@ std::vector<process::EscapeT> escapes(step& s, const std::string& hold, const so
   for (std::size_t size = 0;
        last < s.next.shipments && last - after < room && size < told_bytes_max / 3;) {
     const auto row = s.ctx.row<lot::ShippedRowT>("shipped", number_key(++last));
-    auto one = row ? escape_of(s, *row, held) : std::nullopt;
+    auto one = row && span.has(row->movement) ? escape_of(s, *row, held) : std::nullopt;
     if (!one) continue;
     for (const auto& serial : one->serials) size += bytes_of(serial);
     out.push_back(std::move(*one));
@@ -249,6 +254,8 @@ std::vector<process::EscapeT> escapes(step& s, const std::string& hold, const so
     rest.hold = hold;
     rest.origin = s.ctx.id();
     rest.escapes_after = last;
+    rest.from_movement = span.from;
+    rest.before_movement = span.before;
     rest.origin_plant = from.plant;
     rest.token = issue_token(s, from, {});
     s.d.tell<lot::schema>(s.ctx.id(), rest, Lane::hold);

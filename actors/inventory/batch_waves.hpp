@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "actors/inventory/batch_step.hpp"
+#include "actors/inventory/movement_order.hpp"
 #include "actors/inventory/units.hpp"
 #include "schemas/quality/hold_kind.hpp"
 
@@ -40,6 +41,7 @@ void tell_lifted(step& s, const lot::HoldEntryT& entry, const source& from,
 struct target {
   std::string batch, plant;
   serials units;
+  std::uint64_t from_movement = 0;
 };
 void tell_inherit(step& s, const lot::HoldEntryT& entry, const source& from, const target& to);
 /// Whether stock is on its way to another lot that the hold may have to follow there: until that
@@ -80,6 +82,6 @@ void tell_extend(step& s, const lot::HoldEntryT& entry, process::ExtendT extend)
 /// Of some units only what may have been them.
 [[nodiscard]] std::vector<process::EscapeT> escapes(step& s, const std::string& hold,
                                                     const source& from, std::uint32_t after,
-                                                    const serials& units);
+                                                    const serials& units, movement_span span = {});
 
 }  // namespace millrace::actors::batches

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "actors/inventory/genealogy_page.hpp"
+#include "actors/inventory/movement_order.hpp"
 #include "actors/inventory/units.hpp"
 #include "schemas/json.hpp"
 
@@ -24,6 +25,17 @@ static std::uint32_t hash_of_lot(const lot_id& lot) {
   return static_cast<std::uint32_t>(hash(lot.batch) * 31 + hash(lot.serial) * 7 + lot.plant.size());
 }
 
+/// What the link tells of the way from one to the other.
+static void say_how(genealogy_edge& edge, const millrace::batch::LinkT& link) {
+  edge.unit = link.unit;
+  edge.order = link.order;
+  edge.operation = link.operation;
+  edge.report = link.report;
+  edge.person = link.person;
+  edge.at = link.at;
+  edge.basis = link.basis;
+}
+
 genealogy_walk::genealogy_walk(lot_id root, walk_direction direction, std::uint32_t depth,
                                timestamp at, std::size_t lots_max)
     : depth_max_(depth), lots_max_(lots_max), at_(at) {
@@ -36,6 +48,17 @@ void genealogy_walk::also(const lot_id& root) {
   const auto number = reach(root, {}, 0, result_.direction != walk_direction::down,
                             result_.direction != walk_direction::up);
   if (number != genealogy_edge::nowhere) visits_[number].root = true;
+  follow_postponed();
+}
+
+void genealogy_walk::add_unlinked(const lot_id& id) {
+  reach(id, {}, 1, false, true);
+  follow_postponed();
+}
+
+bool genealogy_walk::reaches(const lot_id& lot, std::uint64_t movement) const {
+  const auto number = movement == 0 ? genealogy_edge::nowhere : position_of(lot);
+  return number == genealogy_edge::nowhere || !left_before(movement, visits_[number].first_arrival);
 }
 
 std::vector<lot_id> genealogy_walk::take_wanted() {
@@ -76,6 +99,14 @@ void genealogy_walk::reserve(std::size_t lots) {
 genealogy_result genealogy_walk::release() {
   auto spent = std::move(*this);
   (void)spent.finish();
+  for (const auto& [from, links] : spent.postponed_)
+    for (const auto& one : links) {
+      if (one.upwards) continue;
+      auto& edge = spent.result_.earlier.emplace_back();
+      edge.from_node = from;
+      edge.quantity = one.link.quantity;
+      say_how(edge, one.link);
+    }
   return std::move(spent.result_);
 }
 
@@ -84,11 +115,17 @@ bool genealogy_walk::in_force(const millrace::batch::LinkT& link, timestamp remo
   return link.at <= at_ && (!removed_at.given() || removed_at > at_);
 }
 
-std::size_t genealogy_walk::reach(lot_id lot, const std::string& material, std::uint32_t depth,
-                                  bool up, bool down) {
+std::size_t genealogy_walk::reach(lot_id lot, const millrace::batch::LinkT& via,
+                                  std::uint32_t depth, bool up, bool down) {
   if (const auto found = position_of(lot); found != genealogy_edge::nowhere) {
     auto& v = visits_[found];
     const bool other_way = (up && !v.up) || (down && !v.down);
+    const auto bounds = std::pair(v.first_arrival, v.last_use);
+    if (down && (!v.down || via.output_movement < v.first_arrival))
+      v.first_arrival = via.output_movement;
+    if (up && (!v.up || via.input_movement == 0 || left_before(v.last_use, via.input_movement)))
+      v.last_use = via.input_movement;
+    if (bounds != std::pair(v.first_arrival, v.last_use)) widened_.push_back(found);
     v.up |= up;
     v.down |= down;
     if (other_way && !std::exchange(v.wanted, true)) wanted_.push_back(std::move(lot));
@@ -102,24 +139,14 @@ std::size_t genealogy_walk::reach(lot_id lot, const std::string& material, std::
   }
   auto& node = result_.nodes.emplace_back();
   node.batch = lot.batch;
-  node.material = material;
+  node.material = via.material;
   node.plant = lot.plant;
   node.serial = lot.serial;
-  visits_.push_back({depth, up, down, false, false, true, false});
+  visits_.push_back(
+      {depth, up, down, false, false, true, false, via.output_movement, via.input_movement});
   remember({hash_of_lot(lot), static_cast<std::uint32_t>(number + 1)});
   wanted_.push_back(std::move(lot));
   return number;
-}
-
-/// What the link tells of the way from one to the other.
-static void say_how(genealogy_edge& edge, const millrace::batch::LinkT& link) {
-  edge.unit = link.unit;
-  edge.order = link.order;
-  edge.operation = link.operation;
-  edge.report = link.report;
-  edge.person = link.person;
-  edge.at = link.at;
-  edge.basis = link.basis;
 }
 
 /// One link, to one unit of its other end or to all of that lot; `units`: how many there are.
@@ -137,11 +164,11 @@ void genealogy_walk::follow(std::size_t from, decimal arrived, const millrace::b
                              &output.batch, &output.serial, &link.order, &link.report})
       key += *part + '\x1f';
     if (!edges_.insert(std::move(key)).second) {
-      reach(std::move(other), link.material, depth, upwards, !upwards);
+      reach(std::move(other), link, depth, upwards, !upwards);
       return;
     }
   }
-  const auto to = reach(other, link.material, depth, upwards, !upwards);
+  const auto to = reach(other, link, depth, upwards, !upwards);
   if (to != genealogy_edge::nowhere && link.order.empty() && visits_[from].root && upwards)
     visits_[to].root = true;
   auto& edge = result_.edges.emplace_back();
@@ -186,6 +213,36 @@ void genealogy_walk::note_removed(std::size_t from, const millrace::batch::LinkT
   edge.removed_because = why;
 }
 
+static std::optional<serials> units_across(const millrace::batch::LinkT& link, bool upwards,
+                                           std::string_view serial) {
+  return upwards ? across(link.output_serials, link.serials, serial)
+                 : across(link.serials, link.output_serials, link.other_units ? "" : serial);
+}
+
+void genealogy_walk::follow_link(std::size_t from, decimal arrived,
+                                 const millrace::batch::LinkT& link, bool upwards) {
+  if (upwards ? left_before(visits_[from].last_use, link.output_movement)
+              : left_before(link.input_movement, visits_[from].first_arrival))
+    return postponed_[from].push_back({link, arrived, upwards});
+  const bool is_whole_lot = result_.nodes[from].serial.empty();
+  const auto there = units_across(link, upwards, result_.nodes[from].serial).value_or(serials());
+  // Of a whole lot whole lots went in; what came of it is known by units, where they are named.
+  if (there.empty() || (upwards && is_whole_lot))
+    follow(from, arrived, link, upwards, {}, 1);
+  else
+    for (const auto& one : there) follow(from, arrived, link, upwards, one, there.size());
+}
+
+void genealogy_walk::follow_postponed() {
+  while (!widened_.empty()) {
+    const auto links = postponed_.extract(widened_.back());
+    widened_.pop_back();
+    if (links.empty()) continue;
+    for (const auto& one : links.mapped())
+      follow_link(links.key(), one.arrived, one.link, one.upwards);
+  }
+}
+
 template <class Row>
 void genealogy_walk::follow_all(std::size_t from, decimal arrived, const std::vector<Row>& rows,
                                 bool upwards) {
@@ -193,11 +250,7 @@ void genealogy_walk::follow_all(std::size_t from, decimal arrived, const std::ve
   for (const auto& row : rows) {
     if (!row.link) continue;
     const auto& link = *row.link;
-    const auto& own = upwards ? link.output_serials : link.serials;
-    const auto& others = upwards ? link.serials : link.output_serials;
-    const auto there =
-        across(own, others, !upwards && link.other_units ? std::string_view() : serial);
-    if (!there) continue;  // of another unit
+    if (!serial.empty() && !units_across(link, upwards, serial)) continue;  // of another unit
     if (!in_force(link, row.removed_at)) {
       if (visits_[from].root && upwards && row.removed_at.given() && !serial.empty())
         note_removed(from, link, row.removed_at, row.removed_because);
@@ -208,11 +261,7 @@ void genealogy_walk::follow_all(std::size_t from, decimal arrived, const std::ve
       result_.cut_by_depth = true;
       return;
     }
-    // Of a whole lot whole lots went in; what came of it is known by units, where they are named.
-    if (there->empty() || (upwards && serial.empty()))
-      follow(from, arrived, link, upwards, {}, 1);
-    else
-      for (const auto& one : *there) follow(from, arrived, link, upwards, one, there->size());
+    follow_link(from, arrived, link, upwards);
   }
 }
 
@@ -232,6 +281,7 @@ void genealogy_walk::give(const lot_id& lot, const lot_facts& facts,
     follow_all(number, facts.arrived, up, true);
   if (visits_[number].down && !std::exchange(visits_[number].gone_down, true))
     follow_all(number, facts.arrived, down, false);
+  follow_postponed();
 }
 
 void genealogy_walk::give_unknown(const lot_id& lot) {

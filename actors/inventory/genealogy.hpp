@@ -10,6 +10,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -69,7 +70,10 @@ struct genealogy_result {
   std::vector<genealogy_node> nodes;    // the root first, then by distance
   std::deque<genealogy_edge> edges;     // many, and not small: they stay where they are
   std::vector<genealogy_edge> removed;  // what had gone into a unit, and was taken out again
-  std::vector<std::string> unknown;     // lots that links name and no plant knows
+  /// Uses of stock without a lot from before the root's stock arrived there. They have no
+  /// `to_node`.
+  std::vector<genealogy_edge> earlier;
+  std::vector<std::string> unknown;  // lots that links name and no plant knows
   std::vector<missing_plant> missing;
   bool complete = true;  // nothing is missing, unknown, or cut off by depth or size
   bool cut_by_depth = false, cut_by_size = false;
@@ -87,7 +91,7 @@ class genealogy_walk {
   /// One more lot to start from, in the root's direction.
   void also(const lot_id& root);
   /// A descendant that no link leads to. How much of the roots it carries is not known.
-  void add_unlinked(const lot_id& id) { reach(id, {}, 1, false, true); }
+  void add_unlinked(const lot_id& id);
   /// Lots to be read next; each is wanted once.
   [[nodiscard]] const std::vector<lot_id>& wanted() const { return wanted_; }
   [[nodiscard]] std::vector<lot_id> take_wanted();
@@ -107,6 +111,9 @@ class genealogy_walk {
   [[nodiscard]] genealogy_result release();
   /// The lot's place in the nodes; genealogy_edge::nowhere if it has not been reached.
   [[nodiscard]] std::size_t position_of(const lot_id& lot) const;
+  /// Whether the lot's movement with that number may have taken stock of the roots. Ask when
+  /// nothing is wanted any more.
+  [[nodiscard]] bool reaches(const lot_id& lot, std::uint64_t movement) const;
   [[nodiscard]] timestamp at() const { return at_; }
   /// Makes room for that many lots at once.
   void reserve(std::size_t lots);
@@ -119,6 +126,15 @@ class genealogy_walk {
     bool gone_up = false, gone_down = false;  // its links have been followed that way
     bool wanted = false;
     bool root = false;  // a root, or the same goods in the lot that they came from
+    /// Of stock without a lot (see movement_order.hpp): the first arrival on the way down, and the
+    /// last use on the way up.
+    std::uint64_t first_arrival = 0, last_use = 0;
+  };
+  /// A link outside those bounds, which another way to its lot may still widen.
+  struct postponed_link {
+    millrace::batch::LinkT link;
+    decimal arrived;
+    bool upwards;
   };
   struct slot {
     std::uint32_t hash = 0;
@@ -127,13 +143,16 @@ class genealogy_walk {
   void remember(slot entry);
   template <class Row>
   void follow_all(std::size_t from, decimal arrived, const std::vector<Row>& rows, bool upwards);
+  void follow_link(std::size_t from, decimal arrived, const millrace::batch::LinkT& link,
+                   bool upwards);
+  void follow_postponed();
   void follow(std::size_t from, decimal arrived, const millrace::batch::LinkT& link, bool upwards,
               const std::string& serial, std::size_t units);
   void note_removed(std::size_t from, const millrace::batch::LinkT& link, timestamp at,
                     const std::string& why);
   void carry(bool upwards);
   /// Its node; nowhere when there are too many.
-  std::size_t reach(lot_id lot, const std::string& material, std::uint32_t depth, bool up,
+  std::size_t reach(lot_id lot, const millrace::batch::LinkT& via, std::uint32_t depth, bool up,
                     bool down);
   [[nodiscard]] bool in_force(const millrace::batch::LinkT& link, timestamp removed_at) const;
 
@@ -146,6 +165,8 @@ class genealogy_walk {
   // std::unordered_map no longer fit the cache and take a tenth of a recall's time.
   std::vector<slot> seen_ = std::vector<slot>(16);
   std::vector<visit> visits_;
+  std::map<std::size_t, std::vector<postponed_link>> postponed_;  // by node
+  std::vector<std::size_t> widened_;                              // nodes with such links
   std::set<std::string> edges_;  // only where a link can be met from both its ends
 };
 

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "actors/inventory/movement_order.hpp"
+
 namespace millrace::actors {
 
 std::optional<serials> across(const serials& here, const serials& there, std::string_view serial) {
@@ -20,6 +22,7 @@ std::optional<serials> reached_by(const millrace::batch::HoldEntryT& hold,
 
 std::optional<serials> reached_by(const millrace::batch::HoldEntryT& hold, const serial_set& held,
                                   const millrace::batch::LinkT& link) {
+  if (left_before(link.input_movement, hold.from_movement)) return std::nullopt;
   if (hold.cleared_at.given()) {
     // A unit that had left a lot whose rest was scrapped is received into another lot.
     const bool returned = hold.condemned && link.order.empty() && link.operation == "651";

@@ -13,9 +13,9 @@ namespace {
 
 void add_made_from_links(recall_ledger& ledger, const genealogy_result& traced) {
   std::set<std::pair<std::size_t, std::string_view>> issues;  // each is linked to every output
-  for (const auto& edge : traced.edges) {
-    if (!is_made_from(edge.order) || edge.from_node == genealogy_edge::nowhere) continue;
-    if (edge.unit != traced.nodes[edge.from_node].unit) continue;
+  const auto add = [&](const genealogy_edge& edge) {
+    if (!is_made_from(edge.order) || edge.from_node == genealogy_edge::nowhere) return;
+    if (edge.unit != traced.nodes[edge.from_node].unit) return;
     auto& account = ledger.accounts[edge.from_node];
     if (edge.report.starts_with(posted_input_prefix) ||
         edge.report.starts_with(unposted_input_prefix))
@@ -24,7 +24,9 @@ void add_made_from_links(recall_ledger& ledger, const genealogy_result& traced) 
       account.made_into += edge.quantity;
     else if (issues.emplace(edge.from_node, edge.report).second)
       account.written_off.push_back({std::string(*order), edge.quantity});
-  }
+  };
+  std::ranges::for_each(traced.edges, add);
+  std::ranges::for_each(traced.earlier, add);
 }
 
 /// Returns the orders, as plant and id, whose output is reported but not posted.

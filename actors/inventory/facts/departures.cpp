@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "actors/inventory/batch_waves.hpp"
+#include "actors/inventory/batch_without_lot.hpp"
 #include "actors/inventory/facts/facts.hpp"
 #include "actors/inventory/held/locked_stock.hpp"
 #include "actors/inventory/unit_places.hpp"
@@ -187,6 +188,7 @@ lot::ShippedRowT row_after(const step& s, lot::ShippedRowT row) {
 void record_departure(step& s, const lot::DepartT& c, decimal quantity) {
   auto event = issue_of(s, c, quantity);
   event.departed = quantity;
+  if (event.quantity == quantity) event.movement = number_of_use(s);
   event.serials = c.serials;
   for (const auto& one : s.next.allocations)
     if (one.shipment == c.shipment && one.item == c.item && c.serials.empty() &&

@@ -121,6 +121,7 @@ void note_issue(lot::ShippedRowT& row, const lot::ShippedT& e, timestamp at) {
   row.at = e.occurred_at.given() ? e.occurred_at : at;
   row.serials = e.serials;
   row.report = e.report;
+  row.movement = e.movement;
 }
 
 void put_shipped(const lot::StateT& state, evolution& evo, const lot::ShippedT& e) {

@@ -78,6 +78,15 @@ lot::ReceiveT receipt_of(step& s, const lot::MadeFromT& c) {
   return out;
 }
 
+/// The number of the arrival that the inputs went into (see movement_order.hpp).
+std::uint64_t arrival_of(step& s, const lot::MadeFromT& c) {
+  for (const auto& event : s.d.events)
+    if (const auto* received = event.AsReceived()) return received->movement;
+  if (c.quantity || c.receipt.empty()) return 0;
+  const auto row = s.ctx.row<lot::MovementRowT>("movements", key_of("receipt", c.receipt));
+  return row && !row->reversed ? row->number : 0;
+}
+
 void ask_input(step& s, const lot::MadeFromT& c, std::size_t position) {
   const auto& input = c.inputs[position];
   const auto tag = std::string(made_from_tag) + key_of(std::to_string(position), c.report);
@@ -89,6 +98,7 @@ void ask_input(step& s, const lot::MadeFromT& c, std::size_t position) {
     command.basis = lot::Basis::reported;
     command.serials = input.serials;
     command.output_serials = input.output_serials;
+    command.output_movement = arrival_of(s, c);
     s.d.ask<lot::schema>(input.batch, command, tag, lane, plant_of(s, input));
   };
   if (input.already_issued) {

@@ -57,8 +57,10 @@ bool is_expired_in_history(translation& t, const production_input& used) {
   return expires && *expires <= *used_at && used_at->plus_ms(day_ms) < first_connection(t);
 }
 
-void send_link(translation& t, const std::string& output, const std::string& document,
-               const production_input& used, const std::string& report) {
+void send_link(translation& t, const production_output& made, const production_input& used,
+               const std::string& report) {
+  const auto& output = made.lot;
+  const auto& document = made.document;
   if (used.lot == output) return;
   const auto source = json_value::make_object({{"batch", used.lot},
                                                {"quantity", used.quantity.to_string()},
@@ -67,6 +69,7 @@ void send_link(translation& t, const std::string& output, const std::string& doc
   auto body = json_value::make_object(
       {{"report", report}, {"inputs", json_value().push(source)}, {"document", document}});
   documents::set_given(body, "occurred_at", used.used_at);
+  documents::set_given(body, "receipt", made.receipt);
   if (is_expired_in_history(t, used)) {
     body.set("history", true);
     t.send_and_wait("Lot " + used.lot + " had expired when it went into lot " + output + " (" +
@@ -93,7 +96,7 @@ void send_unlink(translation& t, const std::string& output, const std::string& r
 void link_production(translation& t, const std::string& output, const std::string& document,
                      const std::vector<production_input>& inputs) {
   for (const auto& used : inputs)
-    send_link(t, output, document, used, name_of_input(used).report());
+    send_link(t, {output, {}, document}, used, name_of_input(used).report());
 }
 
 void unlink_input(translation& t, const std::string& output, const std::string& movement_id) {
@@ -114,7 +117,7 @@ void relink_production(translation& t, const production_output& output,
   for (const auto& used : inputs) {
     auto name = name_of_input(used);
     for (std::size_t n = 1; is_reversed(name.report()); ++n) name = name_of_input(used, n);
-    send_link(t, output.lot, output.document, used, name.report());
+    send_link(t, output, used, name.report());
     reports.insert(name.report());
     movements.insert(name.movement);
   }

@@ -31,6 +31,7 @@ struct production_output {
   std::string lot, order, document;
   /// Millrace posted it, so its order has the links to the inputs that Millrace posted.
   bool is_own = false;
+  std::string receipt = {};  // the id of its movement
 };
 
 /// For an ERP whose users can correct an input. As `link_production` with all inputs that the order

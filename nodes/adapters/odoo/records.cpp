@@ -239,6 +239,8 @@ class record_mapper : erp_mapper {
   void take_back(const json_value& state, erp_movement m) {
     m.lot = lot_with_key(state.text("lot"), "", row_);
     m.inbound = state.text("way") == "in";
+    m.other_end = counterpart_of(state.text("other_end"));
+    if (m.other_end == counterpart::production) m.other_end = counterpart::explained;
     const bool was_posted = row_.has("posted") && state.text("lot") == posted_lot();
     if (!m.inbound && state.text("other_end") == "production" && !was_posted &&
         !row_.has("output_location")) {
@@ -300,9 +302,9 @@ class record_mapper : erp_mapper {
         unbuild.empty() ? field(row_, "move_id.production_id.name").text() : unbuild;
     t_.summarize("Inputs of " + number);
     admit_output(t_, row_);
-    const production_output output{received(lot_of(field(row_, "lot_id"), row_)),
-                                   order_at(row_, "move_id.production_id"), number,
-                                   field(row_, "own").truth()};
+    const production_output output{
+        received(lot_of(field(row_, "lot_id"), row_)), order_at(row_, "move_id.production_id"),
+        number, field(row_, "own").truth(), reference_to(line_model, id_of(row_))};
     std::vector<production_input> inputs;
     for (const auto& line : field(row_, "inputs").items())
       inputs.push_back({received(lot_of(field(line, "lot_id"), line)),

@@ -261,7 +261,8 @@ class record_mapper : erp_mapper {
     t_.summarize("Inputs of production " + number);
     admit_output(t_, row_);
     const production_output output{received(moved_lot(row_)), number, "production " + number,
-                                   field(row_, "own").truth()};
+                                   field(row_, "own").truth(),
+                                   reference_to("stock.move", id_of(row_))};
     std::vector<production_input> inputs;
     for (const auto& move : field(row_, "inputs").items())
       inputs.push_back({received(moved_lot(move)), amount(move, "internal_quantity"),

@@ -136,6 +136,8 @@ void tracing::pump() {
   pumping_ = false;
   if (failed_ || reading_ != 0) return;
   failed_ = true;  // nothing more is read
+  std::erase_if(shipments_,
+                [this](const auto& one) { return !walk_.reaches(one.lot, one.row.movement); });
   add_last_heard(g_, c_, walk_.release(),
                  [self = shared_from_this()](auto& r) { self->done_(r, self->shipments_); });
 }

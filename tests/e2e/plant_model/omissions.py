@@ -24,6 +24,7 @@ LEFT_OUT = {
     "batch-releases/start run": "The default, the run of the lot's order, is the only run that a lot has in the model.",
     "batches/adjust-stock write_off": "ERP connectors set it for what users book. The model's ERP only counts.",
     "batches/made-from history": "ERP connectors set it in their first poll. The model's ERP is not polled for its past.",
+    "batches/made-from receipt": "It matters only for stock without a lot, and every piece of the model has a lot.",
     "batches/explain-difference doubt": "The model's signatures name a material or an order. One rule reads all three.",
     "holds/report-escape": READ_BACK,
     "holds/report-intact": READ_BACK,
