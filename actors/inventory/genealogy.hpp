@@ -73,6 +73,8 @@ struct genealogy_result {
   /// Uses of stock without a lot from before the root's stock arrived there. They have no
   /// `to_node`.
   std::vector<genealogy_edge> earlier;
+  std::map<std::size_t, decimal>
+      shipped_earlier;               // likewise by node, if the caller reads shipments
   std::vector<std::string> unknown;  // lots that links name and no plant knows
   std::vector<missing_plant> missing;
   bool complete = true;  // nothing is missing, unknown, or cut off by depth or size

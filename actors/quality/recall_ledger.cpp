@@ -80,6 +80,8 @@ std::set<std::string> recall_ledger::settle(
     const std::vector<parked_flow>& open_reports,
     const std::map<std::string, recall_tolerances>& tolerances) {
   add_made_from_links(*this, traced);
+  for (const auto& [node, quantity] : traced.shipped_earlier)
+    if (traced.nodes[node].serial.empty()) accounts[node].departed += quantity;
   const auto producing = add_open_reports(*this, traced, index, open_reports);
   index.for_each_lot([&](genealogy_index::positions nodes) {
     const auto& first = traced.nodes[nodes[0]];

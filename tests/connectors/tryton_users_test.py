@@ -96,6 +96,26 @@ class Users(Steps, unittest.TestCase):
         self.assertRaises(Refused, self.erp.move, "PUMP", pumps, 4, "HOLD", "CUS")
         self.assertEqual((self.erp.stock(pumps, "HOLD"), self.plant.state("holds/MADE")["lots"]), (4, 2))
 
+    def make(self, source, output):
+        """Each is a product and its lot."""
+        erp = self.erp
+        production = self.clerk.create(
+            "production", quantity=10, warehouse=erp.locations["WH"], location=erp.locations["PROD"], **erp.products[output[0]],
+            inputs=[["create", [erp.line(*source, 10, "STO", "PROD")]]], outputs=[["create", [erp.line(*output, 10, "PROD", "STO")]]])
+        self.assertEqual(self.clerk.press("production", production, "wait", "assign_try", "run", "done"), "done")
+
+    def test_product_without_lots_passes_a_hold_only_to_what_was_made_later(self):
+        self.erp.add_product("SYRUP", "u", lots=False)
+        for number in 1, 2:
+            self.make(("HOUSING", self.stocked(f"SUGAR{number}", product="HOUSING")), ("SYRUP", None))
+            self.make(("SYRUP", None), ("PUMP", jam := self.new_lot(f"JAM{number}")))
+            self.erp.move("PUMP", jam, number, "STO", "CUS")
+            self.plant.wait_for(f"batches/JAM{number}", shipped=str(number), inputs=1)
+        self.assertEqual(self.complete_recall("SUGAR2"), (["SUGAR2", "SYRUP", "JAM2"], [("JAM2", "2")]))
+        self.place("SUGAR2", "enforced_with_escapes")
+        self.assertEqual([self.erp.stock(self.erp.lot("PUMP", lot), "HOLD") for lot in ("JAM1", "JAM2")], [0, 8])
+        self.lift("SUGAR2")
+
     def test_planner_finishes_what_the_mes_consumed_for(self):
         housings, _, production, order = self.production("HALF", 6)
         self.consume(order, "HALF", "6")

@@ -136,9 +136,16 @@ void tracing::pump() {
   pumping_ = false;
   if (failed_ || reading_ != 0) return;
   failed_ = true;  // nothing more is read
-  std::erase_if(shipments_,
-                [this](const auto& one) { return !walk_.reaches(one.lot, one.row.movement); });
-  add_last_heard(g_, c_, walk_.release(),
+  std::map<std::size_t, decimal> earlier;
+  const auto is_earlier = [this](const auto& one) {
+    return !walk_.reaches(one.lot, one.row.movement);
+  };
+  for (const auto& one : shipments_)
+    if (is_earlier(one)) earlier[walk_.position_of(one.lot)] += one.row.quantity;
+  std::erase_if(shipments_, is_earlier);
+  auto traced = walk_.release();
+  traced.shipped_earlier = std::move(earlier);
+  add_last_heard(g_, c_, std::move(traced),
                  [self = shared_from_this()](auto& r) { self->done_(r, self->shipments_); });
 }
 
