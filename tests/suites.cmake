@@ -14,7 +14,7 @@ set(LONG_TESTS  # the slowest first, because CTest starts them in this order
   endpoint_inputs_test bit_flips_test authorization_test mapped_doubts_test tutorial restore_guide_test rest_contract_test
   rest_outcomes_test released_data_test doctor_test sole_replica_test event_feed_test clients_test posting_order_test
   quality_limits_test recall_doubts_test recall_balance_test lookup_views_test message_log_test mapped_records_test
-  less_evidence_test cluster_nodes_test cluster_backup_test)
+  less_evidence_test reworded_test stock_without_lot_test cluster_nodes_test cluster_backup_test)
 get_directory_property(scenario_tests TESTS)
 list(FILTER scenario_tests INCLUDE REGEX "^scenario_")
 list(APPEND LONG_TESTS ${scenario_tests})
