@@ -3,6 +3,7 @@
 #include "actors/quality/inspection.hpp"
 
 #include <algorithm>
+#include <set>
 
 #include "actors/common/draft.hpp"
 #include "actors/inventory/batch.hpp"
@@ -224,11 +225,57 @@ made record_result(const lots::StateT& state, const lots::RecordResultT& c, cont
   return d;
 }
 
+std::set<std::string> failed_units(const lots::StateT& state, context& ctx) {
+  std::set<std::string> out;
+  if (state.verdict != Verdict::fail) return out;
+  const auto add = [&](const lots::ResultT& one) {
+    if (one.verdict == Verdict::fail && !one.serial.empty()) out.insert(one.serial);
+  };
+  std::ranges::for_each(state.results, add);
+  for (const auto& [key, row] :
+       ctx.rows<lots::MoreResultRowT>("more_results", {}, {}, state.more_results))
+    add(*row.result);
+  return out;
+}
+
+/// A stock type does not know its units, so a unit stays back only if the decision names it.
+std::optional<std::string> unclear_units(const lots::StateT& state, const lots::DecideUsageT& c,
+                                         context& ctx) {
+  const auto keeps = [](const auto& one) { return one.stock != lot::StockType::unrestricted; };
+  if (c.decision == lot::Decision::reject || std::ranges::none_of(c.quantities, keeps) ||
+      !in_force(ctx, feature::holds_follow_stock))
+    return std::nullopt;
+  auto undecided = failed_units(state, ctx);
+  bool frees_by_name = false, keeps_unnamed = false;
+  for (const auto& part : c.quantities) {
+    for (const auto& unit : part.serials) undecided.erase(unit);
+    frees_by_name |= !keeps(part) && !part.serials.empty();
+    keeps_unnamed |= keeps(part) && part.serials.empty();
+  }
+  for (const auto& unit : undecided)
+    if (const auto row =
+            ctx.look_up_row<lot::schema, lot::SerialRowT>(state.batch, "serials", unit);
+        row && row->order.empty() && row->gone.empty())
+      return "Unit " + unit + " has failed. Name it in the `serials` of one of the quantities.";
+  if (frees_by_name && keeps_unnamed)
+    return "Name the `serials` of the stock that is not released, or any unit could be shipped.";
+  return std::nullopt;
+}
+
+/// A field that the decision would not apply, although its sender relies on it.
+std::optional<std::string> fault_of(const lots::StateT& state, const lots::DecideUsageT& c,
+                                    context& ctx) {
+  if (c.decision == lot::Decision::undecided) return "A decision is accept, reject or conditional.";
+  if (c.concession && c.decision == lot::Decision::accept)
+    return "An acceptance has no limits. A `concession` needs the decision conditional.";
+  return unclear_units(state, c, ctx);
+}
+
 made decide_usage(const lots::StateT& state, const lots::DecideUsageT& c, context& ctx) {
   if (state.pending) return made::refuse(Refusal::busy, "The lot waits for its batch.");
   if (const auto why = not_testing(state)) return made::refuse(why->first, why->second);
-  if (c.decision == lot::Decision::undecided)
-    return made::refuse_with("request.invalid", "A decision is accept, reject or conditional.");
+  if (auto fault = fault_of(state, c, ctx))
+    return made::refuse_with("request.invalid", std::move(*fault));
   const auto is_placed = [](const auto& one) {
     return !one.location.empty() || !one.serials.empty();
   };
