@@ -8,6 +8,7 @@
 #include "actors/common/paging.hpp"
 #include "actors/inventory/batch_postings.hpp"
 #include "actors/inventory/facts/facts.hpp"
+#include "actors/inventory/held/automatic_holds.hpp"
 #include "actors/inventory/held/held_stock.hpp"
 #include "actors/inventory/unit_places.hpp"
 #include "actors/policy/plant_time.hpp"
@@ -75,27 +76,7 @@ std::optional<made> needs(const step& s, feature wanted, std::string_view what) 
 
 std::optional<std::vector<lot::StockLineT>> take(const lot::StateT& state, lot::StockType type,
                                                  std::string_view location, decimal quantity) {
-  auto lines = unheld_stock_of(state).lines;
-  if (location.empty()) {
-    std::vector<lot::StockLineT> allocated;
-    for (const auto& one : state.allocations)
-      if (!one.location.empty())
-        for (auto& line : withdraw(lines, stock_line_of(one.location, type, one.quantity)))
-          allocated.push_back(std::move(line));
-    lines.insert(lines.end(), allocated.begin(), allocated.end());
-  } else {
-    std::ranges::stable_partition(lines,
-                                  [&](const auto& line) { return line.location == location; });
-  }
-  std::vector<lot::StockLineT> taken;
-  for (auto& line : lines) {
-    if (line.type != type || !is_reachable(line, location)) continue;
-    line.quantity = std::min(line.quantity, quantity);
-    quantity -= line.quantity;
-    deposit(taken, line);
-  }
-  if (quantity.is_positive()) return std::nullopt;
-  return taken;
+  return stock_picture(state).choose_all({claim_kind::request, quantity, type, location});
 }
 
 void watch_expiry(step& s) {
@@ -273,6 +254,7 @@ made finished(step& s, const lot::StateT& before, made out,
     hold_remaining_stock(s);
     hold_returned_goods(s);
     follow_lost_stock(s);
+    hold_surplus_after_disposal(s);
     if (stock_total(s.next) < stock_total(before)) revoke_grants(s, {});
     out = s.done();
   }

@@ -4,7 +4,7 @@
 #include <limits>
 
 #include "actors/inventory/batch_step.hpp"
-#include "cluster/base/sha256.hpp"
+#include "actors/inventory/held/automatic_holds.hpp"
 
 namespace millrace::actors::batches {
 
@@ -173,7 +173,8 @@ std::optional<obstacle> check_expiry(step& s, const lot::ConsumeT& c, decimal qu
 
 void hold_for_expired_input(step& s, const lot::LinkInputT& c, bool new_link) {
   const auto id_for = [&](std::string_view report) {
-    return "expired-" + sha256_hex(key_of(s.ctx.plant(), c.input, c.order, report)).substr(0, 12);
+    return automatic_hold_id(hold_cause::expired_input,
+                             key_of(s.ctx.plant(), c.input, c.order, report));
   };
   lot::HoldEntryT entry;
   entry.hold = id_for({});
@@ -181,11 +182,7 @@ void hold_for_expired_input(step& s, const lot::LinkInputT& c, bool new_link) {
   // A release does not cover what is reported afterwards.
   if (new_link && s.ctx.has_row("holds", entry.hold)) entry.hold = id_for(c.report);
   if (s.ctx.has_row("holds", entry.hold)) return;
-  entry.type = lot::HoldType::quality;
-  entry.source = "batch/" + c.input;
-  entry.reason = "Order " + c.order + " used lot " + c.input + " after its expiry date.";
-  entry.placed_by = by_whom(s.ctx);
-  raise_hold(s, std::move(entry));
+  raise_automatic_hold(s, hold_cause::expired_input, std::move(entry), {c.input, c.order});
 }
 
 }  // namespace millrace::actors::batches

@@ -5,8 +5,9 @@
 #include <array>
 
 #include "actors/inventory/facts/losses.hpp"
+#include "actors/inventory/held/automatic_holds.hpp"
 #include "actors/inventory/held/held_stock.hpp"
-#include "cluster/base/sha256.hpp"
+#include "actors/inventory/held/locked_stock.hpp"
 
 namespace millrace::actors::batches {
 
@@ -22,7 +23,7 @@ struct movement_rule {
   std::optional<lot::StockType> to;
   bool disposes = false;
 };
-constexpr std::array<movement_rule, 11> rules{{
+constexpr std::array<movement_rule, 12> rules{{
     {"551", "552", unrestricted, {}, true},
     {"553", "554", quality_inspection, {}, true},
     {"555", "556", blocked, {}, true},
@@ -34,6 +35,7 @@ constexpr std::array<movement_rule, 11> rules{{
     {"344", "343", unrestricted, blocked, true},
     {"322", "321", unrestricted, quality_inspection},
     {"349", "350", blocked, quality_inspection},
+    {"457", "458", returns, quality_inspection},
 }};
 constexpr std::string_view to_place = "311", from_place = "312";
 
@@ -74,12 +76,23 @@ std::optional<made> known(step& s, const lot::PostMovementT& c, decimal quantity
                                                          text_of(row->quantity, s.next) + '.');
 }
 
+/// Returns and restricted stock have no types of their own for scrap and samples.
+lot::StockType source_type(const lot::PostMovementT& c, const movement_rule& rule) {
+  const bool may_differ =
+      rule.from == unrestricted && !rule.to && (c.stock == returns || c.stock == restricted);
+  return may_differ ? c.stock : rule.from.value_or(c.stock);
+}
+
 /// What the type alone forbids; nullopt when it may be.
 std::optional<made> forbidden(const lot::StateT& state, const lot::PostMovementT& c,
                               const movement_rule& rule) {
   if (rule.code == "122" && c.document.empty())
     return made::refuse_with("request.invalid",
                              "A return to the vendor names the document of the receipt.");
+  if (const auto from = source_type(c, rule); c.stock != unrestricted && c.stock != from)
+    return made::refuse_with("request.invalid",
+                             "Movement " + c.movement + " takes " + EnumNameStockType(from) +
+                                 " stock, but `stock` is " + EnumNameStockType(c.stock) + '.');
   if (!c.hold.empty() && !rule.disposes)
     return made::refuse_with("request.invalid",
                              "Movement " + c.movement + " is not a disposition of a hold.");
@@ -148,15 +161,13 @@ void hold_reversed_disposal(step& s, const std::string& posting, const lot::Move
       (row.serials.empty() && s.ctx.from().speaks_for(hold_authority(past->entry->type))))
     return;
   lot::HoldEntryT entry;
-  entry.hold = "reversed-" + sha256_hex(key_of(s.ctx.plant(), s.ctx.id(), posting)).substr(0, 12);
+  entry.hold =
+      automatic_hold_id(hold_cause::reversed_disposal, key_of(s.ctx.plant(), s.ctx.id(), posting));
   entry.type = past->entry->type;
-  entry.source = "hold/" + row.hold;
-  entry.reason = "Posting " + posting + ", a disposition of hold " + row.hold + ", was reversed.";
-  entry.placed_by = by_whom(s.ctx);
   if (row.serials.empty()) entry.quantity = std::make_unique<decimal>(row.quantity);
   entry.serials = row.serials;
   entry.places = put;
-  raise_hold(s, std::move(entry));
+  raise_automatic_hold(s, hold_cause::reversed_disposal, std::move(entry), {row.hold, posting});
   units_come_back(s, row.serials);
 }
 
@@ -190,7 +201,7 @@ made post_movement(step& s, const lot::PostMovementT& c) {
     return made::refuse(lot::Refusal::same_stock, "From and to are the same.");
   if (!place)
     if (auto no = forbidden(s.next, c, *rule)) return std::move(*no);
-  const auto from = rule->from.value_or(c.stock);
+  const auto from = source_type(c, *rule);
   if (auto no = why_not_under(s, c.hold)) return std::move(*no);
   const auto hold = c.hold.empty() ? lot::HoldEntryT() : *find_hold(s, c.hold);
   if (!hold.location.empty() && !c.to_location.empty() && rule->to)
@@ -202,7 +213,7 @@ made post_movement(step& s, const lot::PostMovementT& c) {
                    .location = c.location,
                    .serials = c.serials,
                    .blocks = !place && rule->to == blocked && c.to_location.empty(),
-                   .unblocks = !place && from == blocked && rule->to.has_value(),
+                   .unblocks = !place && is_locked(from) && rule->to.has_value(),
                    .as_sample = is_sample(s, c)};
   const auto taken =
       is_booked_return(s, c) ? take_booked_return(s, wanted) : take_stock(s, wanted, c.hold, place);

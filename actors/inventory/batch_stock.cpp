@@ -2,7 +2,6 @@
 // transfer. Inspection stock leaves by usage decision only, restricted stock
 // follows the lot's status, held stock stays where it is.
 #include <algorithm>
-#include <tuple>
 
 #include "actors/inventory/batch_postings.hpp"
 #include "actors/inventory/batch_without_lot.hpp"
@@ -241,20 +240,9 @@ std::optional<made> take_receipt(step& s, lot::ReceiveT c) {
 
 std::optional<std::vector<lot::StockLineT>> take_back(const lot::StateT& state,
                                                       const lot::MovementRowT& row) {
-  auto stock = state.stock;
-  if (!row.lines.empty()) {
-    // Taking blocked stock in place of usable stock would leave the blocked pieces usable.
-    const auto& put = row.lines.front();
-    std::ranges::stable_sort(stock, {}, [&](const lot::StockLineT& line) {
-      return std::tuple(line.type != put.type, line.type != lot::StockType::unrestricted,
-                        line.location != put.location);
-    });
-  }
-  std::vector<lot::StockLineT> out;
-  for (auto line : stock) {
-    line.quantity = std::min(line.quantity, row.quantity - quantity_in(out));
-    deposit(out, line);
-  }
+  const auto put = row.lines.empty() ? lot::StockLineT() : row.lines.front();
+  auto out =
+      stock_picture(state).choose({claim_kind::reversal, row.quantity, put.type, put.location});
   auto free = stock_of(state, lot::StockType::unrestricted) - allocated_total(state);
   for (const auto& line : out)
     if (line.type == lot::StockType::unrestricted) free -= line.quantity;

@@ -40,13 +40,6 @@ obstacle partly_held(const lot::StateT& state) {
                       open_holds(state).detail);
 }
 
-obstacle short_of(const question& q, decimal free) {
-  const auto where = q.wanted.location.empty() ? "" : " at " + std::string(q.wanted.location);
-  return {Refusal::short_stock, "Wanted " + text_of(q.wanted.quantity, q.state) + where +
-                                    ", free are " + text_of(std::max(decimal(), free), q.state) +
-                                    '.'};
-}
-
 /// Of the lines that a use at that location can take: those there, and those without a location.
 decimal reachable(const std::vector<lot::StockLineT>& lines, StockType type,
                   std::string_view location) {
@@ -54,6 +47,23 @@ decimal reachable(const std::vector<lot::StockLineT>& lines, StockType type,
   for (const auto& line : lines)
     if (line.type == type && is_reachable(line, location)) sum += line.quantity;
   return sum;
+}
+
+/// The sender may be looking at the goods, and needs to know why they do not count.
+std::string other_stock(const question& q) {
+  std::string out;
+  for (const auto type : lot::EnumValuesStockType())
+    if (const auto there = reachable(q.state.stock, type, q.wanted.location);
+        type != q.wanted.type && there.is_positive())
+      out += ' ' + text_of(there, q.state) + " are " + EnumNameStockType(type) + " stock.";
+  return q.state.restricted ? out + " Quality has restricted the use of the lot." : out;
+}
+
+obstacle short_of(const question& q, decimal free) {
+  const auto where = q.wanted.location.empty() ? "" : " at " + std::string(q.wanted.location);
+  return {Refusal::short_stock, "Wanted " + text_of(q.wanted.quantity, q.state) + where +
+                                    ", free are " + text_of(std::max(decimal(), free), q.state) +
+                                    '.' + other_stock(q)};
 }
 
 finding no_hold_at_all(const question& q) {
@@ -215,7 +225,7 @@ finding enough_to_grant(const question& q) {
     return obstacle{Refusal::concession, "Concession " + state.concession->concession +
                                              " has only " + text_of(free, state) + " left."};
   return obstacle{Refusal::short_stock, "Wanted " + text_of(wanted, state) + ", allocatable are " +
-                                            text_of(free, state) + '.'};
+                                            text_of(free, state) + '.' + other_stock(q)};
 }
 
 /// A parked consumption has taken its stock, although the lot still lists it. Handing that stock
@@ -228,8 +238,8 @@ finding not_used_already(const question& q) {
                            (!wanted.to_other_lot || wanted.from_own_hold == wanted.quantity);
   if (is_disposal || (wanted.serials.empty() && !any_hold(state))) return std::nullopt;
   if (quantity_in(unmade_stock(s)).is_zero() && !has_unposted_use(s)) return std::nullopt;
-  const auto unheld = unheld_stock_of(state);
-  if (wanted.serials.empty() && !unheld.unplaced.is_positive()) return std::nullopt;
+  const auto picture = picture_of(s, state);
+  if (wanted.serials.empty() && !picture.has_unplaced_holds()) return std::nullopt;
   const serial_set named(wanted.serials.begin(), wanted.serials.end());
   for (const auto& [exception, code, report] : s.ctx.parked<lot::schema, lot::ConsumeT>()) {
     for (const auto& unit : report.serials)
@@ -237,12 +247,11 @@ finding not_used_already(const question& q) {
         return obstacle{Refusal::serials_mismatch,
                         "Order " + report.order + " has reported " + unit + " as used."};
   }
-  const auto used = absent_quantity(s);
   const auto others = wanted.what == purpose::ship ? decimal() : allocated_total(state);
   const auto quantity = wanted.partial ? std::min(wanted.quantity, state.allocatable)
                                        : wanted.quantity - wanted.from_own_hold;
-  if (!named.empty() || unheld.movable - others - used >= quantity) return std::nullopt;
-  return held_because("Parked reports have used or reversed " + text_of(used, state) +
+  if (!named.empty() || picture.spare() - others >= quantity) return std::nullopt;
+  return held_because("Parked reports have used or reversed " + text_of(absent_quantity(s), state) +
                       ", so what is left may be held. " + open_holds(state).detail);
 }
 

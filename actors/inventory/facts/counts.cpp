@@ -17,37 +17,13 @@ namespace {
 /// held stock as blocked, so the loss continues in the lines that it can mean.
 std::vector<lot::StockLineT> lines_of_loss(const lot::StateT& state, const lot::AdjustStockT& c,
                                            decimal quantity) {
-  auto stock = state.stock;
-  std::vector<lot::StockLineT> out;
-  const auto take_from = [&](const std::vector<lot::StockLineT>& lines, const auto& fits) {
-    for (auto line : lines) {
-      if (!fits(line)) continue;
-      line.quantity =
-          std::min({line.quantity, quantity, quantity_at(stock, line.location, line.type)});
-      quantity -= quantity_in(withdraw(stock, line));
-      deposit(out, line);
-    }
-  };
-  if (c.location == any_location) {
-    using lot::StockType;
-    for (const auto type : {StockType::unrestricted, StockType::quality_inspection,
-                            StockType::restricted, StockType::returns, StockType::blocked}) {
-      const auto of_type = [type](const auto& line) { return line.type == type; };
-      take_from(unheld_stock_of(state).lines, of_type);
-      take_from(state.stock, of_type);
-    }
-    return out;
-  }
-  const auto named_type = [&](const auto& line) {
-    return line.type == c.stock && is_reachable(line, c.location);
-  };
-  take_from(state.stock,
-            [&](const auto& line) { return line.type == c.stock && line.location == c.location; });
-  take_from(unheld_stock_of(state).lines, named_type);
-  take_from(state.stock, named_type);
+  if (c.location == any_location) return lines_of_any_stock(state, quantity);
+  stock_picture picture(state);
+  auto out = picture.choose({claim_kind::count, quantity, c.stock, c.location});
   if (c.stock == lot::StockType::blocked)
-    take_from(held_stock_of(state),
-              [&](const auto& line) { return is_reachable(line, c.location); });
+    for (const auto& line : picture.choose(
+             {claim_kind::held_in_erp, quantity - quantity_in(out), c.stock, c.location}))
+      deposit(out, line);
   return out;
 }
 
@@ -129,9 +105,7 @@ std::vector<adjusted_part> parts_of_gain(step& s, const lot::AdjustStockT& c,
 }  // namespace
 
 std::vector<lot::StockLineT> lines_of_any_stock(const lot::StateT& state, decimal quantity) {
-  lot::AdjustStockT loss;
-  loss.location = any_location;
-  return lines_of_loss(state, loss, quantity);
+  return stock_picture(state).choose({claim_kind::departure, quantity});
 }
 
 made adjust_stock(step& s, const lot::AdjustStockT& c) {

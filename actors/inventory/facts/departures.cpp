@@ -6,7 +6,6 @@
 #include "actors/inventory/batch_waves.hpp"
 #include "actors/inventory/batch_without_lot.hpp"
 #include "actors/inventory/facts/facts.hpp"
-#include "actors/inventory/held/locked_stock.hpp"
 #include "actors/inventory/unit_places.hpp"
 #include "cluster/feature_level.hpp"
 
@@ -15,45 +14,6 @@ namespace millrace::actors::batches {
 namespace {
 
 using departed_lines = std::vector<lot::StockLineT>;
-
-/// Up to `quantity`, in the order in which it is likely to have left: the named location before
-/// stock without one, and there free stock before held stock, and unrestricted stock before other
-/// types. If the type of the goods is known, that comes first.
-departed_lines stock_that_left(const lot::StateT& state, const std::string& location,
-                               lot::StockType known, decimal quantity) {
-  using lot::StockType;
-  const auto unheld = unheld_stock_of(state).lines;
-  auto stock = state.stock;
-  departed_lines out;
-  for (const bool named : {!location.empty(), false})
-    for (const auto type : {known, StockType::unrestricted, StockType::quality_inspection,
-                            StockType::restricted, StockType::returns, StockType::blocked})
-      for (const auto* lines : {&unheld, &state.stock})
-        for (auto line : *lines) {
-          if (line.type != type ||
-              (named ? line.location != location : !is_reachable(line, location)))
-            continue;
-          line.quantity =
-              std::min({line.quantity, quantity, quantity_at(stock, line.location, type)});
-          quantity -= quantity_in(withdraw(stock, line));
-          deposit(out, line);
-        }
-  return out;
-}
-
-/// Whether the lines include stock that a hold on a part of the lot may cover.
-bool takes_held_stock(step& s, const departed_lines& taken) {
-  const auto& state = s.next;
-  const auto unheld = unheld_stock_of(state);
-  const auto used = unheld.unplaced.is_positive() ? absent_quantity(s) : decimal();
-  decimal unrestricted;
-  for (const auto& line : taken) {
-    if (line.quantity > quantity_at(unheld.lines, line.location, line.type)) return true;
-    if (line.type == lot::StockType::unrestricted) unrestricted += line.quantity;
-  }
-  return unrestricted > free_unrestricted(state) || quantity_in(taken) > unheld.movable - used ||
-         may_be_held(state, locked_in(taken));
-}
 
 /// Whether the sender calls the goods blocked, and the lot had to take other stock for them.
 bool lacks_blocked_stock(const lot::DepartT& c, const departed_lines& taken) {
@@ -97,8 +57,9 @@ lot::ShippedT issue_of(step& s, const lot::DepartT& c, decimal quantity) {
   event.item = c.item;
   event.report = c.report;
   event.customer = c.customer;
-  event.taken = stock_that_left(s.next, location_for(s, c.location, c.serials),
-                                place_of(s, c.serials).type.value_or(c.stock), quantity);
+  event.taken = stock_picture(s.next).choose({claim_kind::departure, quantity,
+                                              place_of(s, c.serials).type.value_or(c.stock),
+                                              location_for(s, c.location, c.serials)});
   event.quantity = quantity_in(event.taken);
   event.erp_id = s.next.erp_id;
   event.occurred_at = c.occurred_at;
@@ -199,11 +160,12 @@ void record_departure(step& s, const lot::DepartT& c, decimal quantity) {
       s.next.places_units && !event.serials.empty() &&
       decimal::from_units(std::ranges::count_if(event.serials, is_there)) < quantity;
   // The sender sees held stock as blocked. A named place or unit shows whether it means that stock.
+  const auto picture = picture_of(s, s.next);
   const bool named_held =
       lacks_blocked_stock(c, event.taken) &&
-      ((c.location.empty() && c.serials.empty()) || unheld_stock_of(s.next).unplaced.is_positive());
+      ((c.location.empty() && c.serials.empty()) || picture.has_unplaced_holds());
   const bool took_held = named_held || event.quantity < quantity ||
-                         takes_held_stock(s, event.taken) ||
+                         picture.may_be_held(event.taken) ||
                          unit_at_held_place(s, s.next, event.serials);
   const auto issued = event.quantity;
   s.emit(std::move(event));

@@ -4,6 +4,7 @@
 
 #include <functional>
 
+#include "actors/inventory/picture/stock_picture.hpp"
 #include "actors/inventory/stock_rules.hpp"
 
 namespace millrace::actors::batches {
@@ -85,6 +86,8 @@ void note_use(step& s, const std::string& order, const std::string& report, time
 [[nodiscard]] std::vector<lot::StockLineT> unmade_stock(step& s);
 /// What the lot lists but does not have: its unposted use and its unmade stock.
 [[nodiscard]] decimal absent_quantity(step& s);
+/// `state` is the lot's, or a draft of it, and must outlive the picture.
+[[nodiscard]] stock_picture picture_of(step& s, const lot::StateT& state);
 using stock_choice = std::function<std::optional<std::vector<lot::StockLineT>>(const lot::StateT&)>;
 /// What `choose` takes from the stock that no parked report has used or reversed at its location,
 /// else from all stock. `location` is the one that the request names.

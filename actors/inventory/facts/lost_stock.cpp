@@ -6,14 +6,12 @@
 
 #include "actors/inventory/batch_waves.hpp"
 #include "actors/inventory/facts/losses.hpp"
-#include "cluster/base/sha256.hpp"
+#include "actors/inventory/held/automatic_holds.hpp"
 #include "cluster/feature_level.hpp"
 
 namespace millrace::actors::batches {
 
 namespace {
-
-constexpr std::string_view found_prefix = "found-";
 
 /// Counts, departures and returns of this decision. A loss is negative.
 std::vector<lot::StockLineT> unasked_changes(const step& s) {
@@ -38,16 +36,13 @@ void hold_where_found(step& s, const lot::HoldEntryT& origin, const lot::StockLi
   const auto arrival =
       key_of(s.ctx.plant(), s.ctx.id(), origin.hold, std::to_string(s.next.movements));
   lot::HoldEntryT entry;
-  entry.hold =
-      std::string(found_prefix) + sha256_hex(key_of(arrival, found.location)).substr(0, 12);
+  entry.hold = automatic_hold_id(hold_cause::found_elsewhere, key_of(arrival, found.location));
   entry.type = origin.type;
-  entry.source = "hold/" + origin.hold;
-  entry.reason =
-      "This may be the stock that hold " + origin.hold + " has lost at " + origin.location + '.';
   entry.placed_by = origin.placed_by;
   entry.location = found.location;
   if (found.location.empty()) entry.quantity = std::make_unique<decimal>(found.quantity);
-  raise_hold(s, std::move(entry));
+  raise_automatic_hold(s, hold_cause::found_elsewhere, std::move(entry),
+                       {origin.hold, origin.location});
 }
 
 void follow_changes(step& s, lot::HoldEntryT hold, const std::vector<lot::StockLineT>& changes) {
@@ -95,7 +90,7 @@ void release_found_stock(step& s, const std::string& hold, const std::string& re
                          const std::string& by) {
   std::vector<std::string> further;
   for (const auto& one : s.next.holds)
-    if (one.hold.starts_with(found_prefix) && one.source == "hold/" + hold &&
+    if (has_cause(one, hold_cause::found_elsewhere) && one.source == "hold/" + hold &&
         comes_from(one, s.ctx.id(), {}))
       further.push_back(one.hold);
   for (const auto& id : further) drop_hold(s, id, reason, by, {});

@@ -3,8 +3,8 @@
 #include <map>
 
 #include "actors/inventory/facts/facts.hpp"
+#include "actors/inventory/held/automatic_holds.hpp"
 #include "actors/inventory/units.hpp"
-#include "cluster/base/sha256.hpp"
 
 namespace millrace::actors::batches {
 
@@ -55,13 +55,10 @@ void hold_scrapped_units(step& s, const serials& units) {
     if (was_scrapped(s, unit) && !held_unit(s, {unit})) entry.serials.push_back(unit);
   if (entry.serials.empty()) return;
   const auto arrival = key_of(s.ctx.plant(), s.ctx.id(), std::to_string(s.next.movements));
-  entry.hold = "scrapped-" + sha256_hex(arrival).substr(0, 12);
-  entry.type = lot::HoldType::quality;
-  entry.source = "batch/" + std::string(s.ctx.id());
-  entry.reason = "Serial number " + entry.serials.front() + " had been scrapped.";
-  entry.placed_by = entry.source;
+  entry.hold = automatic_hold_id(hold_cause::scrapped_unit, arrival);
+  entry.placed_by = "batch/" + std::string(s.ctx.id());
   const auto named = entry.serials;
-  raise_hold(s, std::move(entry));
+  raise_automatic_hold(s, hold_cause::scrapped_unit, std::move(entry), {s.ctx.id(), named.front()});
   units_come_back(s, named);
 }
 

@@ -13,6 +13,16 @@ namespace {
 constexpr std::string_view use_time_row = "used", waiting_use_row = "waiting use";
 constexpr std::string_view waiting_use_prefix = "waiting use\x1f";
 
+std::vector<lot::StockLineT> absent_lines(step& s) {
+  auto out = unmade_stock(s);
+  if (s.ctx.parked_count<lot::schema, lot::ConsumeT>() == 0) return out;
+  for (const auto& [exception, code, report] : s.ctx.parked<lot::schema, lot::ConsumeT>())
+    if (const auto used = in_lot_unit(s, report.quantity, report.unit);
+        used && !report.location.empty())
+      deposit(out, stock_line_of(report.location, report.stock, *used));
+  return out;
+}
+
 }  // namespace
 
 void note_use(step& s, const std::string& order, const std::string& report, timestamp at,
@@ -71,18 +81,20 @@ std::vector<lot::StockLineT> unmade_stock(step& s) {
   return out;
 }
 
+/// The parked reports are read only if they can change a choice or an answer.
+stock_picture picture_of(step& s, const lot::StateT& state) {
+  absent_stock absent;
+  if (state.stock.size() > 1) absent.lines = absent_lines(s);
+  if (held_quantity(state).is_positive()) absent.quantity = absent_quantity(s);
+  return stock_picture(state, absent);
+}
+
 std::optional<std::vector<lot::StockLineT>> choose_unused(step& s, const lot::StateT& state,
                                                           std::string_view location,
                                                           const stock_choice& choose) {
-  if (!location.empty() || state.stock.size() < 2) return choose(state);
-  const auto unmade = unmade_stock(s);
-  if (unmade.empty() && s.ctx.parked_count<lot::schema, lot::ConsumeT>() == 0) return choose(state);
+  if (!location.empty()) return choose(state);
   auto unused = state;
-  for (const auto& line : unmade) withdraw(unused.stock, line);
-  for (const auto& [exception, code, report] : s.ctx.parked<lot::schema, lot::ConsumeT>())
-    if (const auto used = in_lot_unit(s, report.quantity, report.unit);
-        used && !report.location.empty())
-      withdraw(unused.stock, stock_line_of(report.location, report.stock, *used));
+  for (const auto& line : absent_lines(s)) withdraw(unused.stock, line);
   auto taken = choose(unused);
   return taken ? taken : choose(state);
 }
@@ -91,9 +103,7 @@ std::optional<std::vector<lot::StockLineT>> take_unused(step& s, const lot::Stat
                                                         lot::StockType type,
                                                         std::string_view location,
                                                         decimal quantity) {
-  return choose_unused(s, state, location, [&](const lot::StateT& from) {
-    return take(from, type, location, quantity);
-  });
+  return picture_of(s, state).choose_all({claim_kind::request, quantity, type, location});
 }
 
 void put_use_noted(evolution& evo, const lot::UseNotedT& e) {

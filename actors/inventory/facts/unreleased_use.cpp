@@ -5,9 +5,9 @@
 
 #include "actors/inventory/batch_waves.hpp"
 #include "actors/inventory/facts/facts.hpp"
+#include "actors/inventory/held/automatic_holds.hpp"
 #include "actors/inventory/held/held_stock.hpp"
 #include "actors/inventory/unit_places.hpp"
-#include "cluster/base/sha256.hpp"
 #include "cluster/feature_level.hpp"
 
 namespace millrace::actors::batches {
@@ -56,7 +56,8 @@ std::string why_suspect(step& s, const lot::ConsumeT& c, decimal quantity) {
 
 std::string unreleased_hold_id(const step& s, const std::string& input, const std::string& order,
                                std::string_view report) {
-  return "unreleased-" + sha256_hex(key_of(s.ctx.plant(), input, order, report)).substr(0, 12);
+  return automatic_hold_id(hold_cause::unreleased_input,
+                           key_of(s.ctx.plant(), input, order, report));
 }
 
 bool is_released_use(step& s, const std::string& order, const std::string& report) {
@@ -160,12 +161,8 @@ void hold_for_unreleased_input(step& s, const lot::LinkInputT& c) {
   if (open) return;
   lot::HoldEntryT entry;
   entry.hold = std::move(id);
-  entry.type = lot::HoldType::quality;
-  entry.source = "batch/" + c.input;
-  entry.reason =
-      "Order " + c.order + " used lot " + c.input + " without a release. " + c.unreleased;
-  entry.placed_by = by_whom(s.ctx);
-  raise_hold(s, std::move(entry));
+  raise_automatic_hold(s, hold_cause::unreleased_input, std::move(entry),
+                       {c.input, c.order, c.unreleased});
 }
 
 made clear_input(step& s, const lot::ClearInputT& c) {

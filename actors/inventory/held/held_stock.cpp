@@ -48,34 +48,6 @@ stock_lines known_stock(const lot::StateT& others, const lot::HoldEntryT& hold) 
   return out;
 }
 
-/// Stock of any type. A hold moves nothing in the lot, while the sender sees held stock as blocked.
-std::optional<stock_lines> take_any_type(const lot::StateT& state, const use& wanted,
-                                         decimal quantity) {
-  const auto location = wanted.location;
-  using lot::StockType;
-  const auto unheld = unheld_stock_of(state);
-  if (unheld.movable < quantity) return std::nullopt;
-  stock_lines out;
-  for (const auto type :
-       {StockType::blocked, StockType::unrestricted, StockType::quality_inspection,
-        StockType::restricted, StockType::returns}) {
-    if (type == StockType::quality_inspection && is_inspected(state)) continue;
-    if (type == StockType::blocked && wanted.blocks) continue;
-    auto left = type == StockType::unrestricted
-                    ? free_unrestricted(state) - reserved_total(state) - allocated_total(state)
-                    : quantity;
-    for (auto line : unheld.lines) {
-      if (line.type != type || (!location.empty() && line.location != location)) continue;
-      line.quantity = std::min({line.quantity, left, quantity});
-      if (!line.quantity.is_positive()) continue;
-      left -= line.quantity;
-      quantity -= line.quantity;
-      out.push_back(std::move(line));
-    }
-  }
-  return quantity.is_positive() ? std::nullopt : std::optional(std::move(out));
-}
-
 /// How much of the quantity can be the hold's own stock.
 decimal share_of(const lot::HoldEntryT& hold, decimal quantity, const serials& units) {
   if (!is_part(hold) || !hold.location.empty()) return quantity;
@@ -99,20 +71,6 @@ std::optional<obstacle> name_units(step& s, const lot::HoldEntryT& hold, decimal
   return obstacle{lot::Refusal::serials_mismatch,
                   "Hold " + hold.hold + " is on " + std::to_string(units.size()) +
                       " units in stock. Name the serial numbers of those that you mean."};
-}
-
-/// A hold's own stock may also contain the pieces that holds on quantities mean. `left` is the lot
-/// without the stock that is `leaving`. Blocked stock cannot take the place of usable stock, nor
-/// can stock that parked reports have taken.
-bool uncovers_a_quantity(step& s, const lot::StateT& left, const stock_lines& leaving) {
-  auto unheld = unheld_stock_of(left);
-  if (!unheld.unplaced.is_positive()) return false;
-  const auto gone = absent_quantity(s);
-  if (unheld.unplaced > quantity_in(unheld.lines) - gone) return true;
-  if (std::ranges::none_of(leaving, covers_unplaced_holds)) return false;
-  std::erase_if(unheld.lines, [](const auto& line) { return !covers_unplaced_holds(line); });
-  const auto unnamed = unnamed_part(left, unheld.unplaced);
-  return unnamed.is_positive() && unnamed > quantity_in(unheld.lines) - gone;
 }
 
 /// A use under a hold takes stock of any type, unless it awaits a usage decision or is blocked
@@ -174,7 +132,8 @@ taking take_under(step& s, use wanted, const lot::HoldEntryT& hold, bool stays) 
                                                     "\". Name that location, or none."}};
   static_cast<void>(add(state, out.lines, -1));
   const bool leaves = wanted.to_other_lot ? is_part(hold) : !stays && !hold.location.empty();
-  if (leaves && uncovers_a_quantity(s, state, out.lines))
+  // A hold's own stock may also contain the pieces that holds on quantities mean.
+  if (leaves && picture_of(s, state).lacks_held_stock_after(out.lines))
     return {obstacle{lot::Refusal::held, "A hold on a quantity also keeps this stock."}};
   const auto rest = wanted.quantity - wanted.from_own_hold;
   // A nonconformance asks for blocked stock whatever the lot calls it, but means only its own.
@@ -186,10 +145,9 @@ taking take_under(step& s, use wanted, const lot::HoldEntryT& hold, bool stays) 
   const bool any_type =
       why && why->why == lot::Refusal::short_stock && wanted.what == purpose::move;
   if (why && !any_type) return {std::move(why)};
-  const auto more = choose_unused(s, state, wanted.location, [&](const lot::StateT& from) {
-    return any_type ? take_any_type(from, wanted, rest)
-                    : take(from, wanted.type, wanted.location, rest);
-  });
+  const auto more =
+      picture_of(s, state).choose_all({any_type ? claim_kind::disposition : claim_kind::request,
+                                       rest, wanted.type, wanted.location, wanted.blocks});
   if (!more) return {std::move(why)};
   for (const auto& line : *more) deposit(out.lines, line);
   // The sender sees held stock as blocked, but the lot's blocked stock may be other units.

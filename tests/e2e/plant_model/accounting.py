@@ -65,6 +65,7 @@ async def count_over(h, c):
     pieces = new_pieces(lot, 1, h.shared(f"SN{h.step_number}"))
     body = await erp_counts(h, lot, twin, pieces, 1)
     h.floor.add(pieces, lot, twin)
+    lot.irregular |= lot.condemned
     pieces[0].report = await report_count(h, c, lot, body)
     h.suspicion.arrived(pieces)
 

@@ -176,6 +176,7 @@ async def carry_out(h, case, tasks, lot, way, pieces, taken):
             h.floor.remove(pieces, FATES[way])
     elif any(task["status"] == "done" for task in mine):
         lot.uncounted = True
+    lot.condemned |= way in FATES and any(task["status"] == "done" for task in mine)
     if any(task["kind"] == "release_hold" and task["status"] == "done" for task in tasks):
         h.suspicion.clear(case.hold, lot)
         case.hold.cause = "product of a lot that was disposed of"

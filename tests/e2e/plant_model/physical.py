@@ -40,6 +40,7 @@ class Lot:
     irregular: bool = False  # something happened after which Millrace may rightly stop the lot
     misplaced: bool = False  # the reports do not say which of its lines changed
     put_back_while_held: bool = False  # Millrace posts such a return later, as blocked stock after a decision on this lot only
+    condemned: bool = False  # held pieces were scrapped or returned, so a surplus may be those
     unreported: int = 0  # pieces that left, of which no system was told
     uncounted: bool = False  # Millrace carried out a part of a disposition, and nobody knows which
 

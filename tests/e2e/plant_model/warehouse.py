@@ -69,6 +69,7 @@ async def request(h, c, command, pieces, fields, hold=None, target=None, line=No
         h.erp.book([(key_of(lot), source, -len(pieces))] + ([] if fate else [(key_of(target), line, len(pieces))]))
     if fate:
         h.floor.remove(pieces, fate)
+        lot.condemned |= bool(hold)
     else:
         h.floor.move(pieces, target, line)
         h.suspicion.flow(lot, target)
