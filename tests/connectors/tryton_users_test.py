@@ -255,6 +255,21 @@ class Users(Steps, unittest.TestCase):
         self.lift("LAPSE")
         self.assertEqual(self.erp.stock(lot, "STO"), 10)
 
+    def test_date_of_an_open_hold_is_no_surplus_of_a_released_one(self):
+        lot = self.stocked("COVERED")
+        self.place("COVERED")
+        self.plant.send("qms", "batches/COVERED/place-hold", hold="PART", reason="test", quantity="10", unit="EA")
+        self.plant.wait_for("holds/PART", status="enforced")
+        self.lift("COVERED")
+        self.erp.move("PUMP", lot, 1, "lost_found", "STO")
+        self.plant.wait_for("batches/COVERED", counted="1")
+        for _ in range(3):
+            self.plant.send("qms", "holds/COVERED/verify")
+            self.assertEqual(self.plant.state("holds/COVERED")["status"], "released")
+        self.plant.send("qms", "batches/COVERED/release-hold", hold="PART", reason="test")
+        self.plant.wait_for("holds/PART", status="released")
+        self.assertEqual((self.erp.stock(lot, "STO"), self.clerk.read("stock.lot", lot, SHELF_LIFE)), (11, None))
+
     def test_dead_letter_does_not_hide_a_lapse(self):
         lot = self.stocked("HIDDEN")
         self.plant.send("wms", "batches/HIDDEN/post-movement", posting="S", movement="551", quantity="0.5", unit="EA")

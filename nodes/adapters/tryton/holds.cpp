@@ -274,8 +274,9 @@ std::vector<block_reading> read_blocks(session& s, std::span<const std::string> 
       if (iso_of(field(record, "shelf_life_expiration_date")) == hold_date) dated.push_back(record);
     }
     auto& reading = out.emplace_back(compare_block(s.erp_name(), lot, blocked, [&] {
+      // Stock that is still blocked explains the date, because it may once have been all of it.
       return (blocked > lot.to_block() && has_stock_to_free(s, lot)) ||
-             (!must_expire(s, lot) && has_own_date(s, dated));
+             (!lot.any_blocked() && has_own_date(s, dated));
     }));
     // A hold on a quantity that has come to cover the lot, by a sale of the rest, was not sent
     // again.
