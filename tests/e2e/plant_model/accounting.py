@@ -4,6 +4,7 @@ from actions import action, handled_lots, key_of, new_pieces, pick_lot, pick_pie
 from api import timestamp
 from history import Failed, Failure, each, serials
 from physical import FREE, Line, Piece, Use
+from production import Order
 from script import require
 
 SMALL_LOSS_PERCENT = 1
@@ -15,6 +16,10 @@ async def erp_counts(h, lot, line, pieces, sign):
     counted = h.records["counts"]
     require(not h.setup.routine or (lot.plant, lot.material, line.location, -sign) not in counted)
     await h.catch_up(lot)
+    orders = {about[0] for about in h.subjects if lot in about and isinstance(about[0], Order)}
+    for order in orders if h.erp_is_reachable() else ():
+        # An order responds before its posting has reached the outbox.
+        await h.reaches(order.plant, f"orders/{order}", lambda state: state["postings_open"] == 0, 0.5)
     require(await h.erp_is_current() and h.erp.stock[key_of(lot)][line] >= len(pieces) * -sign)
     require(h.erp.exact or lot not in h.suspicion.doubted())
     h.erp.book([(key_of(lot), line, sign * len(pieces))])
