@@ -89,7 +89,8 @@ std::optional<made> forbidden(const lot::StateT& state, const lot::PostMovementT
   if (rule.code == "122" && c.document.empty())
     return made::refuse_with("request.invalid",
                              "A return to the vendor names the document of the receipt.");
-  if (const auto from = source_type(c, rule); c.stock != unrestricted && c.stock != from)
+  if (const auto from = source_type(c, rule);
+      c.stock != unrestricted && c.stock != from && c.stock != rule.to)
     return made::refuse_with("request.invalid",
                              "Movement " + c.movement + " takes " + EnumNameStockType(from) +
                                  " stock, but `stock` is " + EnumNameStockType(c.stock) + '.');

@@ -262,11 +262,15 @@ std::optional<std::string> unclear_units(const lots::StateT& state, const lots::
   return std::nullopt;
 }
 
+bool has_limits(const lot::ConcessionT& terms) {
+  return !terms.customer.empty() || !terms.order.empty() || terms.quantity || terms.until.given();
+}
+
 /// A field that the decision would not apply, although its sender relies on it.
 std::optional<std::string> fault_of(const lots::StateT& state, const lots::DecideUsageT& c,
                                     context& ctx) {
   if (c.decision == lot::Decision::undecided) return "A decision is accept, reject or conditional.";
-  if (c.concession && c.decision == lot::Decision::accept)
+  if (c.concession && has_limits(*c.concession) && c.decision == lot::Decision::accept)
     return "An acceptance has no limits. A `concession` needs the decision conditional.";
   return unclear_units(state, c, ctx);
 }

@@ -78,6 +78,8 @@ BOOST_FIXTURE_TEST_CASE(a_movement_takes_the_stock_type_that_it_names, picture_f
   hold("L", "H");
   BOOST_TEST(move("L", "551", 4, "'stock':'returns','hold':'H'") == "ok");
   BOOST_TEST(stock("L") == ":quality_inspection=1 =12");
+  release("L", "H");
+  BOOST_TEST(move("L", "344", 2, "'stock':'blocked'") == "ok");  // the target is no mistake
 }
 
 BOOST_FIXTURE_TEST_CASE(a_surplus_after_held_stock_was_scrapped_is_held, picture_floor) {
