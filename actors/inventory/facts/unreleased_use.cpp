@@ -54,6 +54,18 @@ std::string why_suspect(step& s, const lot::ConsumeT& c, decimal quantity) {
   return {};
 }
 
+/// A rework answers only the hold that it comes from.
+bool is_held_by_place(const lot::StateT& state, const lot::HoldEntryT& rework,
+                      const lot::ConsumeT& c) {
+  return std::ranges::any_of(state.holds, [&](const auto& one) {
+    if (!is_active(one) || one.location.empty() || rework.source == "hold/" + one.hold)
+      return false;
+    return c.location.empty()
+               ? std::ranges::count(rework.places, one.location, &lot::StockLineT::location) != 0
+               : c.location == one.location;
+  });
+}
+
 std::string unreleased_hold_id(const step& s, const std::string& input, const std::string& order,
                                std::string_view report) {
   return automatic_hold_id(hold_cause::unreleased_input,
@@ -116,7 +128,7 @@ void judge_release(step& s, const lot::ConsumeT& c, decimal quantity) {
       s.ctx.has_row("movements", key_of("unreleased", c.order, c.report)))
     return;
   if (const auto* rework = rework_hold(s, c.order);
-      rework && keeps_all(*rework, quantity, c.serials))
+      rework && keeps_all(*rework, quantity, c.serials) && !is_held_by_place(s.next, *rework, c))
     return;
   lot::UnreleasedStockUsedT event;
   event.reason = why_suspect(s, c, quantity);
