@@ -47,7 +47,7 @@ std::uint64_t number_of_use(step& s, const lot::LinkT& link) {
 std::uint64_t number_of_arrival(step& s, timestamp occurred_at, const std::string& posting_date) {
   if ((!occurred_at.given() && posting_date.empty()) || !has_no_lot(s)) return 0;
   const auto at = stated_time(s, occurred_at, posting_date);
-  return at.given() && at < s.next.last_left ? 0 : s.next.movements + 1;
+  return at.given() && at <= s.next.last_left ? 0 : s.next.movements + 1;
 }
 
 timestamp stated_time(step& s, timestamp occurred_at, const std::string& posting_date) {

@@ -11,7 +11,8 @@ namespace millrace::actors::batches {
 /// For a link that is asked for apart from its use, which may not have been posted.
 [[nodiscard]] std::uint64_t number_of_use(step& s, const lot::LinkT& link);
 /// For the arrival that is emitted next. An undated one may have been reported late, and one that
-/// is dated before a use may have supplied it, so neither gets a number.
+/// is not dated after a use may have supplied it, so neither gets a number. With only today's
+/// posting date, the order of booking is all that is known.
 [[nodiscard]] std::uint64_t number_of_arrival(step& s, timestamp occurred_at,
                                               const std::string& posting_date);
 

@@ -94,7 +94,7 @@ class StockWithoutLot(unittest.TestCase):
         self.assertEqual(kitchen.reach_of("S1"), (["J1", "SYRUP"], []))
 
     def test_an_arrival_that_is_undated_or_reported_late_may_be_in_anything(self):
-        for plant, at in ("undated", None), ("backdated", hour(2)):
+        for plant, at in ("undated", None), ("backdated", hour(2)), ("at-once", hour(4)):
             self.assertEqual(self.two_rounds(plant, at).reach_of("S2"), (["J1", "J2", "SYRUP"], ["EARLY", "JAM-EARLY", "LATE"]))
 
     def test_a_use_that_waited_for_the_arrival_contains_it(self):
@@ -105,16 +105,17 @@ class StockWithoutLot(unittest.TestCase):
         becomes(kitchen.codes, [])
         self.assertEqual(kitchen.reach_of("S2"), (["J1", "SYRUP"], []))
 
-    def test_an_order_brings_its_inputs_with_its_first_output(self):
+    def test_an_order_may_report_its_earlier_output_last(self):
         kitchen = Kitchen(self.cluster, "order")
         kitchen.syrup("S1", hour(1))
         kitchen.cook("J1", "JAM", "SYRUP", hour(2))
         kitchen.receive("S2", 10, "SUGAR")
-        kitchen.release(10, material="SYRUP")
+        kitchen.release(20, material="SYRUP")
         kitchen.consume("R", "S2", 10, material="SUGAR")
         kitchen.produce("SYRUP", 10, occurred_at=hour(3))
+        kitchen.produce("SYRUP", 10, report="EARLIER", occurred_at=hour(1))
         kitchen.settles()
-        self.assertEqual(kitchen.reach_of("S2"), (["SYRUP"], []))
+        self.assertEqual(kitchen.reach_of("S2"), (["J1", "SYRUP"], []))
 
 
 if __name__ == "__main__":
