@@ -48,6 +48,7 @@ enum class feature : level_number {
   compared_blocks = 5,
   write_offs = 5,
   ordered_stock = 5,
+  order_holds = 5,
 };
 
 struct feature_note {
@@ -91,6 +92,9 @@ inline constexpr std::array features{
                  "scrap and samples that an ERP books are no count differences"},
     feature_note{feature::ordered_stock,
                  "stock without a lot passes holds only to what left after the held input arrived"},
+    feature_note{
+        feature::order_holds,
+        "an order's quality hold reaches its output, and orders reserve again after holds"},
 };
 
 struct program_levels {

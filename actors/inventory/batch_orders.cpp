@@ -6,6 +6,7 @@
 
 #include "actors/inventory/batch_without_lot.hpp"
 #include "actors/inventory/facts/facts.hpp"
+#include "actors/inventory/held/automatic_holds.hpp"
 #include "actors/inventory/held/held_stock.hpp"
 #include "actors/inventory/units.hpp"
 #include "cluster/feature_level.hpp"
@@ -308,9 +309,8 @@ static lot::LinkT link_of(const lot::InputT& input, const std::string& order) {
 
 /// The input's lot has to tell its holds, then the link.
 static void ask_for_link(step& s, const lot::InputT& input, const std::string& order,
-                         const std::string& material, std::uint64_t arrival) {
+                         const std::string& material) {
   lot::LinkOutputT link;
-  link.output_movement = arrival;
   link.output = s.ctx.id();
   link.material = material;
   link.order = order;
@@ -329,12 +329,11 @@ static void ask_for_link(step& s, const lot::InputT& input, const std::string& o
 /// Asks the inputs that are not linked yet; returns the names to wait for.
 static std::vector<std::string> ask_for_links(step& s, const std::string& order,
                                               const std::string& material,
-                                              const std::vector<lot::InputT>& inputs,
-                                              std::uint64_t arrival = 0) {
+                                              const std::vector<lot::InputT>& inputs) {
   std::vector<std::string> names;
   for (const auto& input : inputs_to_link(s, order, inputs)) {
     names.push_back(awaited_name(link_of(input, order)));
-    ask_for_link(s, input, order, material, arrival);
+    ask_for_link(s, input, order, material);
   }
   return names;
 }
@@ -352,10 +351,8 @@ static void emit_with_inputs(step& s, lot::ProducedT event, const lot::ProduceT&
   if (renews && !in_pages)
     for (auto& input : inputs_to_renew(s, c.order, 0, s.next.inputs, remade))
       inputs.push_back(std::move(input));
-  // The inputs may also be in the order's earlier output.
-  const auto arrival = number_of_arrival(s, c.occurred_at, c.posting_date);
-  const bool is_first = arrival != 0 && !s.ctx.has_row("movements", key_of("output", c.order));
-  event.awaiting = ask_for_links(s, c.order, c.material, inputs, is_first ? arrival : 0);
+  // These links get no `output_movement`, because the order may yet report earlier output.
+  event.awaiting = ask_for_links(s, c.order, c.material, inputs);
   if (c.inputs_follow) event.awaiting.push_back(std::string(awaited_order) + c.order);
   if (in_pages) {
     event.awaiting.push_back(std::string(awaited_relinking) + c.order);
@@ -448,6 +445,7 @@ made produce(step& s, const lot::ProduceT& c) {
   emit_with_inputs(s, std::move(event), c);
   expect_early_uses(s);
   note_serials(s, c.serials);
+  hold_output(s, c);
   reach_operation(s, c.operation);
   date_arrival(s, *known, *quantity, expires, false);
   return s.done();

@@ -207,6 +207,8 @@ made confirm_operation(const po::StateT& state, const po::ConfirmOperationT& c, 
   if (event.confirmed == po::Progress::final && state.delivered.is_positive() &&
       state.delivered >= state.yield + (event.last_operation ? event.yield : decimal()))
     link_remaining_inputs(d, state, ctx);
+  // A finished order lacks no component, unless its release is still waiting for one.
+  if (event.confirmed == po::Progress::final && !state.release_waits) end_stock_blockers(d, state);
   d.emit(std::move(event));
   d.outcome = backflushed.outcome;
   for (auto& one : backflushed.events) d.events.push_back(std::move(one));

@@ -41,6 +41,21 @@ std::vector<std::string> hold_names(const po::StateT& state) {
   return out;
 }
 
+std::vector<millrace::batch::HoldEntryT> holds_for_output(const po::StateT& state,
+                                                          const context& ctx) {
+  std::vector<millrace::batch::HoldEntryT> out;
+  for (const auto& one : state.holds) {
+    if (hold_authority(one.type) != System::qms || !in_force(ctx, feature::order_holds)) continue;
+    auto& entry = out.emplace_back();
+    entry.hold = one.hold;
+    entry.type = one.type;
+    entry.source = "order/" + std::string(ctx.id());
+    entry.reason = one.reason;
+    entry.placed_by = one.placed_by;
+  }
+  return out;
+}
+
 made place_hold(const po::StateT& state, const po::PlaceHoldT& c, context& ctx) {
   if (state.life > po::Life::released)
     return made::refuse(

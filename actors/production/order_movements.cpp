@@ -126,6 +126,7 @@ lot::ProduceT produce_of(const po::StateT& state, po::MovementT& m, context& ctx
   out.recognised_at = m.recognised_at;
   out.inputs = first_inputs(state, m, ctx);
   out.inputs_follow = m.inputs_follow;
+  out.holds = holds_for_output(state, ctx);
   return out;
 }
 

@@ -37,8 +37,12 @@ void tell_release(made& d, const po::StateT& state, std::vector<std::string> hol
 made place_hold(const po::StateT& state, const po::PlaceHoldT& c, context& ctx);
 made release_hold(const po::StateT& state, const po::ReleaseHoldT& c, context& ctx);
 [[nodiscard]] std::vector<std::string> hold_names(const po::StateT& state);
+/// The open holds that question the product. The others only stop the work.
+[[nodiscard]] std::vector<millrace::batch::HoldEntryT> holds_for_output(const po::StateT& state,
+                                                                        const context& ctx);
 
 // order_release_track.cpp
+void end_stock_blockers(made& d, const po::StateT& state);
 made request_release(const po::StateT& state, const po::RequestReleaseT& c, context& ctx);
 made release(const po::StateT& state, const po::ReleaseT& c, context& ctx);
 made mark_released(const po::StateT& state, const po::MarkReleasedT& c, context& ctx);

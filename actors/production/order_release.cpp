@@ -30,10 +30,6 @@ std::int64_t seconds_of(context& ctx, std::string_view rule, std::int64_t fallba
 
 bool at_work(pr::Status status) { return status <= pr::Status::dispatching; }
 
-bool is_searching(const pr::StateT& state) {
-  return state.status == pr::Status::checking || state.adjusting;
-}
-
 made start(const pr::StateT& state, const pr::StartT& c, context& ctx) {
   if (ctx.sequence() != 0 && at_work(state.status))
     return made::refuse(pr::Refusal::under_way, "A release of this order is already running.");
@@ -60,71 +56,13 @@ made recheck(const pr::StateT& state, const std::string& cause, context& ctx) {
 
 void recheck_on_request(draft& work, const pr::RecheckT& c) {
   send_hold_again(work, c.cause);
+  follow_holds(work);
   check_again(work, c.cause);
 }
 
 made give_back_reservations(const pr::StateT& state, context& ctx) {
   draft work{ctx, state, {}};
   give_back(work);
-  return work.done();
-}
-
-/// Takes missing stock out of the order's backflush. The order responds with an adjustment, because
-/// only it knows what has been consumed.
-void report_missing(draft& work, const pr::ReservationLostT& lost, bool through) {
-  const auto& state = work.next;
-  po::MarkReleasedT tell;
-  tell.adjusts = true;
-  tell.restock = through;
-  auto left = lost.quantity;
-  for (auto one : state.reservations) {
-    if (one.batch != lost.batch || !left.is_positive()) continue;
-    one.quantity = -std::min(left, one.quantity);
-    left += one.quantity;
-    if (one.line != 0 && one.line <= state.order->components.size() &&
-        (through || one.run != state.runs))
-      add_set_aside(tell.set_aside, state.order->components[one.line - 1], one);
-  }
-  if (through || !tell.set_aside.empty())
-    work.d.tell<po::schema>(work.ctx.id(), tell, Lane::release);
-}
-
-/// Reserved stock went under a hold or is missing: a release that is not through looks again. A
-/// dispatched one shows the hold, or replaces the missing stock.
-made revoked(const pr::StateT& state, const pr::ReservationRevokedT& c, context& ctx) {
-  draft work{ctx, state, {}};
-  pr::ReservationLostT event;
-  event.batch = c.batch;
-  event.hold = c.hold;
-  event.quantity = c.quantity;
-  for (const auto& one : state.reservations) {
-    if (one.batch != c.batch || c.unit.empty() || one.unit == c.unit) continue;
-    const auto* m = ctx.look_up<material>(one.material);
-    event.quantity =
-        (m ? convert(*m, c.quantity, c.unit, one.unit) : std::nullopt).value_or(one.quantity);
-    break;
-  }
-  const bool through =
-      state.status == pr::Status::dispatching || state.status == pr::Status::completed;
-  if (c.hold.empty()) report_missing(work, event, through);
-  work.emit(std::move(event));
-  if (through && !c.hold.empty()) {
-    po::BlockerT blocker;
-    blocker.check = "component";
-    blocker.reason = "Reserved stock of lot " + c.batch + " is held by " + c.hold + '.';
-    tell_blocked(work, {blocker});
-  }
-  if (c.hold.empty() && state.status == pr::Status::parked) begin_round(work);
-  if (!is_searching(state)) return work.done();
-  // A revocation has hold priority and can overtake the grant that it revokes. A new round does not
-  // count the grants of this one, but gives them back.
-  const auto asks_lot = [&](const pr::NeedT& need) { return need.asking == c.batch; };
-  if (std::ranges::none_of(state.needs, asks_lot))
-    check_again(work, c.hold.empty() ? "stock of " + c.batch + " is missing" : "hold " + c.hold);
-  else if (state.adjusting)
-    begin_adjustment(work);
-  else
-    begin_round(work);
   return work.done();
 }
 
@@ -147,10 +85,12 @@ made time_out(const pr::StateT& state, context& ctx) {
 result<void> take(pr::StateT& state, const pr::ReleaseStartedT& e, timestamp stamp) {
   if (!e.order) return error{"kind.fault", "ReleaseStarted without an order"};
   auto kept = std::move(state.reservations);  // of earlier partial releases
+  auto held = std::move(state.held);
   const auto runs = state.runs + 1;
   const auto round = state.round;
   state = pr::StateT();
   state.reservations = std::move(kept);
+  state.held = std::move(held);
   state.runs = runs;
   state.round = round;
   state.mode = e.mode;
@@ -217,14 +157,14 @@ result<void> take(pr::StateT& state, const pr::StockAnsweredT& e) {
 }
 
 void take(pr::StateT& state, const pr::ReservationLostT& e) {
-  auto left = e.quantity;
-  for (auto& one : state.reservations) {
-    if (one.batch != e.batch || !left.is_positive()) continue;
-    const auto gone = std::min(left, one.quantity);
-    one.quantity -= gone;
-    left -= gone;
-  }
-  std::erase_if(state.reservations, [](const auto& one) { return !one.quantity.is_positive(); });
+  for (auto& one : take_lost(state.reservations, e))
+    if (e.waits) state.held.push_back(std::move(one));
+}
+
+result<void> take(pr::StateT& state, const pr::HoldEndedT& e) {
+  std::erase_if(state.held,
+                [&](const auto& one) { return one.batch == e.batch && one.hold == e.hold; });
+  return {};
 }
 
 void take(pr::StateT& state, const pr::CallEndedT& e, timestamp stamp) {
@@ -298,7 +238,10 @@ result<void> apply(pr::StateT& state, const pr::schema::event& event, timestamp 
       return {};
     case Event::ReservationsReturned:
       state.reservations.clear();
+      state.held.clear();
       return {};
+    case Event::HoldEnded:
+      return take(state, *event.AsHoldEnded());
     case Event::HoldsNoted:
       state.holds = event.AsHoldsNoted()->holds;
       return {};
@@ -397,7 +340,9 @@ decision<order_release::schema> order_release::on_timer(const schema::state& sta
   using namespace release_parts;
   if (name == timeout_timer) return time_out(state, ctx);
   if (name == recheck_timer) return recheck(state, "timer", ctx);
-  return {};
+  release_parts::draft work{ctx, state, {}};
+  if (name == held_timer) follow_holds(work);
+  return work.done();
 }
 
 decision<order_release::schema> order_release::on_delivered(const schema::state& state,

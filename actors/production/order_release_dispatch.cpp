@@ -200,7 +200,7 @@ void pass(draft& work, std::vector<pr::CheckT> checks) {
 
 void give_back(draft& work) {
   if (work.next.adjusting) work.emit(pr::ReservationsAdjustedT());
-  if (work.next.reservations.empty()) return;
+  if (work.next.reservations.empty() && work.next.held.empty()) return;
   std::set<std::string> batches;
   for (const auto& one : work.next.reservations) batches.insert(one.batch);
   for (const auto& batch : batches) {

@@ -27,6 +27,13 @@ using draft = actors::draft<pr::schema, apply>;
 
 inline constexpr std::string_view timeout_timer = "timeout";
 inline constexpr std::string_view recheck_timer = "recheck";
+inline constexpr std::string_view held_timer = "held";
+/// The fallback for a change of which nobody notifies the release.
+inline constexpr std::int64_t recheck_ms = 60'000;
+
+[[nodiscard]] inline bool is_searching(const pr::StateT& state) {
+  return state.status == pr::Status::checking || state.adjusting;
+}
 
 // order_release_round.cpp: one round of checks
 void begin_round(draft& work);
@@ -63,6 +70,14 @@ void update_need(pr::NeedT& need, const pr::StockAnsweredT& e);
 /// Appends the reservation if the platform backflushes its component.
 void add_set_aside(std::vector<po::SetAsideT>& to, const po::ComponentT& component,
                    const pr::ReservationT& reservation);
+
+// order_release_revoked.cpp
+made revoked(const pr::StateT& state, const pr::ReservationRevokedT& c, context& ctx);
+/// Removes the lost quantity from `reservations`, and returns it.
+std::vector<pr::ReservationT> take_lost(std::vector<pr::ReservationT>& reservations,
+                                        const pr::ReservationLostT& lost);
+/// Replaces the reservations that holds have revoked, once all of those have ended.
+void follow_holds(draft& work);
 
 // order_release_dispatch.cpp: after the pass, and the way back
 void pass(draft& work, std::vector<pr::CheckT> checks);

@@ -17,9 +17,6 @@ namespace millrace::actors::release_parts {
 
 namespace {
 
-constexpr std::int64_t recheck_ms =
-    60'000;  // the fallback when nobody tells that the cause has gone
-
 struct lot_reference {
   using schema = millrace::batch::schema;
 };

@@ -70,17 +70,21 @@ made take_adjustment(const po::StateT& state, const po::MarkReleasedT& c, contex
     d.emit(std::move(event));
     return d;
   }
-  if (c.restock) return d;
-  po::OrderBlockedT event;
-  event.blockers = state.blockers;
-  const auto is_solved = [](const auto& b) {
-    return b.check == "component" || b.check == "supplier";
-  };
-  if (std::erase_if(event.blockers, is_solved) > 0) d.emit(std::move(event));
+  if (!c.restock) end_stock_blockers(d, state);
   return d;
 }
 
+bool is_about_stock(const po::BlockerT& one) {
+  return one.check == "component" || one.check == "supplier";
+}
+
 }  // namespace
+
+void end_stock_blockers(made& d, const po::StateT& state) {
+  po::OrderBlockedT event;
+  event.blockers = state.blockers;
+  if (std::erase_if(event.blockers, is_about_stock) > 0) d.emit(std::move(event));
+}
 
 made request_release(const po::StateT& state, const po::RequestReleaseT& c, context& ctx) {
   if (state.release_waits)
@@ -165,6 +169,8 @@ made mark_released(const po::StateT& state, const po::MarkReleasedT& c, context&
 made mark_blocked(const po::StateT& state, const po::MarkBlockedT& c, context& ctx) {
   made d;
   if (state.life > po::Life::released) return d;
+  if (is_final(state) && !state.release_waits && std::ranges::any_of(c.blockers, is_about_stock))
+    return d;
   po::OrderBlockedT event;
   event.blockers = c.blockers;
   for (auto& blocker : event.blockers) {

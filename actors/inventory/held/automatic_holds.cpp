@@ -57,6 +57,17 @@ void raise_automatic_hold(step& s, hold_cause cause, lot::HoldEntryT entry,
   raise_hold(s, std::move(entry));
 }
 
+void hold_output(step& s, const lot::ProduceT& c) {
+  for (auto entry : c.holds) {
+    const auto* open = find_hold(s, entry.hold);
+    if (open && is_active(*open) && !is_part(*open) && comes_from(*open, s.ctx.id(), {})) continue;
+    // An entry without units becomes a hold on the whole lot, and the systems must be told so.
+    if (!open || !open->serials.empty()) entry.serials = c.serials;
+    raise_hold(s, std::move(entry));
+  }
+  if (!c.holds.empty()) units_come_back(s, c.serials);
+}
+
 void hold_surplus_after_disposal(step& s) {
   if (!s.next.disposed.is_positive() || !in_force(s.ctx, feature::doubts)) return;
   const auto surplus_in = [&](const lot::StateT& state) {

@@ -29,4 +29,7 @@ void raise_automatic_hold(step& s, hold_cause cause, lot::HoldEntryT entry,
 /// there, so a count that finds more than the lot ever lacked may have found it.
 void hold_surplus_after_disposal(step& s);
 
+/// Output gets the quality holds of its order: its units, or without serial numbers the whole lot.
+void hold_output(step& s, const lot::ProduceT& c);
+
 }  // namespace millrace::actors::batches

@@ -435,8 +435,9 @@ BOOST_AUTO_TEST_CASE(reserved_stock_that_a_hold_takes_back_is_looked_for_again) 
       .when_granted<actors::batch>("batch/HSG-0001", "reserve/1/0", reserved(10))
       .when_from("batch/HSG-0001", revoked)
       .then_event_names({"ReservationLost"})
-      .then_effects({"tell order/1000042"})
+      .then_effects({"tell order/1000042", "tell material/HOUSING", "timer held"})
       .then_state([](const StateT& s) {
+        BOOST_CHECK(s.held.at(0).quantity == decimal::from_units(3));
         BOOST_CHECK(s.reservations[0].quantity == decimal::from_units(7));
       });
 }

@@ -136,6 +136,117 @@ BOOST_AUTO_TEST_CASE(missing_stock_is_replaced_after_dispatch_or_shown) {
   BOOST_CHECK_EQUAL(f.stock("C"), "80");
 }
 
+BOOST_AUTO_TEST_CASE(an_order_reserves_again_when_the_hold_has_ended) {
+  order_floor f;
+  f.receive("A", 300);
+  f.start(backflushed, one_operation);
+  f.confirm("C-1", "10", 20);
+  f.receive("B", 300);
+  for (const std::string hold : {"H1", "H2"})
+    f.ok("batches/A/place-hold", System::qms, R"({"reason":"cracks","hold":")" + hold + "\"}");
+  f.ok("order-releases/O/recheck", System::erp, "{}");
+  BOOST_REQUIRE_EQUAL(f.the_order().blockers.size(), 1u);
+  BOOST_CHECK_EQUAL(f.the_order().blockers[0].reason, "Reserved stock of lot A is held by H1.");
+  f.ok("batches/A/release-hold", System::qms, R"({"hold":"H1","reason":"fine"})");
+  f.ok("order-releases/O/recheck", System::erp, "{}");
+  BOOST_CHECK_EQUAL(f.reserved("A") + f.reserved("B"), "00");
+  BOOST_CHECK_EQUAL(f.the_order().blockers.size(), 1u);
+  f.ok("batches/A/release-hold", System::qms, R"({"hold":"H2","reason":"fine"})");
+  BOOST_CHECK_EQUAL(f.reserved("A"), "160");
+  BOOST_CHECK(f.the_order().blockers.empty());
+  BOOST_CHECK(f.state<order_release::schema>("O").held.empty());
+  decimal set_aside;
+  for (const auto& one : f.the_order().set_aside) set_aside += one.quantity;
+  BOOST_CHECK_EQUAL(set_aside.to_string(), "160");
+  f.confirm("C-2", "10", 80);
+  BOOST_CHECK_EQUAL(f.stock("A"), "100");
+}
+
+BOOST_AUTO_TEST_CASE(a_backflush_stays_with_a_held_lot) {
+  order_floor f;
+  f.receive("A", 200);
+  f.start(backflushed, one_operation);
+  f.receive("B", 200);
+  f.ok("batches/A/place-hold", System::qms, R"({"hold":"H","reason":"cracks"})");
+  f.ok("order-releases/O/recheck", System::erp, "{}");
+  f.confirm("C-1", "10", 20);
+  f.produce("P-1", 20);
+  BOOST_CHECK_EQUAL(f.stock("B"), "200");
+  BOOST_REQUIRE_EQUAL(f.lot("F").holds.size(), 1u);
+  BOOST_CHECK_EQUAL(f.lot("F").holds[0].hold, "H");
+}
+
+BOOST_AUTO_TEST_CASE(a_finished_order_shows_no_blocker) {
+  for (const bool held_first : {true, false}) {
+    order_floor f;
+    f.receive("A", 200);
+    f.start("", one_operation);
+    const auto hold = [&] {
+      f.ok("batches/A/place-hold", System::qms, R"({"hold":"H","reason":"cracks"})");
+    };
+    if (held_first) hold();
+    BOOST_CHECK_EQUAL(f.the_order().blockers.empty(), !held_first);
+    f.confirm("C-1", "10", 100, R"(,"final":true)");
+    if (!held_first) hold();
+    BOOST_CHECK(f.the_order().blockers.empty());
+  }
+}
+
+BOOST_AUTO_TEST_CASE(output_gets_the_quality_holds_of_its_order) {
+  order_floor f;
+  f.receive("A", 200);
+  f.start("", one_operation);
+  f.ok("orders/O/place-hold", System::mes, R"({"hold":"STOP","type":"production","reason":"jam"})");
+  f.produce("P-1", 10);
+  BOOST_CHECK_EQUAL(f.lot("F").allocatable.to_string(), "10");
+  f.ok("orders/O/place-hold", System::qms, R"({"hold":"Q","type":"quality","reason":"burrs"})");
+  BOOST_CHECK(f.lot("F").holds.empty());
+  for (const std::string report : {"P-2", "P-3"}) {
+    f.produce(report, 10);
+    BOOST_REQUIRE_EQUAL(f.lot("F").holds.size(), 1u);
+    BOOST_CHECK_EQUAL(f.lot("F").holds[0].source, "order/O");
+    BOOST_CHECK_EQUAL(f.lot("F").allocatable.to_string(), "0");
+    f.ok("batches/F/release-hold", System::qms, R"({"hold":"Q","reason":"sorted"})");
+  }
+  f.produce("P-4", 10);
+  f.ok("orders/O/release-hold", System::qms, R"({"hold":"Q","reason":"new tool"})");
+  BOOST_CHECK_EQUAL(f.lot("F").allocatable.to_string(), "0");
+  f.ok("batches/F/release-hold", System::qms, R"({"hold":"Q","reason":"sorted"})");
+  f.produce("P-5", 10);
+  BOOST_CHECK_EQUAL(f.lot("F").allocatable.to_string(), "50");
+}
+
+BOOST_AUTO_TEST_CASE(an_order_s_hold_keeps_only_the_units_made_under_it) {
+  order_floor f;
+  f.receive("A", 200);
+  f.start("", one_operation);
+  f.produce("P-1", 2, R"(,"serials":["S1","S2"])");
+  f.produce("P-2", 1, R"(,"serials":["S3"])");
+  f.report("reverse-production", R"({"report":"P-2","reason":"too early"})");
+  f.ok("orders/O/place-hold", System::qms, R"({"hold":"Q","reason":"burrs"})");
+  f.produce("P-3", 1, R"(,"serials":["S3"])");
+  BOOST_CHECK_EQUAL(f.lot("F").allocatable.to_string(), "2");
+  f.produce("P-4", 1, R"(,"serials":["S4"])");
+  BOOST_CHECK_EQUAL(f.lot("F").allocatable.to_string(), "2");
+  BOOST_CHECK_EQUAL(f.lot("F").holds.at(0).serials.size(), 2u);
+}
+
+BOOST_AUTO_TEST_CASE(a_rework_does_not_answer_a_hold_on_its_location) {
+  for (const std::string place : {R"(,"location":"DOCK")", ""}) {
+    order_floor f;
+    f.receive("BAD", 200, R"(,"location":"DOCK")");
+    assign_rework(f, 200);
+    f.start(R"(,"batch":"BAD")");
+    f.ok("batches/BAD/place-hold", System::qms, R"({"hold":"P","reason":"wet","location":"DOCK"})");
+    f.send("orders/O/report-consumption", System::mes,
+           order_floor::consumption("G", "BAD", 200, place));
+    f.run();
+    f.produce("P-1", 100);
+    BOOST_REQUIRE_EQUAL(f.lot("F").holds.size(), 1u);
+    BOOST_CHECK(f.lot("F").holds[0].hold.starts_with("unreleased-"));
+  }
+}
+
 BOOST_AUTO_TEST_CASE(the_release_and_the_lots_agree_whatever_arrives_first) {
   for (unsigned seed = 0; seed < 150; ++seed) BOOST_TEST_CONTEXT("seed " << seed) {
       order_floor f;
