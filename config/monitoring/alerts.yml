@@ -148,6 +148,13 @@ groups:
         annotations:
           summary: Deliveries to the {{ $labels.system }} of plant {{ $labels.plant }} are over 15 minutes old
           runbook: docs/operations/runbooks.md#millracedeliveriesdelayed
+      - alert: MillraceDeliveriesPaused
+        expr: max by (job, plant) (millrace_doctor_findings{code="deliveries_paused"}) > 0
+        for: 24h
+        labels: {severity: warning}
+        annotations:
+          summary: Deliveries of plant {{ $labels.plant }} have been paused for a day
+          runbook: docs/operations/runbooks.md#millracedeliveriespaused
       - alert: MillraceDeadLetters
         expr: max by (job, plant, system) (millrace_deadletters) > 0
         for: 5m

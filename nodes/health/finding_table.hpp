@@ -36,7 +36,7 @@ inline constexpr auto finding_types = std::to_array<finding_type>({
     {"plant_quarantined", "supervision", severity::fault, "MillracePlantQuarantined"},
     {"actors_quarantined", "supervision", severity::fault, "MillraceActorsQuarantined"},
     {"deliveries_failing", "endpoint", severity::fault, "MillraceEndpointFailing"},
-    {"deliveries_paused", "endpoint", severity::warning, "MillraceEndpointFailing"},
+    {"deliveries_paused", "endpoint", severity::warning, "MillraceDeliveriesPaused"},
     {"input_failing", "endpoint", severity::fault, "MillraceInputFailing"},
     {"records_kept", "endpoint", severity::fault, "MillraceRecordsKept"},
     {"feed_failing", "endpoint", severity::fault, "MillraceFeedFailing"},

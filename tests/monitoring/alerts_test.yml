@@ -574,3 +574,15 @@ tests:
               summary: A client's token expires within 14 days
               runbook: docs/operations/runbooks.md#millracetokenexpiring
       - {eval_time: 200m, alertname: MillraceTokenExpiring}
+  - interval: 1m
+    input_series:
+      - {series: 'millrace_doctor_findings{job="millrace",code="deliveries_paused",plant="hamburg"}', values: 0x9 1x1500}
+    alert_rule_test:
+      - {eval_time: 23h, alertname: MillraceDeliveriesPaused}
+      - eval_time: 25h
+        alertname: MillraceDeliveriesPaused
+        exp_alerts:
+          - exp_labels: {job: millrace, plant: hamburg, severity: warning}
+            exp_annotations:
+              summary: Deliveries of plant hamburg have been paused for a day
+              runbook: docs/operations/runbooks.md#millracedeliveriespaused
