@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <set>
 
-#include "actors/inventory/batch_without_lot.hpp"
 #include "actors/inventory/facts/facts.hpp"
+#include "actors/inventory/facts/without_lot.hpp"
 #include "actors/inventory/made_from.hpp"
 #include "cluster/feature_level.hpp"
 

@@ -3,8 +3,8 @@
 // not released, or waits for its inputs' holds.
 #include <algorithm>
 
-#include "actors/inventory/batch_without_lot.hpp"
 #include "actors/inventory/facts/facts.hpp"
+#include "actors/inventory/facts/without_lot.hpp"
 #include "actors/inventory/held/held_stock.hpp"
 #include "actors/inventory/unit_places.hpp"
 #include "actors/inventory/units.hpp"

@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <array>
 
-#include "actors/inventory/batch_without_lot.hpp"
 #include "actors/inventory/facts/facts.hpp"
+#include "actors/inventory/facts/without_lot.hpp"
 #include "actors/inventory/held/automatic_holds.hpp"
 #include "actors/inventory/held/held_stock.hpp"
 #include "actors/inventory/units.hpp"

@@ -6,7 +6,7 @@
 
 #include "actors/inventory/batch_postings.hpp"
 #include "actors/inventory/batch_waves.hpp"
-#include "actors/inventory/batch_without_lot.hpp"
+#include "actors/inventory/facts/without_lot.hpp"
 #include "actors/inventory/held/held_stock.hpp"
 #include "cluster/feature_level.hpp"
 

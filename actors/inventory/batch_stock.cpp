@@ -4,8 +4,8 @@
 #include <algorithm>
 
 #include "actors/inventory/batch_postings.hpp"
-#include "actors/inventory/batch_without_lot.hpp"
 #include "actors/inventory/facts/facts.hpp"
+#include "actors/inventory/facts/without_lot.hpp"
 #include "actors/inventory/held/held_stock.hpp"
 #include "cluster/base/sha256.hpp"
 #include "schemas/text.hpp"

@@ -4,8 +4,8 @@
 #include <algorithm>
 
 #include "actors/inventory/batch_waves.hpp"
-#include "actors/inventory/batch_without_lot.hpp"
 #include "actors/inventory/facts/facts.hpp"
+#include "actors/inventory/facts/without_lot.hpp"
 #include "actors/inventory/unit_places.hpp"
 #include "cluster/feature_level.hpp"
 

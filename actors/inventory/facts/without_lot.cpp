@@ -1,5 +1,5 @@
 // A use that the lot could not cover has taken stock that arrived later, so it gets no number.
-#include "actors/inventory/batch_without_lot.hpp"
+#include "actors/inventory/facts/without_lot.hpp"
 
 #include "actors/common/written_off_inputs.hpp"
 #include "actors/policy/plant_time.hpp"
