@@ -35,10 +35,11 @@ json_value posting_of(const erp_movement& m) {
 input_command adjustment_of(const erp_movement& m, decimal change) {
   input_command out{"batch", m.lot.id, "adjust-stock",
                     posting_of(m).set("quantity", change.to_string()).set("reason", m.reason)};
-  if (!m.issued_to.empty())
+  if (m.issued_to.empty())
+    set_given(out.body, "write_off", m.write_off);
+  else
     out.body.set("document", issue_document(m.issued_to))
         .set("reason", m.reason + " (" + m.document + ')');
-  set_given(out.body, "write_off", m.write_off);
   out.system = System::erp;
   out.wait_on = {"batch.short_stock"};
   return out;
