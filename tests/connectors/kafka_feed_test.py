@@ -132,7 +132,8 @@ class Contract(Kafka, feed_contract.FeedContract, unittest.TestCase):
         self.must("erp", f"materials/{self.name}/define", revision="A", base_unit="EA",
                   routing=[{"operation": f"{number:04}", "description": "Assemble"} for number in range(1, 200)])
         sent = eventually("it arrives", lambda: [event for event in self.stored(name) if "dataref" in event])[0]
-        whole = self.cluster.get(sent.pop("dataref"))["items"][0]
+        path = sent.pop("dataref")
+        whole, = eventually("the node's replica has it", lambda: self.cluster.get(path)["items"])
         self.assertGreater(len(str(whole.pop("data"))), 4096)
         self.assertEqual(sent, whole)
 
