@@ -229,7 +229,9 @@ async def recall_faults(h, supplier_lot, final):
     doubts = [doubt for page in pages for doubt in page["doubts"]]
     if any(page["complete"] == bool(page["doubts"]) for page in pages):
         return [Failure("a recall's doubts contradict its status", f"{supplier_lot}: {doubts}")]
-    # Histories share a cluster and its materials, so a return of unknown origin in another history's plant is a doubt too.
+    # Histories share a cluster and its materials, so a missing system or a return of unknown origin in another history's plant
+    # is a doubt too. It excuses nothing here.
+    doubts = [doubt for doubt in doubts if doubt["cause"] != "system_missing" or doubt["plant"] in plants]
     own = [doubt for doubt in doubts if doubt["cause"] != "no_receipt"
            and not (doubt["cause"] == "unknown_return" and all(lot["plant"] not in plants for lot in doubt["lots"]))]
     missing = {plants.get(doubt["plant"]) for doubt in doubts if doubt["cause"] == "system_missing"}
