@@ -255,6 +255,8 @@ made consume(step& s, const lot::ConsumeT& c) {
        taken.why_not->why == lot::Refusal::serials_mismatch))
     taken = take_less_returns(s, c, *quantity, less_returns).value_or(taken);
   auto why = taken.why_not ? taken.why_not : used_held_place(s, c);
+  if (!why && rework && is_held_by_place(s.next, *rework, c))
+    why = obstacle{lot::Refusal::held, "The location of the rework's stock is held."};
   if (expired && !wrong_material && !(why && why->why == lot::Refusal::held)) why = expired;
   if (why && (!s.ctx.reposting() || s.ctx.parked_as() == "batch.unknown"))
     link_stray_units(s, c.serials, c.order + '/' + c.report);

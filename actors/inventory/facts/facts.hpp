@@ -109,6 +109,9 @@ void judge_release(step& s, const lot::ConsumeT& c, decimal quantity);
 /// Whether the use happened before the lot's rest was scrapped or returned under a hold that has
 /// ended since. The hold would have reached its outputs if the report had been on time.
 [[nodiscard]] bool used_before_disposal(step& s, const lot::ConsumeT& c);
+/// Whether another hold is on the location of a rework's stock. A rework answers only its own.
+[[nodiscard]] bool is_held_by_place(const lot::StateT& state, const lot::HoldEntryT& rework,
+                                    const lot::ConsumeT& c);
 /// Why the report's input was not released, while the report has not posted; else empty.
 [[nodiscard]] std::string unreleased_use(step& s, const std::string& order,
                                          const std::string& report);

@@ -54,18 +54,6 @@ std::string why_suspect(step& s, const lot::ConsumeT& c, decimal quantity) {
   return {};
 }
 
-/// A rework answers only the hold that it comes from.
-bool is_held_by_place(const lot::StateT& state, const lot::HoldEntryT& rework,
-                      const lot::ConsumeT& c) {
-  return std::ranges::any_of(state.holds, [&](const auto& one) {
-    if (!is_active(one) || one.location.empty() || rework.source == "hold/" + one.hold)
-      return false;
-    return c.location.empty()
-               ? std::ranges::count(rework.places, one.location, &lot::StockLineT::location) != 0
-               : c.location == one.location;
-  });
-}
-
 std::string unreleased_hold_id(const step& s, const std::string& input, const std::string& order,
                                std::string_view report) {
   return automatic_hold_id(hold_cause::unreleased_input,
@@ -117,6 +105,21 @@ void emit_judged(step& s, const std::string& input, const std::string& order,
 
 }  // namespace
 
+bool is_held_by_place(const lot::StateT& state, const lot::HoldEntryT& rework,
+                      const lot::ConsumeT& c) {
+  const auto is_used = [&](const std::string& place) {
+    return c.location.empty()
+               ? std::ranges::count(rework.places, place, &lot::StockLineT::location) != 0
+               : c.location == place;
+  };
+  const auto is_other_hold = [&](const auto& one) {
+    return is_active(one) && !one.location.empty() && rework.source != "hold/" + one.hold &&
+           is_used(one.location);
+  };
+  return std::ranges::any_of(state.holds, is_other_hold) ||
+         (state.more_holds && std::ranges::any_of(state.more_holds->locations, is_used));
+}
+
 bool used_before_disposal(step& s, const lot::ConsumeT& c) {
   if (!s.next.disposed.is_positive() || !c.occurred_at.given()) return false;
   const auto cleared = s.ctx.row<lot::MovementRowT>("movements", "condemned");
@@ -127,11 +130,12 @@ void judge_release(step& s, const lot::ConsumeT& c, decimal quantity) {
   if (!in_force(s.ctx, feature::holds_follow_stock) ||
       s.ctx.has_row("movements", key_of("unreleased", c.order, c.report)))
     return;
-  if (const auto* rework = rework_hold(s, c.order);
-      rework && keeps_all(*rework, quantity, c.serials) && !is_held_by_place(s.next, *rework, c))
-    return;
+  const auto* rework = rework_hold(s, c.order);
   lot::UnreleasedStockUsedT event;
-  event.reason = why_suspect(s, c, quantity);
+  if (rework && is_held_by_place(s.next, *rework, c))
+    event.reason = "Its location was held.";
+  else if (!rework || !keeps_all(*rework, quantity, c.serials))
+    event.reason = why_suspect(s, c, quantity);
   if (event.reason.empty()) return;
   event.order = c.order;
   event.report = c.report;

@@ -237,6 +237,7 @@ BOOST_AUTO_TEST_CASE(a_rework_does_not_answer_a_hold_on_its_location) {
     f.receive("BAD", 200, R"(,"location":"DOCK")");
     assign_rework(f, 200);
     f.start(R"(,"batch":"BAD")");
+    f.receive("BAD", 500, R"(,"location":"STORE")");
     f.ok("batches/BAD/place-hold", System::qms, R"({"hold":"P","reason":"wet","location":"DOCK"})");
     f.send("orders/O/report-consumption", System::mes,
            order_floor::consumption("G", "BAD", 200, place));
