@@ -176,6 +176,15 @@ class Users(Connected, unittest.TestCase):
         self.clerk("711", 1)
         self.expect_stock({FREE: 13})
 
+    def test_count_that_finds_lost_stock_ends_its_gap(self):
+        self.receive()
+        self.clerk("711", 4)
+        self.expect_stock({FREE: 6})
+        self.assertNotEqual(self.recall()["incomplete"], [])
+        self.clerk("701", 4)
+        self.expect_stock({FREE: 10})
+        self.assertEqual(self.recall()["incomplete"], [])
+
     def test_cancelled_receipt_is_no_loss_and_a_cancelled_sale_hides_none(self):
         self.receive()
         self.clerk("102", 3)

@@ -256,7 +256,9 @@ json_value receipt_in(translation& t, const std::string& lot, const std::string&
 void take_back_movement(translation& t, erp_movement earlier, const std::string& erp_name) {
   if (!earlier.inbound && earlier.other_end == counterpart::production && earlier.issued_to.empty())
     earlier.issued_to = actors::no_erp_order;
-  if (earlier.other_end != counterpart::unknown && earlier.write_off.empty())
+  // What an order did not make after all may be an input that it had given back.
+  const bool is_output = earlier.inbound && earlier.other_end == counterpart::production;
+  if (earlier.other_end != counterpart::unknown && !is_output && earlier.write_off.empty())
     earlier.write_off = "correction";
   earlier.inbound = !earlier.inbound;
   earlier.other_end = counterpart::explained;

@@ -240,7 +240,7 @@ class record_mapper : erp_mapper {
     m.lot = lot_with_key(state.text("lot"), "", row_);
     m.inbound = state.text("way") == "in";
     m.other_end = counterpart_of(state.text("other_end"));
-    if (m.other_end == counterpart::production) m.other_end = counterpart::explained;
+    if (!m.inbound && m.other_end == counterpart::production) m.other_end = counterpart::explained;
     const bool was_posted = row_.has("posted") && state.text("lot") == posted_lot();
     if (!m.inbound && state.text("other_end") == "production" && !was_posted &&
         !row_.has("output_location")) {

@@ -409,7 +409,7 @@ counterpart other_end_of(const std::string& code) {
   if (is_one_of(code, {"351", "641"})) return counterpart::other_site;
   if (is_one_of(code, {"122", "161"})) return counterpart::supplier;
   if (is_one_of(code, {"261", "521", "531"})) return counterpart::production;
-  return is_one_of(code, {"201", "702", "704", "708", "711", "713", "715", "717"})
+  return is_one_of(code, {"201", "701", "702", "704", "708", "711", "713", "715", "717"})
              ? counterpart::unknown
              : counterpart::explained;
 }

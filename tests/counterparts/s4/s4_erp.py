@@ -14,6 +14,7 @@ MOVEMENTS = {"101": ("", FREE, "02"), "531": ("", FREE, "05"), "261": (FREE, "",
              "555": (BLOCKED, "", "03"), "601": (FREE, "", ""), "311": (FREE, FREE, "04"), "321": (INSPECTION, FREE, "04"),
              "343": (BLOCKED, FREE, "04"), "349": (BLOCKED, INSPECTION, "04"), "553": (INSPECTION, "", "03"),
              "641": (FREE, "", ""), "653": ("", FREE, ""), "711": (FREE, "", ""), "717": (BLOCKED, "", ""),
+             "701": ("", FREE, ""),
              "161": (FREE, "", ""), "341": (FREE, RESTRICTED, "")}
 MOVEMENTS |= {str(int(kind) + 1): (target, source, code) for kind, (source, target, code) in MOVEMENTS.items()}
 
