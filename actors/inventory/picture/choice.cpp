@@ -14,7 +14,7 @@ using depth = stock_picture::depth;
 
 /// The lines that a claim with a location may take. The named location always comes first.
 enum class place_range : std::uint8_t { named, named_or_unplaced, anywhere };
-enum class criterion : std::uint8_t { place, type, depth };
+enum class criterion : std::uint8_t { place, type, reach };
 
 struct preference {
   place_range places;
@@ -39,12 +39,12 @@ constexpr std::array held_only{depth::held}, any_stock{depth::all};
 /// In the order of `claim_kind`. A reversal that took blocked stock in place of usable stock would
 /// leave the blocked pieces usable.
 constexpr auto rows = std::to_array<preference>({
-    {named_or_unplaced, true, {}, unheld_only, {by::place, by::depth, by::type}},
-    {named, false, blocked_first, present_first, {by::depth, by::type, by::place}},
-    {named_or_unplaced, true, usable_first, unheld_first, {by::place, by::type, by::depth}},
-    {named_or_unplaced, true, {}, unheld_first, {by::place, by::depth, by::type}, true},
-    {named_or_unplaced, false, usable_first, held_only, {by::place, by::type, by::depth}},
-    {anywhere, true, usable_first, any_stock, {by::type, by::place, by::depth}, true},
+    {named_or_unplaced, true, {}, unheld_only, {by::place, by::reach, by::type}},
+    {named, false, blocked_first, present_first, {by::reach, by::type, by::place}},
+    {named_or_unplaced, true, usable_first, unheld_first, {by::place, by::type, by::reach}},
+    {named_or_unplaced, true, {}, unheld_first, {by::place, by::reach, by::type}, true},
+    {named_or_unplaced, false, usable_first, held_only, {by::place, by::type, by::reach}},
+    {anywhere, true, usable_first, any_stock, {by::type, by::place, by::reach}, true},
 });
 }  // namespace preference_table
 
