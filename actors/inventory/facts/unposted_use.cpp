@@ -103,6 +103,8 @@ std::optional<std::vector<lot::StockLineT>> take_unused(step& s, const lot::Stat
                                                         lot::StockType type,
                                                         std::string_view location,
                                                         decimal quantity) {
+  // At a named location, the parked reports cannot change the choice.
+  if (!location.empty()) return take(state, type, location, quantity);
   return picture_of(s, state).choose_all({claim_kind::request, quantity, type, location});
 }
 
