@@ -78,8 +78,10 @@ class Faults(Shop):
         self.observe("", "", "enforced")
         self.lose_reports()
         self.lose_deliveries()
-        self.assert_ok("DELETE", self.endpoint, {})
+        self.assert_ok("PATCH", self.endpoint, {"direction": "out"})
         self.observe("dead_letters endpoint_misconfigured hold_unproven", "system_missing", "unknown")
+        self.assert_ok("DELETE", self.endpoint, {})
+        self.observe("dead_letters endpoint_misconfigured hold_in_doubt hold_unenforced", "system_missing", "partially_enforced")
 
     def lose_reports(self):
         self.cluster.request("POST", f"{self.endpoint}/records", {"id": "1"}, "nobody")
