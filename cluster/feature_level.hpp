@@ -49,6 +49,8 @@ enum class feature : level_number {
   write_offs = 5,
   ordered_stock = 5,
   order_holds = 5,
+  quality_portions = 5,
+  handling_units = 5,
 };
 
 struct feature_note {
@@ -95,6 +97,9 @@ inline constexpr std::array features{
     feature_note{
         feature::order_holds,
         "an order's quality hold reaches its output, and orders reserve again after holds"},
+    feature_note{feature::quality_portions,
+                 "quality decisions cover a portion of stock, follow it, and can precede it"},
+    feature_note{feature::handling_units, "pallets and cases, and several allocations of one lot"},
 };
 
 struct program_levels {

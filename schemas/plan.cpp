@@ -131,8 +131,9 @@ class builder {
 
   static void describe_limits(const reflection::Field& field, field_plan& out) {
     out.is_id = has_attribute(field, "actor_id") || has_attribute(field, "reference");
-    const bool names_unit =
-        out.name == "unit" || ends_with(out.name, "_unit") || has_attribute(field, "unit");
+    const bool names_unit = out.name == "unit" ||
+                            (ends_with(out.name, "_unit") && out.name != "handling_unit") ||
+                            has_attribute(field, "unit");
     out.is_unit = out.shape == value_shape::text && names_unit;
     if (const auto* length = find_attribute(field, "max_length"))
       std::from_chars(length->c_str(), length->c_str() + length->size(), out.length_max);

@@ -250,7 +250,8 @@ class body_renderer {
       return json_value(given.integer());
     if (field.type() != reflection::String) return given;
     if (field.name() == "unit") scope_.has_read_unit = true;
-    if (field.name() == "unit" || field.name().ends_with("_unit"))
+    if (field.name() == "unit" ||
+        (field.name().ends_with("_unit") && field.name() != "handling_unit"))
       return as_json(scope_.values.unit_or_code(text));
     if (field.name() == "posting_date") return as_json(scope_.values.date(text));
     return given.is_number() && text.find_first_not_of("0123456789") == std::string::npos
