@@ -33,6 +33,7 @@ void register_kinds(kind_registry& kinds) {
   registry.add(make_kind<supplier>());
   registry.add(make_kind<order>());
   registry.add(make_kind<order_release>());
+  registry.add(make_kind<planned_lot>());
   registry.add(make_kind<production_confirmation>());
   registry.add(make_kind<recipe>());
   registry.add(make_kind<batch_run>());
@@ -45,6 +46,7 @@ void register_kinds(kind_registry& kinds) {
   registry.add(make_kind<capa>());
   registry.add(make_kind<supplier_containment>());
   registry.add(make_kind<shipment>());
+  registry.add(make_kind<handling_unit>());
   registry.add(make_kind<node>());
   registry.add(make_kind<placement>());
   registry.add(make_kind<failover>());

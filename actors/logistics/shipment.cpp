@@ -57,9 +57,15 @@ made allocate(step& s, const goods::AllocateT& c) {
   if (c.unit != item->unit)
     return made::refuse(Refusal::unit_mismatch,
                         "The item is in " + item->unit + ", not in " + c.unit + '.');
-  if (find_allocation(s.next, c.item, c.batch))
+  if (s.next.addition) return made::refuse(Refusal::busy, "An allocation waits for its batches.");
+  // Without another location or serial numbers, the request may be a repeat.
+  const auto* known = find_allocation(s.next, c.item, c.batch);
+  const bool is_other_stock =
+      known && ((!c.location.empty() && c.location != known->location) || !c.serials.empty());
+  if (known && !(is_other_stock && in_force(s.ctx, feature::handling_units)))
     return made::refuse(Refusal::allocated_already,
-                        "Batch " + c.batch + " is allocated to item " + c.item + " already.");
+                        "Batch " + c.batch + " is allocated to item " + c.item +
+                            " already. More of it needs another location, or serial numbers.");
   if (claimed(*item) + c.quantity > item->quantity)
     return made::refuse(Refusal::over_allocated,
                         "Item " + c.item + " needs " + item->quantity.to_string() + ' ' +
@@ -80,6 +86,7 @@ made allocate(step& s, const goods::AllocateT& c) {
   ask.partial = c.partial;
   ask.serials = c.serials;
   ask.location = c.location;
+  if (known) return allocate_more(s, c.batch, std::move(ask));
   goods::AllocationRequestedT event;
   event.item = c.item;
   event.batch = c.batch;
@@ -91,6 +98,13 @@ made allocate(step& s, const goods::AllocateT& c) {
   const auto number = requests::open_if_in_force(s, std::move(event));
   requests::ask<lot::schema>(s, {"allocate", part_key(c.item, c.batch), number}, c.batch, ask);
   return std::move(s.d.wait());
+}
+
+made load_if_open(step& s, const goods::LoadT& c) {
+  if (!in_force(s.ctx, feature::handling_units)) return needs_handling_units();
+  if (auto no = ended(s.next)) return std::move(*no);
+  if (is_busy(s.next)) return made::refuse(Refusal::busy, "An operation waits for its batches.");
+  return load(s, c);
 }
 
 made deallocate(step& s, const goods::DeallocateT& c) {
@@ -212,12 +226,13 @@ timestamp time_of_hold(step& s, const goods::RevokeAllocationT& c) {
 }
 
 made revoke(step& s, const goods::RevokeAllocationT& c) {
-  const auto* found = find_allocation(s.next, c.item, c.batch);
-  if (!found || found->status == AllocationStatus::shipped) return {};
-  const auto part = *found;
   const std::string code = c.hold.empty() ? "batch.short_stock" : "batch.held";
   const auto detail = c.hold.empty() ? "The allocated stock is no longer there."
                                      : "Hold " + c.hold + " revoked the allocation.";
+  fail_addition(s, c, code, detail);
+  const auto* found = find_allocation(s.next, c.item, c.batch);
+  if (!found || found->status == AllocationStatus::shipped) return s.done();
+  const auto part = *found;
   goods::AllocationRevokedT event;
   event.item = c.item;
   event.batch = c.batch;
@@ -348,6 +363,22 @@ made operation_answered(step& s, const requests::request& asked, const answer& a
   return s.done();
 }
 
+/// `state` is that before the event.
+void put_added_units(const goods::StateT& state, const goods::AdditionEndedT& e, evolution& evo) {
+  std::set<std::string> started;
+  for (const auto& one : e.stock) {
+    const auto key = part_key(one.item, one.batch);
+    const bool is_first =
+        !find_allocation(state, one.item, one.batch) && started.insert(key).second;
+    auto row = evo.row<goods::AllocatedUnitsRowT>("allocated_units", key)
+                   .value_or(goods::AllocatedUnitsRowT());
+    if (is_first) row.serials.clear();
+    row.serials.insert(row.serials.end(), one.serials.begin(), one.serials.end());
+    row.serials.empty() ? evo.erase_row("allocated_units", key)
+                        : evo.put_row("allocated_units", key, row);
+  }
+}
+
 }  // namespace
 
 void give_back(step& s, const std::string& item, const std::string& batch) {
@@ -402,6 +433,8 @@ decision<shipment::schema> shipment::decide(const schema::state& state,
       return shipments::plan(s, *command.AsPlan());
     case Command::Allocate:
       return shipments::allocate(s, *command.AsAllocate());
+    case Command::Load:
+      return shipments::load_if_open(s, *command.AsLoad());
     case Command::Deallocate:
       return shipments::deallocate(s, *command.AsDeallocate());
     case Command::Pick:
@@ -424,6 +457,7 @@ decision<shipment::schema> shipment::decide(const schema::state& state,
 }
 
 result<void> shipment::evolve(schema::state& state, const schema::event& event, evolution& evo) {
+  if (const auto* e = event.AsAdditionEnded()) shipments::put_added_units(state, *e, evo);
   shipments::apply(state, event, evo.stamp());
   // A revoked allocation may still turn out to have left, and must then name its units.
   if (const auto* e = event.AsAllocationRequested(); e && e->request != requests::unnumbered) {
@@ -441,6 +475,7 @@ decision<shipment::schema> shipment::on_answer(const schema::state& state, const
   shipments::step s{ctx, state, {}};
   const auto asked = requests::parse(a.tag);
   if (asked.purpose == "allocate") return shipments::allocate_answered(s, asked, a);
+  if (asked.purpose == "add") return shipments::addition_answered(s, asked, a);
   if (asked.purpose == "deallocate") return shipments::deallocate_answered(s, asked, a);
   if (asked.purpose == "pick" || asked.purpose == "ship")
     return shipments::operation_answered(s, asked, a);

@@ -204,6 +204,8 @@ void depart(step& s, goods::DepartureReportedT event) {
   ask.location = gone.location;
   ask.serials = event.serials;
   ask.stock = event.stock;
+  ask.handling_unit = event.handling_unit;
+  ask.packed_in = units_with(s, event.handling_unit, gone.batch);
   ask.occurred_at = gone.occurred_at;
   const auto batch = gone.batch;
   const auto position = std::to_string(s.next.departures.size());
@@ -289,6 +291,7 @@ made record(step& s, const goods::ReportDepartureT& c) {
     event.material = line.material;
     event.serials = line.serials;
     event.stock = line.stock;
+    event.handling_unit = line.handling_unit;
     event.carrier = c.carrier;
     event.document = c.document;
     depart(s, std::move(event));
@@ -354,8 +357,8 @@ std::optional<made> repeated(step& s, const goods::ReportDepartureT& c) {
 
 /// A fact waits for the requests that are under way, because their responses change allocations.
 std::optional<made> wait_for_requests(const goods::StateT& state) {
-  if (!state.operation && !state.reversal && !any_at(state, AllocationStatus::requested) &&
-      !any_at(state, AllocationStatus::returning))
+  if (!state.operation && !state.reversal && !state.addition &&
+      !any_at(state, AllocationStatus::requested) && !any_at(state, AllocationStatus::returning))
     return std::nullopt;
   return made::park(Refusal::busy,
                     "Another request waits for its lots. The departure is recorded after it.");
@@ -391,10 +394,18 @@ goods::DepartureT departure_of(const goods::StateT& state, const std::string& it
   return out;
 }
 
-made report_departure(step& s, const goods::ReportDepartureT& c) {
+made report_departure(step& s, const goods::ReportDepartureT& report) {
   if (!in_force(s.ctx, feature::stock_facts)) return needs_upgrade("report-departure");
+  auto c = report;
+  const auto is_packed = [](const auto& line) { return !line.handling_unit.empty(); };
+  if ((!c.handling_units.empty() || std::ranges::any_of(c.lines, is_packed)) &&
+      !in_force(s.ctx, feature::handling_units))
+    return needs_handling_units();
+  if (!c.handling_units.empty() && !c.lines.empty())
+    return made::refuse_with("request.invalid", "Send lines or handling_units in one report.");
   if (auto known = repeated(s, c)) return std::move(*known);
   if (auto later = wait_for_requests(s.next)) return std::move(*later);
+  if (auto no = list_departed_units(s, c)) return std::move(*no);
   if (c.lines.empty()) return record_allocated(s, c);
   if (s.ctx.sequence() == 0) {
     if (c.customer.empty())

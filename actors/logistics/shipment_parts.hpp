@@ -24,9 +24,9 @@ using goods::Refusal;
   return std::string(item) + '\x1f' + std::string(batch);
 }
 
-/// True while a pick, ship, departure or reversal waits for its lots.
+/// True while a pick, ship, addition, departure or reversal waits for its lots.
 [[nodiscard]] inline bool is_busy(const goods::StateT& state) {
-  return state.operation || state.reversal || awaits_departure(state);
+  return state.operation || state.reversal || state.addition || awaits_departure(state);
 }
 
 /// False if the ERP sent the command: a fact is never posted back to its source.
@@ -39,6 +39,11 @@ using goods::Refusal;
                            what + " needs feature level 4. Finish the cluster's upgrade first.");
 }
 
+[[nodiscard]] inline made needs_handling_units() {
+  return made::refuse_with("command.unknown",
+                           "Handling units need feature level 5. Finish the upgrade first.");
+}
+
 // shipment.cpp: requests
 void give_back(step& s, const std::string& item, const std::string& batch);
 /// Emits Shipped if everything has left and it has not been emitted since.
@@ -47,7 +52,7 @@ void note_shipped(step& s);
 void conclude(step& s);
 
 // shipment_departures.cpp: facts
-[[nodiscard]] made report_departure(step& s, const goods::ReportDepartureT& c);
+[[nodiscard]] made report_departure(step& s, const goods::ReportDepartureT& report);
 /// True if a hold revoked a picked allocation after `occurred_at`, and everything was picked then.
 [[nodiscard]] bool left_before_hold(const goods::StateT& state, timestamp occurred_at);
 [[nodiscard]] made ship_as_fact(step& s, const goods::ShipT& c);
@@ -61,6 +66,20 @@ void depart_in_operation(step& s, const std::string& item, const goods::Allocati
 [[nodiscard]] made departure_answered(step& s, const requests::request& asked, const answer& a);
 /// Responds to the command with the worst result among its departures.
 void settle_departures(step& s, hash128 command);
+
+// shipment_additions.cpp
+[[nodiscard]] made load(step& s, const goods::LoadT& c);
+[[nodiscard]] made allocate_more(step& s, const std::string& batch, lot::AllocateT ask);
+[[nodiscard]] made addition_answered(step& s, const requests::request& asked, const answer& a);
+/// A revocation takes all of an item's allocations at that lot, perhaps the one that is being
+/// added.
+void fail_addition(step& s, const goods::RevokeAllocationT& c, const std::string& code,
+                   const std::string& detail);
+/// Adds a line for the stock in each of the report's handling units; the rejection, or nullopt.
+[[nodiscard]] std::optional<made> list_departed_units(step& s, goods::ReportDepartureT& c);
+/// The handling units in `id`, itself included, that have stock of the lot.
+[[nodiscard]] std::vector<std::string> units_with(step& s, const std::string& id,
+                                                  const std::string& batch);
 
 // shipment_reversals.cpp
 [[nodiscard]] made reverse(step& s, const goods::ReverseT& c);

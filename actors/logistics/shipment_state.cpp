@@ -230,6 +230,41 @@ void reversal_refused(goods::StateT& state, const goods::ReversalRefusedT& e) {
   end_reversing(state, state.departures.at(e.number));
 }
 
+void addition_answered(goods::AdditionT& addition, const goods::AdditionAnsweredT& e) {
+  if (!e.revoked) --addition.waiting;
+  if (!addition.code.empty()) return;
+  addition.code = e.code;
+  addition.detail = e.detail;
+}
+
+/// What is added has not been picked yet.
+void add_allocated(goods::StateT& state, const goods::AddedStockT& added, timestamp at) {
+  auto& item = *std::ranges::find(state.items, added.item, &goods::ItemStateT::item);
+  auto* part = allocation(state, added.item, added.batch);
+  if (part == nullptr) {
+    part = &item.allocations.emplace_back();
+    part->batch = added.batch;
+    part->unit = item.unit;
+    part->at = at;
+    part->location = added.location;
+  }
+  if (part->location != added.location) part->location.clear();
+  part->quantity += added.quantity;
+  part->status = AllocationStatus::allocated;
+}
+
+void apply_addition(goods::StateT& state, const goods::EventUnion& event, timestamp at) {
+  if (const auto* e = event.AsAdditionRequested()) {
+    state.addition = std::make_unique<goods::AdditionT>(*e->addition);
+    state.addition->request = e->request;
+  }
+  if (const auto* e = event.AsAdditionAnswered()) addition_answered(*state.addition, *e);
+  if (const auto* e = event.AsAdditionEnded()) {
+    for (const auto& one : e->stock) add_allocated(state, one, at);
+    state.addition.reset();
+  }
+}
+
 void apply_departure(goods::StateT& state, const goods::EventUnion& event) {
   if (const auto* e = event.AsDepartureReported()) departure_reported(state, *e);
   if (const auto* e = event.AsDepartureAnswered()) departure_answered(state, *e);
@@ -360,6 +395,11 @@ void apply(goods::StateT& state, const goods::EventUnion& event, timestamp at) {
     case goods::Event::ItemReversed:
     case goods::Event::ReversalRefused:
       apply_departure(state, event);
+      break;
+    case goods::Event::AdditionRequested:
+    case goods::Event::AdditionAnswered:
+    case goods::Event::AdditionEnded:
+      apply_addition(state, event, at);
       break;
     case goods::Event::Cancelled:
       state.reason = event.AsCancelled()->reason;

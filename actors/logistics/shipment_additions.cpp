@@ -1,0 +1,183 @@
+// Stock that joins a shipment as a whole or not at all: a handling unit, or more of a lot that an
+// item has already. An item keeps one allocation for each lot, and the lot knows its pieces.
+#include <algorithm>
+
+#include "actors/logistics/handling_unit_state.hpp"
+#include "actors/logistics/shipment_parts.hpp"
+#include "actors/masterdata/material.hpp"
+#include "schemas/text.hpp"
+
+namespace millrace::actors::shipments {
+
+namespace {
+
+made unavailable(const std::string& id, const std::string& why) {
+  return made::refuse(Refusal::handling_unit_unavailable, "Handling unit " + id + why);
+}
+
+decimal room_of(const goods::ItemStateT& item, const goods::AdditionT& addition) {
+  auto room = item.quantity - claimed(item);
+  for (const auto& one : addition.stock)
+    if (one.item == item.item) room -= one.quantity;
+  return room;
+}
+
+bool can_grow(const goods::StateT& state, const std::string& item, const std::string& batch) {
+  const auto* part = find_allocation(state, item, batch);
+  return part == nullptr || part->status == AllocationStatus::allocated ||
+         part->status == AllocationStatus::picked;
+}
+
+made request_addition(step& s, goods::AdditionT addition, std::vector<lot::AllocateT> asks) {
+  addition.command = s.ctx.command_id();
+  addition.waiting = static_cast<std::uint32_t>(asks.size());
+  goods::AdditionRequestedT event;
+  event.addition = std::make_unique<goods::AdditionT>(addition);
+  const auto number = requests::open(s, std::move(event));
+  for (std::size_t i = 0; i < asks.size(); ++i) {
+    asks[i].addition = number;
+    const auto& batch = addition.stock[i].batch;
+    requests::ask<lot::schema>(s, {"add", batch, number}, batch, asks[i]);
+  }
+  return std::move(s.d.wait());
+}
+
+/// `quantity` is in the item's unit.
+void add_stock(goods::AdditionT& addition, const std::string& batch, const lot::AllocateT& ask,
+               decimal quantity) {
+  auto& one = addition.stock.emplace_back();
+  one.item = ask.item;
+  one.batch = batch;
+  one.quantity = quantity;
+  one.location = ask.location;
+  one.serials = ask.serials;
+}
+
+/// The first item of the material that has room for all of it, with the quantity in its unit.
+std::optional<std::pair<std::string, decimal>> item_with_room(
+    step& s, const goods::AdditionT& addition, const handling_units::hu::ContentT& content) {
+  const auto* known = s.ctx.look_up<material>(content.material);
+  for (const auto& item : s.next.items) {
+    if (item.material != content.material || !can_grow(s.next, item.item, content.batch)) continue;
+    const auto quantity =
+        known ? convert(*known, content.quantity, content.unit, item.unit) : std::nullopt;
+    if (quantity && *quantity <= room_of(item, addition)) return std::pair(item.item, *quantity);
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+made load(step& s, const goods::LoadT& c) {
+  const auto* unit = s.ctx.look_up_state<handling_units::hu::schema>(c.handling_unit);
+  if (unit == nullptr) return unavailable(c.handling_unit, " is not known.");
+  if (!unit->parent.empty())
+    return unavailable(c.handling_unit, " is packed in " + unit->parent + ". Load that.");
+  goods::AdditionT addition;
+  addition.handling_unit = c.handling_unit;
+  std::vector<lot::AllocateT> asks;
+  for (auto& [content, ids] : handling_units::contents_of(s.ctx, c.handling_unit, *unit).stock) {
+    if (!content.shipment.empty())
+      return unavailable(c.handling_unit, " has left with shipment " + content.shipment + '.');
+    const auto item = item_with_room(s, addition, content);
+    if (!item)
+      return made::refuse(Refusal::over_allocated,
+                          "No item has room for " + content.quantity.to_string() + ' ' +
+                              content.unit + " of " + content.material + '.');
+    auto& ask = asks.emplace_back();
+    ask.shipment = s.ctx.id();
+    ask.item = item->first;
+    ask.quantity = content.quantity;
+    ask.unit = content.unit;
+    ask.customer = s.next.customer;
+    ask.serials = content.serials;
+    ask.location = content.location;
+    ask.handling_unit = c.handling_unit;
+    ask.packed_in = std::move(ids);
+    add_stock(addition, content.batch, ask, item->second);
+  }
+  if (asks.empty()) return unavailable(c.handling_unit, " is empty.");
+  return request_addition(s, std::move(addition), std::move(asks));
+}
+
+made allocate_more(step& s, const std::string& batch, lot::AllocateT ask) {
+  if (is_busy(s.next) || !can_grow(s.next, ask.item, batch))
+    return made::refuse(Refusal::busy, "The allocation waits for its batch, or has left.");
+  if (ask.partial)
+    return made::refuse_with("request.invalid",
+                             "A further allocation of a lot to an item cannot be partial.");
+  goods::AdditionT addition;
+  add_stock(addition, batch, ask, ask.quantity);
+  return request_addition(s, std::move(addition), {std::move(ask)});
+}
+
+made addition_answered(step& s, const requests::request& asked, const answer& a) {
+  goods::AdditionAnsweredT event;
+  event.code = a.code;
+  if (!a.granted()) event.detail = "Lot " + asked.subject + ": " + std::string(a.detail);
+  s.emit(std::move(event));
+  const auto addition = *s.next.addition;
+  if (addition.waiting != 0) return s.done();
+  goods::AdditionEndedT ended;
+  ended.handling_unit = addition.handling_unit;
+  if (addition.code.empty()) ended.stock = addition.stock;
+  s.emit(std::move(ended));
+  if (addition.code.empty()) return std::move(s.d.settle(addition.command));
+  lot::DeallocateT back;
+  back.shipment = s.ctx.id();
+  back.addition = addition.request;
+  for (const auto& one : addition.stock) {
+    back.item = one.item;
+    s.d.tell<lot::schema>(one.batch, back);
+  }
+  return std::move(s.d.settle_refused(addition.command, addition.code, addition.detail));
+}
+
+void fail_addition(step& s, const goods::RevokeAllocationT& c, const std::string& code,
+                   const std::string& detail) {
+  const auto is_revoked = [&](const auto& one) {
+    return one.item == c.item && one.batch == c.batch;
+  };
+  if (!s.next.addition || std::ranges::none_of(s.next.addition->stock, is_revoked)) return;
+  goods::AdditionAnsweredT event;
+  event.code = code;
+  event.detail = detail;
+  event.revoked = true;
+  s.emit(std::move(event));
+}
+
+std::optional<made> list_departed_units(step& s, goods::ReportDepartureT& c) {
+  for (const auto& id : c.handling_units) {
+    const auto* unit =
+        is_actor_id(id) ? s.ctx.look_up_state<handling_units::hu::schema>(id) : nullptr;
+    const auto lines = c.lines.size();
+    for (const auto& one : unit ? handling_units::contents_of(s.ctx, id, *unit).stock
+                                : std::vector<handling_units::packed_stock>()) {
+      const auto& content = one.content;
+      if (!content.shipment.empty() && content.shipment != s.ctx.id())
+        return unavailable(id, " has left with shipment " + content.shipment + '.');
+      auto& line = c.lines.emplace_back();
+      line.batch = content.batch;
+      line.quantity = content.quantity;
+      line.unit = content.unit;
+      line.location = content.location;
+      line.serials = content.serials;
+      line.handling_unit = id;
+    }
+    if (c.lines.size() == lines)
+      return unavailable(id,
+                         " is unknown or empty, so the lots that have left are not known. Send "
+                         "report-departure with `lines`.");
+  }
+  return std::nullopt;
+}
+
+std::vector<std::string> units_with(step& s, const std::string& id, const std::string& batch) {
+  std::vector<std::string> out;
+  if (const auto* unit = id.empty() ? nullptr : s.ctx.look_up_state<handling_units::hu::schema>(id))
+    for (const auto& one : handling_units::contents_of(s.ctx, id, *unit).stock)
+      if (one.content.batch == batch) std::ranges::copy(one.packed_in, std::back_inserter(out));
+  return out;
+}
+
+}  // namespace millrace::actors::shipments
