@@ -10,6 +10,9 @@
 #include "actors/inventory/facts/facts.hpp"
 #include "actors/inventory/held/automatic_holds.hpp"
 #include "actors/inventory/held/held_stock.hpp"
+#include "actors/inventory/held/standing_holds.hpp"
+#include "actors/inventory/packing/packing.hpp"
+#include "actors/inventory/portions/decisions.hpp"
 #include "actors/inventory/unit_places.hpp"
 #include "actors/policy/plant_time.hpp"
 
@@ -93,17 +96,21 @@ void watch_expiry(step& s) {
 }
 
 void watch_concession(step& s) {
-  const auto& concession = s.next.concession;
-  if (s.next.quality != lot::Quality::conditionally_released || !concession ||
-      !concession->until.given())
-    return;
-  if (concession->until > s.ctx.now()) {
-    s.d.timer("concession", concession->until);
-    return;
-  }
-  lot::ConcessionEndedT event;
-  event.concession = concession->concession;
-  s.emit(std::move(event));
+  if (s.next.portions.empty() && s.next.quality != lot::Quality::conditionally_released) return;
+  timestamp next;
+  for (const auto& portion : portions_of(s.next))
+    for (const auto& limit : portion.limits) {
+      const timestamp until = limit.concession->until;
+      if (limit.ended || !until.given()) continue;
+      if (until > s.ctx.now()) {
+        next = next.given() ? std::min(next, until) : until;
+        continue;
+      }
+      lot::ConcessionEndedT event;
+      event.concession = limit.concession->concession;
+      s.emit(std::move(event));
+    }
+  if (next.given()) s.d.timer("concession", next);
 }
 
 namespace {
@@ -135,6 +142,9 @@ made dispatch_facts(step& s, const lot::CommandUnion& c) {
   if (const auto* m = c.AsOverruleRejection()) return overrule_rejection(s, *m);
   if (const auto* m = c.AsAddSupplierLot()) return add_supplier_lot(s, *m);
   if (const auto* m = c.AsClaimReturn()) return claim_return(s, *m);
+  if (const auto* m = c.AsFollowQuality()) return follow_quality(s, *m);
+  if (const auto* m = c.AsHandleUnits()) return handle_units(s, *m);
+  if (const auto* m = c.AsCorrectLocation()) return correct_location(s, *m);
   return made::fault("a batch has no such command");
 }
 
@@ -248,9 +258,12 @@ made finished(step& s, const lot::StateT& before, made out,
               const lot::CommandUnion* command = nullptr, const answer* response = nullptr) {
   if (!out.events.empty()) {
     s.d = std::move(out);
+    apply_due_restriction(s);
     follow_in_erp(s, command, response);
     advance_expiry(s);
     hold_added_stock(s);
+    heed_standing_holds(s);
+    follow_packed_stock(s);
     hold_remaining_stock(s);
     hold_returned_goods(s);
     follow_lost_stock(s);
@@ -276,6 +289,8 @@ decision<batch::schema> batch::decide(const schema::state& state, const schema::
   if (auto fault = posting_date_fault(batches::posting_date_in(command)))
     return decision<schema>::refuse_with("request.invalid", std::move(*fault));
   batches::step s(ctx, state);
+  if (ctx.sequence() == 0 && (command.AsPlaceHold() || command.AsStartInspection()))
+    if (auto no = batches::announce_planned_lot(s)) return std::move(*no);
   auto out = batches::dispatch(s, command);
   return batches::finished(s, state, std::move(out), &command);
 }
@@ -342,6 +357,7 @@ decision<batch::schema> batch::on_continue(const schema::state& state, const con
   if (c.task == batches::resend_totals_task) batches::resend_totals(s, c.cursor);
   if (c.task == task::escapes) batches::continue_escapes(s, c.cursor);
   if (c.task == task::judge_links) batches::continue_judged_links(s, order, report, number);
+  if (c.task == batches::unpack_task) batches::unpack_used_stock(s, c.cursor);
   if (c.task == task::link) batches::continue_link(s, c.cursor);
   if (c.task == task::end_waiting) batches::end_waiting(s, c.cursor);
   if (c.task == task::future_holds) batches::reach_operation(s, std::string(c.cursor));

@@ -7,6 +7,7 @@
 #include "actors/inventory/batch_waves.hpp"
 #include "actors/inventory/facts/facts.hpp"
 #include "actors/inventory/held/held_stock.hpp"
+#include "actors/inventory/portions/decisions.hpp"
 #include "cluster/base/sha256.hpp"
 
 namespace millrace::actors::batches {
@@ -161,16 +162,12 @@ made overrule_rejection(step& s, const lot::OverruleRejectionT& c) {
     if (const auto* open = one.open ? nullptr : find_hold(s, one.inspection);
         open && is_rejection(*open) && comes_from(*open, s.ctx.id(), {}))
       rejections.push_back(one.inspection);
-  if (c.usable && s.next.quality == lot::Quality::rejected) {
-    lot::UsageDecidedT event;
-    event.decision = c.concession ? lot::Decision::conditional : lot::Decision::accept;
-    event.quality = quality_after(s.next, {}, event.decision);
-    event.reason = c.reason;
-    event.by = c.by;
-    if (auto no = add_concession(s, c.concession.get(), event)) return std::move(*no);
-    s.emit(std::move(event));
-    watch_concession(s);
-  }
+  auto notice = notice_of(s, lot::QualityChange::rejection_overruled);
+  notice.reason = c.reason;
+  notice.by = c.by;
+  if (c.concession) notice.concession = std::make_unique<lot::ConcessionT>(*c.concession);
+  if (c.usable)
+    if (auto no = release_rejected_lot(s, std::move(notice))) return std::move(*no);
   for (const auto& hold : rejections)
     (c.this_lot_only ? clear_hold : drop_hold)(s, hold, c.reason, c.by, {});
   return s.done();

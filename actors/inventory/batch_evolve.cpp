@@ -5,6 +5,7 @@
 
 #include "actors/common/written_off_inputs.hpp"
 #include "actors/inventory/facts/facts.hpp"
+#include "actors/inventory/portions/portions.hpp"
 #include "actors/inventory/units.hpp"
 
 namespace millrace::actors::batches {
@@ -84,9 +85,11 @@ void reserve_more(lot::StateT& state, const std::string& order, decimal quantity
 }
 
 template <class Event>
-void drop_allocation(lot::StateT& state, const Event& e) {
-  std::erase_if(state.allocations,
-                [&](const auto& one) { return one.shipment == e.shipment && one.item == e.item; });
+void drop_allocation(lot::StateT& state, const Event& e, std::uint64_t addition = 0) {
+  std::erase_if(state.allocations, [&](const auto& one) {
+    return one.shipment == e.shipment && one.item == e.item &&
+           (addition == 0 || one.addition == addition);
+  });
 }
 
 /// Counts what is used, or not used after all, under a concession.
@@ -112,6 +115,10 @@ void allocated(lot::StateT& state, const lot::AllocatedT& e, timestamp at) {
   one.at = at;
   one.serials = e.serials;
   one.location = e.location;
+  one.customer = e.customer;
+  one.addition = e.addition;
+  one.handling_unit = e.handling_unit;
+  one.packed_in = e.packed_in;
   state.allocations.push_back(std::move(one));
 }
 
@@ -168,6 +175,7 @@ void hold_inherited(lot::StateT& state, const lot::HoldInheritedT& e, timestamp 
     one = state.holds.insert(state.holds.end(), std::move(entry));
   }
   one->cleared_at = {};
+  one->own_stock_only = false;
   one->from_movement = std::min(one->from_movement, e.from_movement);
   // What comes from an input is in force now, and about all of the lot unless it names units.
   const bool planned = std::exchange(one->status, one->status == lot::HoldStatus::future
@@ -212,15 +220,28 @@ void hold_ended(lot::StateT& state, const Event& e) {
                 [&](const auto& one) { return one.hold == e.hold && one.origins.empty(); });
 }
 
+void announced(lot::StateT& state, const lot::AnnouncedT& e, timestamp at) {
+  arrive(state, e.material, e.unit, e.quality, {}, e.serial_managed, at);
+  state.indexed = true;
+  state.order = e.order;
+}
+
 void inspection_started(lot::StateT& state, const lot::InspectionStartedT& e) {
-  lot::LotT one;
+  const auto known = std::ranges::find(state.lots, e.inspection, &lot::LotT::inspection);
+  if (e.entry && known != state.lots.end()) {  // more of its stock has arrived
+    known->scope->quantity += e.scope->quantity;
+    known->scope->elsewhere -= std::min(known->scope->elsewhere, e.scope->quantity);
+    return;
+  }
+  auto one = e.entry ? *e.entry : lot::LotT();
   one.inspection = e.inspection;
   one.retest_of = e.retest_of;
   one.open = true;
   if (e.scope) one.scope = std::make_unique<lot::InspectionScopeT>(*e.scope);
-  one.quality_before = state.quality;
+  if (!e.entry) one.quality_before = state.quality;
+  if (!one.own_stock_only || !is_released(state))
+    state.quality = e.retest_of.empty() ? lot::Quality::under_test : lot::Quality::retest;
   state.lots.push_back(std::move(one));
-  state.quality = e.retest_of.empty() ? lot::Quality::under_test : lot::Quality::retest;
 }
 
 void inspection_cancelled(lot::StateT& state, const lot::InspectionCancelledT& e) {
@@ -232,11 +253,14 @@ void inspection_cancelled(lot::StateT& state, const lot::InspectionCancelledT& e
     one.open = false;
     if (!other_open) state.quality = one.quality_before;
   }
+  if (e.by_portion) state.quality = e.quality;
 }
 
 bool usage_decided(lot::StateT& state, const lot::UsageDecidedT& e) {
-  for (auto& one : state.lots)
+  for (auto& one : state.lots) {
     if (one.inspection == e.inspection) one.open = false;
+    if (one.open && e.by_portion) one.quality_before = e.settled;
+  }
   state.quality = e.quality;
   state.concession = e.concession ? std::make_unique<lot::ConcessionT>(*e.concession) : nullptr;
   state.conceded = decimal();
@@ -333,7 +357,7 @@ void evolve_grants(lot::StateT& state, const lot::EventUnion& event, timestamp a
   if (const auto* e = event.AsUnreserved()) reserved_less(state, *e, at);
   if (const auto* e = event.AsReservationRevoked()) reserved_less(state, *e, at);
   if (const auto* e = event.AsAllocated()) allocated(state, *e, at);
-  if (const auto* e = event.AsDeallocated()) drop_allocation(state, *e);
+  if (const auto* e = event.AsDeallocated()) drop_allocation(state, *e, e->addition);
   if (const auto* e = event.AsAllocationRevoked()) drop_allocation(state, *e);
   if (const auto* e = event.AsPicked()) picked(state, *e);
 }
@@ -366,7 +390,8 @@ void evolve_links(lot::StateT& state, const lot::EventUnion& event) {
 void evolve_quality(lot::StateT& state, const lot::EventUnion& event, timestamp at) {
   if (const auto* e = event.AsInspectionStarted()) inspection_started(state, *e);
   if (const auto* e = event.AsInspectionCancelled()) inspection_cancelled(state, *e);
-  if (event.type == lot::Event::ConcessionEnded) state.quality = lot::Quality::quarantine;
+  if (const auto* e = event.AsAnnounced()) announced(state, *e, at);
+  if (event.AsConcessionEnded() && state.portions.empty()) state.quality = lot::Quality::quarantine;
   if (event.type == lot::Event::Expired) state.expired = true;
   if (const auto* e = event.AsExpiryChanged()) {
     state.expires = e->expires;
@@ -443,9 +468,14 @@ bool evolve_state(lot::StateT& state, const lot::EventUnion& event, timestamp at
     case Event::ConcessionEnded:
     case Event::Expired:
     case Event::ExpiryChanged:
+    case Event::Announced:
       evolve_quality(state, event, at);
       break;
+    case Event::PackingChanged:
+      state.packed = event.AsPackingChanged()->packed;
+      break;
     case Event::NONE:
+    case Event::PartsNotified:
     case Event::OutputUnlinked:
     case Event::HeldStockUsed:
     case Event::ExpiredStockUsed:
@@ -461,9 +491,11 @@ bool evolve_state(lot::StateT& state, const lot::EventUnion& event, timestamp at
 }  // namespace
 
 result<void> apply(lot::StateT& state, const lot::EventUnion& event, timestamp at) {
+  const auto stock_before = state.portions.empty() ? decltype(state.stock)() : state.stock;
   if (!evolve_state(state, event, at))
     return error{"kind.fault", std::string("event ") + EnumNameEvent(event.type) +
                                    " contradicts the lot's stock"};
+  evolve_portions(state, stock_before, event, at);
   forget_unrecognised(state);
   note_last_left(state, event, at);
   if (state.indexed) {

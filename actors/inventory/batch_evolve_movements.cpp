@@ -121,6 +121,8 @@ bool taken_in(lot::StateT& state, const lot::TakenInT& e, timestamp at) {
     state.transferred_from = awaited_name(e.plant, e.batch);
     if (e.plant.empty()) state.transferred_from.clear();
     if (e.concession) state.concession = std::make_unique<lot::ConcessionT>(*e.concession);
+    state.restricted = e.restricted;
+    if (e.restricted) state.restricted_via = {awaited_name(e.plant, e.batch)};
   }
   state.awaiting.insert(state.awaiting.end(), e.awaiting.begin(), e.awaiting.end());
   state.arrived += e.quantity;
@@ -135,6 +137,8 @@ bool given_back(lot::StateT& state, const lot::GivenBackT& e) {
 
 bool restricted(lot::StateT& state, const lot::RestrictionSetT& e) {
   state.restricted = e.restricted;
+  state.restricted_via = e.via;
+  state.restriction_due = e.due;
   ++state.movements;
   return std::all_of(e.moves.begin(), e.moves.end(), [&](const auto& one) {
     return add(state, one.location, one.from, -one.quantity) &&

@@ -5,6 +5,7 @@
 
 #include "actors/inventory/batch_step.hpp"
 #include "actors/inventory/held/automatic_holds.hpp"
+#include "actors/inventory/portions/decisions.hpp"
 
 namespace millrace::actors::batches {
 
@@ -132,9 +133,27 @@ made set_expiry(step& s, const lot::SetExpiryT& c) {
   if (!s.any_size)
     return made::refuse_with("command.unknown",
                              "set-expiry needs feature level 3. Finish the cluster upgrade first.");
+  auto notice = notice_of(s, lot::QualityChange::expiry);
+  notice.expires = c.expires;
+  notice.expired_before = s.next.expires;
+  notice.reason = c.reason;
   if (c.expires != s.next.expires || !s.next.fresher.empty())
     change_expiry(s, c.expires, {}, c.reason);
+  if (is_batch_managed(s)) tell_parts(s, std::move(notice));
   return s.done();
+}
+
+void follow_expiry(step& s, const lot::FollowQualityT& c, bool only_source) {
+  const auto is_earlier_than = [&](timestamp date) { return !date.given() || c.expires < date; };
+  const bool extends = c.expired_before.given() && c.expires > c.expired_before;
+  // A date that the part has got on its own, or from other stock, is never extended.
+  if (extends ? !only_source || s.next.expires != c.expired_before
+              : !is_earlier_than(s.next.expires))
+    return;
+  auto notice = notice_of(s, c.change, &c);
+  notice.expired_before = s.next.expires;
+  change_expiry(s, c.expires, {}, c.reason);
+  tell_parts(s, std::move(notice));
 }
 
 bool used_expired(step& s, const std::string& order, const std::string& report) {

@@ -6,6 +6,8 @@
 #include "actors/inventory/facts/facts.hpp"
 #include "actors/inventory/facts/without_lot.hpp"
 #include "actors/inventory/held/held_stock.hpp"
+#include "actors/inventory/packing/packing.hpp"
+#include "actors/inventory/portions/decisions.hpp"
 #include "actors/inventory/unit_places.hpp"
 #include "actors/inventory/units.hpp"
 
@@ -18,13 +20,6 @@ constexpr std::size_t grants_max = 1000;  // below feature level 3
 constexpr std::size_t allocations_max = 5'000;
 constexpr std::size_t named_units_max = 4000;  // over all allocations, below feature level 3
 constexpr std::size_t allocated_serial_bytes_max = 1'000'000;
-
-const lot::AllocationT* find_allocation(const lot::StateT& state, std::string_view shipment,
-                                        std::string_view item) {
-  for (const auto& one : state.allocations)
-    if (one.shipment == shipment && one.item == item) return &one;
-  return nullptr;
-}
 
 /// An event about that allocation.
 template <class EventT>
@@ -76,7 +71,45 @@ made ship_before_hold(step& s, const lot::ShipT& c, const lot::AllocationT& allo
   return s.done();
 }
 
+/// The lines of each of the item's allocations. Allocated stock may have been moved, to a loading
+/// bay for example.
+std::optional<std::vector<lot::StockLineT>> take_allocated(step& s, const lot::ShipT& c) {
+  auto rest = without_excluded_stock(s.next, {{}, c.customer, s.ctx.now()});
+  std::vector<const lot::AllocationT*> all;
+  for (const auto& one : s.next.allocations)
+    if (one.shipment == c.shipment && one.item == c.item) all.push_back(&one);
+  std::ranges::stable_partition(all, [](const auto* one) { return !one->location.empty(); });
+  std::vector<lot::StockLineT> out;
+  for (const auto* one : all) {
+    const auto place =
+        packed_location(s, one->packed_in).value_or(location_for(s, one->location, one->serials));
+    auto taken = take_unused(s, rest, lot::StockType::unrestricted, place, one->quantity);
+    if (!taken) taken = take_unused(s, rest, lot::StockType::unrestricted, {}, one->quantity);
+    if (!taken || !add(rest, *taken, -1)) return std::nullopt;
+    for (const auto& line : *taken) deposit(out, line);
+  }
+  return out;
+}
+
 }  // namespace
+
+std::optional<lot::AllocationT> allocation_of(const lot::StateT& state, std::string_view shipment,
+                                              std::string_view item) {
+  std::optional<lot::AllocationT> out;
+  for (const auto& one : state.allocations) {
+    if (one.shipment != shipment || one.item != item) continue;
+    if (!out) {
+      out = one;
+      continue;
+    }
+    out->quantity += one.quantity;
+    out->status = std::min(out->status, one.status);
+    if (out->location != one.location) out->location.clear();
+    out->serials.insert(out->serials.end(), one.serials.begin(), one.serials.end());
+    out->packed_in.insert(out->packed_in.end(), one.packed_in.begin(), one.packed_in.end());
+  }
+  return out;
+}
 
 made reserve(step& s, const lot::ReserveT& c) {
   if (!c.material.empty() && c.material != s.next.material)
@@ -98,7 +131,8 @@ made reserve(step& s, const lot::ReserveT& c) {
   lot::ReservedT event;
   event.order = c.order;
   event.requested = *quantity;
-  event.quantity = std::min(*quantity, rework ? kept_by(*rework) : s.next.allocatable);
+  event.quantity = std::min(
+      *quantity, rework ? kept_by(*rework) : grantable_to(s.next, {c.order, {}, s.ctx.now()}));
   event.rework = rework != nullptr;
   event.unit = s.next.unit;
   s.emit(std::move(event));
@@ -128,7 +162,9 @@ made allocate(step& s, const lot::AllocateT& c) {
   if (!quantity) return unit_refusal(s, c.unit);
   if (!quantity->is_positive())
     return made::refuse(lot::Refusal::quantity_range, "An allocation is more than nothing.");
-  if (find_allocation(s.next, c.shipment, c.item)) return s.done();  // granted before
+  if (c.addition == 0 && allocation_of(s.next, c.shipment, c.item))
+    return s.done();  // granted before
+  if (const auto why = why_not_loaded(s, c.packed_in, *quantity)) return refusal(*why);
   if (const auto why = why_not(s, {.what = purpose::allocate,
                                    .quantity = *quantity,
                                    .location = c.location,
@@ -145,26 +181,36 @@ made allocate(step& s, const lot::AllocateT& c) {
   lot::AllocatedT event;
   event.shipment = c.shipment;
   event.item = c.item;
-  event.quantity = std::min(*quantity, allocatable_at(s.next, c.location));
+  event.quantity =
+      std::min(*quantity, grantable_to(s.next, {{}, c.customer, s.ctx.now()}, c.location));
   if (in_force(s.ctx, feature::stock_facts)) event.location = c.location;
   event.unit = s.next.unit;
   if (event.quantity != *quantity) event.requested = std::make_unique<decimal>(*quantity);
   event.material = s.next.material;
   event.serials = c.serials;
+  if (in_force(s.ctx, feature::quality_portions)) event.customer = c.customer;
+  event.addition = c.addition;
+  event.handling_unit = c.handling_unit;
+  event.packed_in = c.packed_in;
   s.emit(std::move(event));
   return s.done();
 }
 
 made deallocate(step& s, const lot::DeallocateT& c) {
-  const auto* found = find_allocation(s.next, c.shipment, c.item);
-  if (!found) return s.done();  // revoked or given back before
-  auto event = about<lot::DeallocatedT>(*found);
-  s.emit(std::move(event));
+  lot::DeallocatedT event;
+  event.shipment = c.shipment;
+  event.item = c.item;
+  event.addition = c.addition;
+  for (const auto& one : s.next.allocations)
+    if (one.shipment == c.shipment && one.item == c.item &&
+        (c.addition == 0 || one.addition == c.addition))
+      event.quantity += one.quantity;
+  if (event.quantity.is_positive()) s.emit(std::move(event));  // else revoked or given back before
   return s.done();
 }
 
 made pick(step& s, const lot::PickT& c) {
-  const auto* found = find_allocation(s.next, c.shipment, c.item);
+  const auto found = allocation_of(s.next, c.shipment, c.item);
   if (!found) return no_allocation(c.shipment, c.item);
   if (const auto why = why_not(s, {.what = purpose::pick, .serials = found->serials}))
     return refusal(*why);
@@ -175,7 +221,7 @@ made pick(step& s, const lot::PickT& c) {
 }
 
 made ship(step& s, const lot::ShipT& c) {
-  const auto* found = find_allocation(s.next, c.shipment, c.item);
+  const auto found = allocation_of(s.next, c.shipment, c.item);
   if (!found) return no_allocation(c.shipment, c.item);
   const bool picked = found->status == lot::AllocationStatus::picked;
   const bool accounted = in_force(s.ctx, feature::stock_facts);
@@ -189,15 +235,14 @@ made ship(step& s, const lot::ShipT& c) {
     return fact ? ship_before_hold(s, c, *found) : refusal(*why);
   }
   if (!picked) return made::refuse(lot::Refusal::not_picked, "Nothing has been picked.");
-  auto taken = take_unused(s, s.next, lot::StockType::unrestricted,
-                           location_for(s, found->location, found->serials), found->quantity);
-  // Allocated stock may have been moved, to a loading bay for example.
-  if (!taken) taken = take_unused(s, s.next, lot::StockType::unrestricted, {}, found->quantity);
+  auto taken = take_allocated(s, c);
   if (!taken) return made::refuse(lot::Refusal::short_stock, "The stock is no longer there.");
   auto event = about<lot::ShippedT>(*found);
   event.customer = c.customer;
   event.erp_id = s.next.erp_id;
   event.serials = found->serials;
+  event.other_units = !event.serials.empty() && count_of(event.serials) < event.quantity;
+  name_handling_units(s, event);
   event.taken = std::move(*taken);
   event.accounted = accounted;
   event.movement = number_of_use(s);

@@ -47,6 +47,7 @@ void hold_again(step& s, const serials& units, const serials& arriving) {
 
 void widen(lot::HoldEntryT& into, const lot::HoldEntryT& more) {
   if (!is_part(into)) return;
+  into.own_stock_only = false;
   if (into.serials.empty() || more.serials.empty()) {
     into.quantity.reset();
     into.serials.clear();
@@ -91,10 +92,12 @@ void units_are_gone(step& s, const serials& units) {
   if (units.empty()) return;
   s.departed_units = units;
   for (const auto& one : holds_naming(s, units)) weigh_again(s, one, {});
-  for (auto i = s.next.allocations.size(); i-- > 0;)
+  for (auto i = s.next.allocations.size(); i-- > 0;) {
+    if (i >= s.next.allocations.size()) continue;  // those of one item go together
     if (const auto& named = s.next.allocations[i].serials;
         std::ranges::find_first_of(named, units) != named.end())
       revoke_allocation(s, s.next.allocations[i], {});
+  }
 }
 
 serials as_named(step& s, std::string_view hold, const serials& units) {

@@ -10,6 +10,7 @@
 #include "actors/inventory/batch_waves.hpp"
 #include "actors/inventory/facts/facts.hpp"
 #include "actors/inventory/held/held_stock.hpp"
+#include "actors/inventory/packing/packing.hpp"
 #include "actors/inventory/unit_places.hpp"
 #include "actors/policy/rules.hpp"
 #include "schemas/logistics/shipment_kind.hpp"
@@ -30,9 +31,10 @@ std::size_t holds_in_force(const lot::StateT& state) {
   return count;
 }
 
-/// Whether a hold covers the very units or the location that the allocation names.
+/// Whether a hold covers the very units, handling units or location that the allocation names.
 bool is_held(step& s, const lot::AllocationT& one) {
   return held_unit(s, one.serials) || unit_at_held_place(s, s.next, one.serials) ||
+         held_handling_unit(s, one.packed_in) ||
          (!one.location.empty() && !held_whole(s.next) && held_at(s.next, one.location));
 }
 
@@ -89,14 +91,14 @@ void revoke_allocation(step& s, const lot::AllocationT one, const std::string& h
   lot::AllocationRevokedT event;
   event.shipment = one.shipment;
   event.item = one.item;
-  event.quantity = one.quantity;
+  const auto quantity = event.quantity = allocation_of(s.next, one.shipment, one.item)->quantity;
   event.hold = hold;
   s.emit(std::move(event));
   shipment::RevokeAllocationT revoke;
   revoke.batch = s.ctx.id();
   revoke.item = one.item;
   revoke.hold = hold;
-  revoke.quantity = one.quantity;
+  revoke.quantity = quantity;
   s.d.tell<shipment::schema>(one.shipment, revoke, Lane::hold);
 }
 
@@ -137,7 +139,7 @@ void revoke_grants(step& s, const std::string& hold) {
     return found == all.rend() ? nullptr : &*found;
   };
   for (auto i = s.next.allocations.size(); i-- > 0;) {
-    if (!is_held(s, s.next.allocations[i])) continue;
+    if (i >= s.next.allocations.size() || !is_held(s, s.next.allocations[i])) continue;
     if (continues()) return;
     revoke_allocation(s, s.next.allocations[i], hold);
   }
@@ -207,7 +209,7 @@ void raise_hold(step& s, lot::HoldEntryT entry) {
   start.unit = s.next.unit;
   start.stock = s.next.stock;
   start.first = first;
-  if (!inherited && entry.rework_order.empty())
+  if (!inherited && entry.rework_order.empty() && !entry.own_stock_only)
     start.escaped = escapes(s, entry.hold, {self, {}}, 0, entry.serials);
   start.erp_id = s.next.erp_id;
   start.work = take_tokens(s);
@@ -251,7 +253,8 @@ static void plan_hold(step& s, lot::HoldEntryT entry) {
 static std::vector<lot::StockLineT> rejected_places(const lot::StateT& state, decimal quantity) {
   auto lines = state.stock;
   for (const auto& hold : state.holds)
-    for (const auto& place : placed_stock(hold)) withdraw(lines, place);
+    if (!is_rejection(hold))
+      for (const auto& place : placed_stock(hold)) withdraw(lines, place);
   std::ranges::stable_partition(
       lines, [](const auto& one) { return one.type == lot::StockType::blocked; });
   return take_last(lines, quantity);
@@ -269,7 +272,8 @@ made place_hold(step& s, const lot::PlaceHoldT& c) {
   if ((c.quantity != nullptr) + !c.serials.empty() + !c.location.empty() > 1)
     return made::refuse(lot::Refusal::hold_scope,
                         "A hold names a quantity, serials or a location.");
-  if (!c.location.empty() && c.operation.empty() && !has_stock_at(s.next, c.location))
+  const bool awaits_stock = !c.operation.empty() || s.ctx.from().from.starts_with("supplier/");
+  if (!c.location.empty() && !awaits_stock && !has_stock_at(s.next, c.location))
     return made::refuse(
         lot::Refusal::short_stock,
         "The lot has no stock at location " + c.location +

@@ -1,27 +1,19 @@
-// Inspections of a lot: testing begins, ends, and the usage decision moves
-// inspection stock and places or releases the hold that carries the
-// inspection's id.
+// An inspection's usage decision: it moves the stock that the inspection covers, here and in the
+// lot's parts, and places or releases the hold that carries the inspection's id.
 #include <algorithm>
 
 #include "actors/inventory/facts/facts.hpp"
+#include "actors/inventory/portions/decisions.hpp"
 #include "actors/inventory/units.hpp"
 
 namespace millrace::actors::batches {
 
 namespace {
 
-constexpr std::size_t lots_max = 5'000;
-
-const lot::LotT* find_lot(const lot::StateT& state, std::string_view inspection) {
-  for (const auto& one : state.lots)
-    if (one.inspection == inspection) return &one;
-  return nullptr;
-}
-
 /// Inspection stock; for a retest also what the first lot's rejection has
 /// blocked.
-std::vector<lot::StockLineT> decided_stock(const lot::StateT& state, const lot::LotT& inspected,
-                                           lot::Decision decision) {
+std::vector<lot::StockLineT> stock_to_decide(const lot::StateT& state, const lot::LotT& inspected,
+                                             lot::Decision decision) {
   if (inspected.scope) return stock_in_scope(state, inspected, decision);
   std::vector<lot::StockLineT> pool;
   for (const auto& line : state.stock) {
@@ -78,8 +70,13 @@ void pass_on(const lot::StateT& state, const lot::LotT& inspected, lot::UsageDec
 
 std::string units_hold(const std::string& inspection) { return inspection + "~units"; }
 
-/// Checks the units that a part of the decision names, and adds them to `named`.
-std::optional<made> check_units(step& s, const lot::QuantityT& part, decimal quantity,
+decimal in_parts(const lot::LotT& inspected) {
+  return inspected.scope ? decimal(inspected.scope->elsewhere) : decimal();
+}
+
+/// Checks the units that a part of the decision names, and adds them to `named`. Those that are in
+/// a part of the lot are taken out of `quantity`.
+std::optional<made> check_units(step& s, const lot::QuantityT& part, decimal& quantity,
                                 serial_set& named) {
   const auto wrong = [](std::string why) {
     return made::refuse(lot::Refusal::serials_mismatch, std::move(why));
@@ -89,7 +86,8 @@ std::optional<made> check_units(step& s, const lot::QuantityT& part, decimal qua
                  std::to_string(part.serials.size()) + " units.");
   for (const auto& unit : part.serials) {
     const auto row = s.ctx.row<lot::SerialRowT>("serials", unit);
-    if (!row || !row->order.empty() || !row->gone.empty())
+    if (row && row->in_part) quantity -= decimal::from_units(1);
+    if (!row || !row->order.empty() || (!row->gone.empty() && !row->in_part))
       return wrong(unit + " is not in the lot.");
     if (!named.insert(unit).second) return wrong(unit + " is named twice.");
   }
@@ -116,10 +114,15 @@ std::vector<lot::StockLineT> take_part(std::vector<lot::StockLineT>& pool,
 /// Fills in the event's moves, or returns the rejection. `kept` gets the named units that are not
 /// freed, and their places.
 std::optional<made> plan_moves(step& s, const lot::LotT& inspected, const lot::DecideUsageT& c,
-                               lot::UsageDecidedT& event, lot::HoldEntryT& kept) {
-  auto pool = decided_stock(with_unmade_stock_last(s), inspected, c.decision);
+                               std::vector<lot::StockLineT> pool, lot::UsageDecidedT& event,
+                               lot::HoldEntryT& kept) {
+  const auto usual =
+      c.decision == lot::Decision::reject ? lot::StockType::blocked : lot::StockType::unrestricted;
+  auto elsewhere = in_parts(inspected);
   const auto outside = stock_of(s.next, lot::StockType::quality_inspection) - quantity_in(pool);
   auto parts = c.quantities;
+  if (elsewhere.is_positive())
+    std::ranges::stable_partition(parts, [&](const auto& one) { return one.stock != usual; });
   std::ranges::stable_partition(parts, [](const auto& one) { return !one.location.empty(); });
   serial_set named;
   for (const auto& part : parts) {
@@ -130,6 +133,11 @@ std::optional<made> plan_moves(step& s, const lot::LotT& inspected, const lot::D
     if (part.stock == lot::StockType::quality_inspection && *quantity > quantity_in(pool))
       *quantity -= outside;
     auto taken = take_part(pool, part.location, *quantity);
+    if (part.stock == usual) {  // which is what the parts of the lot do with all their stock
+      const auto there = std::min(elsewhere, *quantity - quantity_in(taken));
+      elsewhere -= there;
+      *quantity -= there;
+    }
     if (!part.serials.empty() && part.stock != lot::StockType::unrestricted) {
       add_serials(kept.serials, part.serials);
       for (auto line : taken) {
@@ -138,12 +146,16 @@ std::optional<made> plan_moves(step& s, const lot::LotT& inspected, const lot::D
       }
     }
     if (!move(taken, *quantity, usable_type(s.next, part.stock), event.moves))
-      return made::refuse(lot::Refusal::quantities_mismatch,
-                          "The quantities exceed the stock under inspection" +
-                              (part.location.empty() ? "" : " at " + part.location) + '.');
+      return made::refuse(
+          lot::Refusal::quantities_mismatch,
+          "The quantities exceed the stock under inspection" +
+              (part.location.empty() ? "" : " at " + part.location) + '.' +
+              (in_parts(inspected).is_zero()
+                   ? ""
+                   : ' ' + text_of(in_parts(inspected), s.next) +
+                         " are in other lots or plants, and follow the decision as a whole. To "
+                         "keep some of that back, hold it there first."));
   }
-  const auto usual =
-      c.decision == lot::Decision::reject ? lot::StockType::blocked : lot::StockType::unrestricted;
   if (!move(pool, quantity_in(pool), usable_type(s.next, usual), event.moves))
     return made::fault("the rest of the pool is not in the pool");
   pass_on(s.next, inspected, event);
@@ -152,15 +164,111 @@ std::optional<made> plan_moves(step& s, const lot::LotT& inspected, const lot::D
 
 /// Holds of the lots that this one retests, back to the first.
 void release_retested(step& s, const lot::LotT& inspected, const lot::DecideUsageT& c) {
-  std::size_t steps = 0;
-  for (std::string id = inspected.retest_of; !id.empty() && steps++ < lots_max;) {
+  for (const auto& id : retested_by(s.next, inspected))
     // A rejection leaves the units where they are, so their hold stays too.
     for (const auto& hold : {id, c.decision == lot::Decision::reject ? id : units_hold(id)})
       if (const auto* open = find_hold(s, hold); open && comes_from(*open, s.ctx.id(), {}))
         drop_hold(s, hold, "decided by inspection " + c.inspection, c.decided_by, {});
-    const auto* before = find_lot(s.next, id);
-    id = before ? before->retest_of : std::string();
+}
+
+/// Whether a rejection holds only the stock that it blocks. Stock in the lot's parts is reached
+/// only by a hold on the whole lot.
+bool rejects_own_stock(const lot::StateT& state, const lot::LotT& inspected,
+                       const std::vector<lot::StockLineT>& pool) {
+  return inspected.own_stock_only && inspected.via.empty() && !pool.empty() &&
+         in_parts(inspected).is_zero() &&
+         (is_released(state) || quantity_in(pool) < stock_total(state));
+}
+
+/// `own_stock` is empty to hold the whole lot.
+void hold_rejected(step& s, const lot::DecideUsageT& c, std::vector<lot::StockLineT> own_stock) {
+  lot::HoldEntryT entry;
+  entry.hold = c.inspection;
+  entry.type = lot::HoldType::quality;
+  entry.source = "inspection/" + c.inspection;
+  entry.reason = c.reason.empty() ? "rejected by inspection " + c.inspection : c.reason;
+  entry.placed_by = c.decided_by;
+  entry.placed_at = s.ctx.now();
+  entry.own_stock_only = !own_stock.empty();
+  if (entry.own_stock_only) entry.quantity = std::make_unique<decimal>(quantity_in(own_stock));
+  for (auto& line : own_stock) {
+    line.type = lot::StockType::blocked;
+    deposit(entry.places, line);
   }
+  raise_hold(s, std::move(entry));
+}
+
+/// A stock type does not know its units, so only a hold keeps them from being shipped by name.
+void hold_kept_units(step& s, const lot::DecideUsageT& c, lot::HoldEntryT kept) {
+  if (kept.serials.empty() || c.decision == lot::Decision::reject) return;
+  kept.hold = units_hold(c.inspection);
+  kept.source = "inspection/" + c.inspection;
+  kept.reason = "not released by inspection " + c.inspection;
+  kept.placed_by = c.decided_by;
+  raise_hold(s, std::move(kept));
+}
+
+/// An inspection that shares the stock of earlier ones decides on all of it.
+decided_stock covered_by(step& s, const lot::LotT& inspected, std::vector<lot::StockLineT> pool) {
+  decided_stock out{std::move(pool), retested_by(s.next, inspected)};
+  if (out.lines.empty() && inspected.scope && inspected.scope->shared)
+    for (const auto& line : s.next.stock)
+      if (line.type == lot::StockType::quality_inspection) out.lines.push_back(line);
+  const auto is_retested = [&](const lot::PortionT& portion) {
+    return !out.retested.empty() && std::ranges::any_of(portion.limits, [&](const auto& limit) {
+      return limit.inspection.empty() || std::ranges::count(out.retested, limit.inspection) != 0;
+    });
+  };
+  out.has_portion = std::ranges::any_of(portions_of(s.next), is_retested);
+  out.whole_lot = out.lines.empty() && in_parts(inspected).is_zero() && !out.has_portion;
+  out.takes_output = inspected.in_process;
+  return out;
+}
+
+/// `followed`: the notice by which the decision has reached this part; else nullptr.
+made apply_decision(step& s, const lot::LotT inspected, const lot::DecideUsageT& c,
+                    const lot::FollowQualityT* followed) {
+  auto notice = notice_of(s, lot::QualityChange::usage_decided, followed);
+  const auto pool = stock_to_decide(with_unmade_stock_last(s), inspected, c.decision);
+  auto covered = covered_by(s, inspected, pool);
+  if (followed && covered.whole_lot && !followed->reaches_stock) {
+    close_inspection(s, inspected, std::move(notice));
+    return s.done();
+  }
+  lot::UsageDecidedT event;
+  lot::HoldEntryT kept;
+  if (auto no = plan_moves(s, inspected, c, pool, event, kept)) return std::move(*no);
+  const bool rejects = c.decision == lot::Decision::reject;
+  const bool own_stock = rejects && rejects_own_stock(s.next, inspected, pool);
+  event.inspection = c.inspection;
+  event.decision = c.decision;
+  const bool stays = own_stock && is_released(s.next);
+  event.settled = stays ? s.next.quality : quality_after({}, {}, c.decision);
+  event.quality = stays ? s.next.quality : quality_after(s.next, inspected, c.decision);
+  event.code = notice.code = c.code;
+  event.reason = notice.reason = c.reason;
+  event.by = notice.by = c.decided_by;
+  if (auto no = add_concession(s, c.concession.get(), event)) return std::move(*no);
+  if (followed && event.concession && event.concession->quantity)
+    covered.allowance = in_lot_unit(s, followed->allowance, c.concession->unit);
+  notice.decision = c.decision;
+  notice.inspection = for_parts(s, inspected);
+  // A retest of a rejected lot is about all that the rejection has reached.
+  notice.reaches_stock =
+      followed  ? followed->reaches_stock
+      : rejects ? !own_stock
+                : covered.whole_lot || inspected.quality_before == lot::Quality::rejected;
+  notice.concession =
+      event.concession ? std::make_unique<lot::ConcessionT>(*event.concession) : nullptr;
+  notice.allowance = decide_portions(s, std::move(covered), event);
+  s.emit(std::move(event));
+  watch_concession(s);
+  if (rejects && !followed && !s.ctx.has_row("holds", c.inspection))
+    hold_rejected(s, c, own_stock ? pool : std::vector<lot::StockLineT>());
+  hold_kept_units(s, c, std::move(kept));
+  release_retested(s, inspected, c);
+  tell_parts(s, std::move(notice));
+  return s.done();
 }
 
 }  // namespace
@@ -185,11 +293,10 @@ std::string_view movement_between(lot::StockType from, lot::StockType to) {
 lot::Quality quality_after(const lot::StateT& state, const lot::LotT& inspected,
                            lot::Decision decision) {
   if (decision == lot::Decision::reject) return lot::Quality::rejected;
-  for (const auto& other : state.lots)
-    if (other.open && other.inspection != inspected.inspection)
-      return other.retest_of.empty() ? lot::Quality::under_test : lot::Quality::retest;
-  return decision == lot::Decision::conditional ? lot::Quality::conditionally_released
-                                                : lot::Quality::released;
+  return quality_without(state, inspected.inspection,
+                         decision == lot::Decision::conditional
+                             ? lot::Quality::conditionally_released
+                             : lot::Quality::released);
 }
 
 std::optional<made> add_concession(step& s, const lot::ConcessionT* concession,
@@ -205,83 +312,57 @@ std::optional<made> add_concession(step& s, const lot::ConcessionT* concession,
   return std::nullopt;
 }
 
-made start_inspection(step& s, const lot::StartInspectionT& c) {
-  if (find_lot(s.next, c.inspection))
-    return made::refuse(lot::Refusal::inspection_exists,
-                        "Inspection " + c.inspection + " was started before.");
-  if (!c.retest_of.empty() && !find_lot(s.next, c.retest_of))
-    return made::refuse(lot::Refusal::inspection_unknown,
-                        "There is no inspection " + c.retest_of + " of this lot to retest.");
-  if (s.next.lots.size() >= lots_max)
-    return made::refuse(
-        lot::Refusal::too_many,
-        "The lot has 5,000 inspections, which is the limit. Receive further stock into a new lot.");
-  lot::InspectionStartedT event;
-  event.inspection = c.inspection;
-  event.retest_of = c.retest_of;
-  event.material = s.next.material;
-  event.quantity = stock_of(s.next, lot::StockType::quality_inspection);
-  if (!c.retest_of.empty()) event.quantity += stock_of(s.next, lot::StockType::blocked);
-  event.unit = s.next.unit;
-  if (s.any_size) {
-    const auto wanted = c.quantity ? in_lot_unit(s, *c.quantity, c.unit) : std::nullopt;
-    if (c.quantity && !wanted) return unit_refusal(s, c.unit);
-    event.scope = std::make_unique<lot::InspectionScopeT>(
-        scope_for(s.next, wanted, find_lot(s.next, c.retest_of)));
-    if (!event.scope->shared) event.quantity = event.scope->quantity + event.scope->blocked;
-  }
-  s.emit(std::move(event));
-  return s.done();
-}
-
-made cancel_inspection(step& s, const lot::CancelInspectionT& c) {
-  const auto* inspected = find_lot(s.next, c.inspection);
-  if (!inspected || !inspected->open) return s.done();
-  lot::InspectionCancelledT event;
-  event.inspection = c.inspection;
-  event.reason = c.reason;
-  s.emit(std::move(event));
-  return s.done();
-}
-
 made decide_usage(step& s, const lot::DecideUsageT& c) {
-  const auto* found = find_lot(s.next, c.inspection);
+  const auto* found = find_inspection(s.next, c.inspection);
   if (!found || !found->open)
     return made::refuse(lot::Refusal::inspection_unknown,
                         "Inspection " + c.inspection + " is not open on this lot.");
-  const lot::LotT inspected = *found;
+  return apply_decision(s, *found, c, nullptr);
+}
+
+made follow_end(step& s, const lot::FollowQualityT& c) {
+  const auto* found = find_inspection(s.next, as_seen_here(s, c.inspection->inspection));
+  if (!found || !found->open || found->via.empty()) return s.done();
+  if (c.change == lot::QualityChange::inspection_cancelled) {
+    close_inspection(s, *found, c);
+    return s.done();
+  }
+  lot::DecideUsageT decision;
+  decision.inspection = found->inspection;
+  decision.decision = c.decision;
+  decision.code = c.code;
+  decision.reason = c.reason;
+  decision.decided_by = c.by;
+  if (c.concession) decision.concession = std::make_unique<lot::ConcessionT>(*c.concession);
+  return apply_decision(s, *found, decision, &c);
+}
+
+std::optional<made> release_rejected_lot(step& s, lot::FollowQualityT notice) {
+  const auto is_own = [&](const lot::LotT& one) {
+    const auto* hold = one.via.empty() ? find_hold(s, one.inspection) : nullptr;
+    return hold && is_rejection(*hold) && is_active(*hold);
+  };
+  const bool follows = notice.origin != awaited_name(s.ctx.plant(), s.ctx.id());
+  if (s.next.quality != lot::Quality::rejected ||
+      (follows && std::ranges::any_of(s.next.lots, is_own)))
+    return std::nullopt;
   lot::UsageDecidedT event;
-  lot::HoldEntryT kept;
-  if (auto no = plan_moves(s, inspected, c, event, kept)) return std::move(*no);
-  event.inspection = c.inspection;
-  event.decision = c.decision;
-  event.quality = quality_after(s.next, inspected, c.decision);
-  event.code = c.code;
-  event.reason = c.reason;
-  event.by = c.decided_by;
-  if (auto no = add_concession(s, c.concession.get(), event)) return std::move(*no);
+  event.decision = notice.concession ? lot::Decision::conditional : lot::Decision::accept;
+  event.settled = quality_after({}, {}, event.decision);
+  event.quality = quality_after(s.next, {}, event.decision);
+  event.reason = notice.reason;
+  event.by = notice.by;
+  if (auto no = add_concession(s, notice.concession.get(), event)) return no;
+  // The board has seen the last test, and so decides on what that has retested.
+  decided_stock covered{.whole_lot = true};
+  const auto last =
+      std::ranges::find(s.next.lots.rbegin(), s.next.lots.rend(), false, &lot::LotT::open);
+  if (last != s.next.lots.rend()) covered.retested = retested_by(s.next, *last);
+  static_cast<void>(decide_portions(s, std::move(covered), event));
   s.emit(std::move(event));
   watch_concession(s);
-  if (c.decision == lot::Decision::reject && !s.ctx.has_row("holds", c.inspection)) {
-    lot::HoldEntryT entry;
-    entry.hold = c.inspection;
-    entry.type = lot::HoldType::quality;
-    entry.source = "inspection/" + c.inspection;
-    entry.reason = c.reason.empty() ? "rejected by inspection " + c.inspection : c.reason;
-    entry.placed_by = c.decided_by;
-    entry.placed_at = s.ctx.now();
-    raise_hold(s, std::move(entry));
-  }
-  // A stock type does not know its units, so only a hold keeps them from being shipped by name.
-  if (!kept.serials.empty() && c.decision != lot::Decision::reject) {
-    kept.hold = units_hold(c.inspection);
-    kept.source = "inspection/" + c.inspection;
-    kept.reason = "not released by inspection " + c.inspection;
-    kept.placed_by = c.decided_by;
-    raise_hold(s, std::move(kept));
-  }
-  release_retested(s, inspected, c);
-  return s.done();
+  tell_parts(s, std::move(notice));
+  return std::nullopt;
 }
 
 }  // namespace millrace::actors::batches

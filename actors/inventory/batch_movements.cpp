@@ -277,28 +277,4 @@ made reverse_movement(step& s, const lot::ReverseMovementT& c) {
   return s.done();
 }
 
-made set_restriction(step& s, const lot::SetRestrictionT& c) {
-  if (s.next.restricted == c.restricted) return s.done();
-  if (const auto why = why_not(s, {.what = purpose::change})) return refusal(*why);
-  if (!s.next.transits.empty())
-    return made::refuse(lot::Refusal::in_transit, "Stock of the lot is in transit.");
-  const auto from = c.restricted ? unrestricted : restricted;
-  lot::RestrictionSetT event;
-  event.restricted = c.restricted;
-  for (const auto& line : s.next.stock) {
-    if (line.type != from) continue;
-    auto& one = event.moves.emplace_back();
-    one.location = line.location;
-    one.from = from;
-    one.to = c.restricted ? restricted : unrestricted;
-    one.quantity = line.quantity;
-    one.movement = c.restricted ? "341" : "342";
-  }
-  event.reason = c.reason;
-  event.by = by_whom(s.ctx);
-  s.emit(std::move(event));
-  if (c.restricted) revoke_grants(s, "restricted use");
-  return s.done();
-}
-
 }  // namespace millrace::actors::batches

@@ -8,6 +8,7 @@
 #include "actors/inventory/facts/without_lot.hpp"
 #include "actors/inventory/held/automatic_holds.hpp"
 #include "actors/inventory/held/held_stock.hpp"
+#include "actors/inventory/portions/decisions.hpp"
 #include "actors/inventory/units.hpp"
 #include "cluster/feature_level.hpp"
 #include "schemas/production/order_kind.hpp"
@@ -292,7 +293,10 @@ made reverse_consume(step& s, const lot::ReverseConsumeT& c) {
   if (row) {
     event.quantity = row->quantity;
     event.serials = c.serials;
-    event.returned = row->lines;
+    for (auto line : row->lines) {
+      if (!c.location.empty()) line.location = c.location;
+      deposit(event.returned, line);
+    }
   }
   give_stock_back(s, std::move(event), row.value_or(lot::MovementRowT()));
   unlink_outputs(s, c.order, c.report, c.reason.empty() ? "consumption reversed" : c.reason);
@@ -431,7 +435,9 @@ made produce(step& s, const lot::ProduceT& c) {
   event.quantity = *quantity;
   event.unit = known->base_unit;
   event.location = c.location;
-  event.stock = usable_type(s.next, where.stock);
+  const auto* inspected = inspection_of_output(s.next, where.stock);
+  event.stock = inspected ? lot::StockType::quality_inspection : usable_type(s.next, where.stock);
+  if (inspected) event.inspection = inspected->inspection;
   event.quality = where.quality;
   event.use = c.use;
   event.serials = c.serials;

@@ -1,6 +1,7 @@
 // What of a lot grows without bound and is kept as child rows: postings, links,
 // serials, shipments, holds past.
 #include "actors/inventory/facts/facts.hpp"
+#include "actors/inventory/packing/packing.hpp"
 #include "actors/inventory/units.hpp"
 
 namespace millrace::actors::batches {
@@ -157,6 +158,8 @@ void put_received(const lot::StateT& state, evolution& evo, const lot::ReceivedT
   row.lines = {stock_line_of(e.location, e.stock, e.quantity)};
   row.at = evo.stamp();
   row.number = e.movement;
+  row.customer = e.customer;
+  add_customer_return(evo, e.customer, e.quantity);
   if (e.indexed) {
     row.expires = e.named_expiry;
     row.source = std::make_unique<lot::SupplierLotRowT>();
@@ -255,7 +258,11 @@ void put_rows(const lot::StateT& state, const lot::EventUnion& event, evolution&
     case lot::Event::HoldReleased:
     case lot::Event::HoldLifted:
       return put_holds(state, event, evo);
+    case lot::Event::PackingChanged:
+      return put_packing(*event.AsPackingChanged(), evo);
     case lot::Event::NONE:
+    case lot::Event::Announced:
+    case lot::Event::PartsNotified:
     case lot::Event::Reserved:
     case lot::Event::Unreserved:
     case lot::Event::ReservationRevoked:

@@ -36,6 +36,12 @@ void sent(evolution& evo, const lot::StockSentT& e) {
   row.at = evo.stamp();
   evo.put_row("movements", posting_key(transit.posting), row);
   put_serials(evo, transit.serials, {}, transit.batch);
+  if (!transit.is_part) return;
+  for (const auto& serial : transit.serials) {
+    auto unit = evo.row<lot::SerialRowT>("serials", serial).value();
+    unit.in_part = true;
+    evo.put_row("serials", serial, unit);
+  }
 }
 
 void reversed(evolution& evo, const lot::MovementReversedT& e) {
@@ -89,6 +95,7 @@ void put_serials(evolution& evo, const std::vector<std::string>& serials,
     if (!row.at.given()) row.at = evo.stamp();
     row.order = used_by;
     row.gone = gone;
+    row.in_part = false;
     evo.put_row("serials", serial, row);
   }
 }

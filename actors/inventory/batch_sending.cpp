@@ -8,6 +8,7 @@
 #include "actors/inventory/batch_waves.hpp"
 #include "actors/inventory/facts/without_lot.hpp"
 #include "actors/inventory/held/held_stock.hpp"
+#include "actors/inventory/portions/decisions.hpp"
 #include "cluster/feature_level.hpp"
 
 namespace millrace::actors::batches {
@@ -50,6 +51,22 @@ const lot::TransitT* find_transit(const lot::StateT& state, std::string_view pos
   return nullptr;
 }
 
+/// Whether the other lot follows this one's quality. A regraded lot is another material.
+bool makes_part(const step& s, const sending& c) {
+  return c.movement != "309" && in_force(s.ctx, feature::quality_portions);
+}
+
+/// The stock takes along what quality has decided on it, and no more. Call after StockSent.
+void describe_quality(const step& s, const sending& c, lot::TakeInT& ask) {
+  ask.quality = makes_part(s, c) ? plain_quality(s.before) : s.before.quality;
+  if (s.before.portions.empty() && s.before.concession)
+    ask.concession = std::make_unique<lot::ConcessionT>(*s.before.concession);
+  ask.portions = portions_sent(s, c.serials);
+  ask.restricted = makes_part(s, c) && s.next.restricted != s.next.restriction_due;
+  for (const auto& one : s.next.transits.back().inspections)
+    ask.inspections.push_back(*for_parts(s, one));
+}
+
 /// Why nothing may be sent so; nullopt when it may.
 std::optional<made> refusal_of(step& s, const sending& c, decimal quantity) {
   if (find_transit(s.next, c.posting))
@@ -63,13 +80,14 @@ std::optional<made> refusal_of(step& s, const sending& c, decimal quantity) {
   }
   if (c.batch == s.ctx.id() && c.plant.empty())
     return made::refuse(lot::Refusal::same_stock, "The lots are the same.");
-  if (c.stock == lot::StockType::quality_inspection)
+  if (c.stock == lot::StockType::quality_inspection && !makes_part(s, c))
     return made::refuse(lot::Refusal::inspection_stock,
                         "Inspection stock leaves by usage decision only.");
-  if (c.stock == lot::StockType::restricted)
+  if ((c.stock == lot::StockType::restricted && !makes_part(s, c)) ||
+      (s.next.restriction_due && c.hold.empty()))
     return made::refuse(lot::Refusal::restricted_stock,
                         "Restricted stock follows the lot's status.");
-  if (s.next.concession && s.next.concession->quantity)
+  if (s.next.concession && s.next.concession->quantity && s.next.portions.empty())
     return made::refuse(lot::Refusal::concession,
                         "Concession " + s.next.concession->concession +
                             " counts a quantity: it cannot be counted in two lots.");
@@ -93,7 +111,7 @@ void ask_to_take(step& s, const sending& c, decimal quantity, lot::StockType arr
   ask.unit = s.next.unit;
   ask.location = c.to_location;
   ask.stock = arrives;
-  ask.quality = s.next.quality;
+  describe_quality(s, c, ask);
   ask.expires = s.next.expires;
   ask.serials = c.serials;
   ask.supplier = s.next.supplier;
@@ -104,11 +122,33 @@ void ask_to_take(step& s, const sending& c, decimal quantity, lot::StockType arr
   const bool travelled =
       !c.plant.empty() || !s.next.root.empty() || !s.next.transferred_from.empty();
   if (s.any_size && travelled) ask.root = root_of(s);
-  if (s.next.concession) ask.concession = std::make_unique<lot::ConcessionT>(*s.next.concession);
   s.d.ask<lot::schema>(c.batch, ask, std::string(take_tag) + c.posting, Lane::hold, c.plant);
 }
 
+lot::TransitT transit_for(step& s, const sending& c, decimal quantity,
+                          std::vector<lot::StockLineT> taken) {
+  lot::TransitT transit;
+  transit.posting = c.posting;
+  transit.movement = c.movement;
+  transit.batch = c.batch;
+  transit.plant = c.plant;
+  transit.material = c.material;
+  transit.quantity = quantity;
+  transit.taken = std::move(taken);
+  transit.serials = c.serials;
+  transit.command = s.ctx.command_id();
+  transit.to_location = c.to_location;
+  transit.hold = c.hold;
+  transit.document = c.document;
+  transit.reason = c.reason;
+  transit.erp_has_it = s.ctx.from().speaks_for(System::erp);
+  transit.is_part = makes_part(s, c);
+  if (transit.is_part) transit.inspections = inspections_sent(s, transit.taken);
+  return transit;
+}
+
 made send(step& s, sending c) {
+  if (makes_part(s, c) && c.hold.empty()) c.stock = usable_type(s.next, c.stock);
   const auto quantity = issue_in_lot_unit(s, s.next.issued, c.quantity, c.unit);
   if (!quantity) return unit_refusal(s, c.unit);
   if (auto no = refusal_of(s, c, *quantity)) return std::move(*no);
@@ -146,22 +186,7 @@ made send(step& s, sending c) {
                         "The held stock is of several stock types. Move one type at a time.");
   const auto arrives = one_type ? type : lot::StockType::blocked;
   lot::StockSentT event;
-  event.transit = std::make_unique<lot::TransitT>();
-  auto& transit = *event.transit;
-  transit.posting = c.posting;
-  transit.movement = c.movement;
-  transit.batch = c.batch;
-  transit.plant = c.plant;
-  transit.material = c.material;
-  transit.quantity = *quantity;
-  transit.taken = std::move(taken);
-  transit.serials = c.serials;
-  transit.command = s.ctx.command_id();
-  transit.to_location = c.to_location;
-  transit.hold = c.hold;
-  transit.document = c.document;
-  transit.reason = c.reason;
-  transit.erp_has_it = s.ctx.from().speaks_for(System::erp);
+  event.transit = std::make_unique<lot::TransitT>(transit_for(s, c, *quantity, std::move(taken)));
   event.unit = s.next.unit;
   event.document = c.document;
   event.reason = c.reason;
@@ -206,6 +231,8 @@ void take_answered(step& s, const lot::TransitT& transit, const answer& a) {
   event.posting = transit.posting;
   event.code = a.code;
   event.detail = a.detail;
+  if (transit.is_part && transit.taken.front().type == lot::StockType::quality_inspection)
+    event.inspection_stock = transit.quantity;
   s.emit(std::move(event));
   units_come_back(s, transit.serials);
   end_waiting(s);
@@ -228,6 +255,7 @@ void back_answered(step& s, const lot::TransitT& transit, const answer& a) {
   event.quantity = transit.quantity;
   event.unit = s.next.unit;
   event.put = transit.taken;
+  event.from_part = in_force(s.ctx, feature::quality_portions);
   if (!transit.hold.empty() && transit.movement == "309")  // it may have ended since
     for (auto& line : event.put) line.type = lot::StockType::blocked;
   as_restricted(s.next, event.put);
@@ -276,6 +304,9 @@ made transfer_plant(step& s, const lot::TransferPlantT& c) {
   if (out.batch.empty()) out.batch = s.ctx.id();
   out.plant = c.plant;
   out.hold = c.hold;
+  out.stock = c.stock;
+  if (c.stock != lot::StockType::unrestricted)
+    if (auto no = needs(s, feature::quality_portions, "The field stock")) return std::move(*no);
   if (c.plant == s.ctx.plant())
     return made::refuse(lot::Refusal::same_stock, "The plants are the same.");
   return send(s, out);

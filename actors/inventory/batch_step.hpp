@@ -199,6 +199,8 @@ void evolve_scopes(lot::StateT& state, const lot::EventUnion& event);
 [[nodiscard]] std::optional<std::vector<lot::StockLineT>> take_back(const lot::StateT& state,
                                                                     const lot::MovementRowT& row);
 [[nodiscard]] made transfer_stock(step& s, const lot::TransferStockT& c);
+/// Moves what is left of a production to the location at which the ERP has it.
+[[nodiscard]] made correct_location(step& s, const lot::CorrectLocationT& c);
 [[nodiscard]] made set_reference(step& s, const lot::SetReferenceT& c);
 // ---- batch_suppliers ----
 /// What has been received is held at once where its supplier lot is contained; the supplier is
@@ -260,6 +262,10 @@ void recognised(lot::StateT& state, const lot::RecognisedT& e);
 void forget_unrecognised(lot::StateT& state);
 void unrecognised_gone(lot::StateT& state, const lot::ProductionReversedT& e);
 // ---- batch_grants ----
+/// All allocations of the item as one.
+[[nodiscard]] std::optional<lot::AllocationT> allocation_of(const lot::StateT& state,
+                                                            std::string_view shipment,
+                                                            std::string_view item);
 [[nodiscard]] made reserve(step& s, const lot::ReserveT& c);
 [[nodiscard]] made unreserve(step& s, const lot::UnreserveT& c);
 [[nodiscard]] made allocate(step& s, const lot::AllocateT& c);

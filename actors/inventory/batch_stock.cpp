@@ -157,11 +157,16 @@ static void follow_origins(step& s, const lot::ReceiveT& c, decimal quantity,
 static void note_unknown_past(const step& s, const lot::ReceiveT& c, lot::ReceivedT& event) {
   if (!in_force(s.ctx, feature::doubts)) return;
   event.customer_return = c.stock == lot::Into::returns;
+  event.customer = c.customer;
   event.opening_stock = c.opening_stock;
   event.counted_in = c.counted_in;
 }
 
 made receive(step& s, const lot::ReceiveT& c) {
+  if (!c.customer.empty() && c.stock != lot::Into::returns)
+    return made::refuse_with("request.invalid", "Only a receipt into `returns` has a `customer`.");
+  if (!c.customer.empty())
+    if (auto no = needs(s, feature::doubts, "The field customer")) return std::move(*no);
   auto no = take_receipt(s, c);
   return no ? std::move(*no) : s.done();
 }
@@ -332,6 +337,24 @@ made transfer_stock(step& s, const lot::TransferStockT& c) {
   s.emit(std::move(event));
   // The systems have blocked the stock where the lot had it before.
   if (corrects_location(s) && held_whole(s.next)) resend_holds(s, {});
+  return s.done();
+}
+
+made correct_location(step& s, const lot::CorrectLocationT& c) {
+  const auto quantity = in_lot_unit(s, c.booked->quantity, c.unit);
+  if (!quantity) return unit_refusal(s, c.unit);
+  // Some of it may have left since, and a usage decision may have changed its type.
+  auto stock = s.next.stock;
+  lot::TransferStockT move;
+  move.from_location = c.booked->location;
+  move.to_location = c.location;
+  move.reason = c.reason;
+  for (const auto& line :
+       withdraw(stock, stock_line_of(c.booked->location, c.booked->type, *quantity))) {
+    move.quantity = line.quantity;
+    move.from_stock = move.to_stock = line.type;
+    if (auto out = transfer_stock(s, move); !out.events.empty()) s.d = std::move(out);
+  }
   return s.done();
 }
 

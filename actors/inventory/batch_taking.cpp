@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "actors/inventory/facts/facts.hpp"
+#include "actors/inventory/portions/decisions.hpp"
 
 namespace millrace::actors::batches {
 
@@ -43,11 +44,15 @@ bool has_passed_stock_on(step& s, timestamp since) {
       [&](const auto& one) { return !one.second.reversed_at.given() && one.second.at >= since; });
 }
 
+lot::Quality quality_to_match(const step& s) {
+  return in_force(s.ctx, feature::quality_portions) ? plain_quality(s.next) : s.next.quality;
+}
+
 /// Stock takes the lot's quality when it returns, which must not undo the other plant's decision.
 std::optional<made> refusal_of_return(const step& s, const lot::TakeInT& c) {
   const auto& own = s.next.concession;
   const bool same_terms = !c.concession || (own && own->concession == c.concession->concession);
-  if (c.quality == lot::Quality::released || (c.quality == s.next.quality && same_terms))
+  if (c.quality == lot::Quality::released || (c.quality == quality_to_match(s) && same_terms))
     return std::nullopt;
   return made::refuse(
       lot::Refusal::quality_mismatch,
@@ -61,6 +66,10 @@ std::optional<made> refusal_of_return(const step& s, const lot::TakeInT& c) {
 /// from a lot that was split off.
 std::optional<made> refusal_of(step& s, const lot::TakeInT& c, const std::string& from) {
   const bool returns = s.next.material == c.material && c.root == root_of(s);
+  if (c.restricted && !s.next.material.empty() && !s.next.restricted &&
+      (c.merges || !plant_seen(s.ctx).empty()))
+    return made::refuse(lot::Refusal::restricted_stock,
+                        "The stock is restricted, and the receiving lot is not.");
   if (!c.merges) {
     if (s.next.material.empty() || s.next.transferred_from == from) return std::nullopt;
     if (returns && !plant_seen(s.ctx).empty()) return refusal_of_return(s, c);
@@ -71,13 +80,13 @@ std::optional<made> refusal_of(step& s, const lot::TakeInT& c, const std::string
   if (s.next.material != c.material)
     return made::refuse(lot::Refusal::material_mismatch,
                         "The lot is of material " + s.next.material + ".");
-  if (s.next.quality != c.quality)
+  if (quality_to_match(s) != c.quality)
     return made::refuse(lot::Refusal::quality_mismatch,
                         std::string("The quality is ") + EnumNameQuality(s.next.quality) + '.');
   const auto concession_of = [](const auto& one) {
     return one.concession ? one.concession->concession : std::string();
   };
-  if (concession_of(s.next) != concession_of(c))
+  if ((s.next.portions.empty() ? concession_of(s.next) : "") != concession_of(c))
     return made::refuse(lot::Refusal::quality_mismatch, "The concessions differ.");
   if (const auto why = why_not(s, {.what = purpose::change})) return refusal(*why);
   if (s.next.expired)
@@ -116,7 +125,11 @@ made take_in(step& s, const lot::TakeInT& c) {
   event.quantity = *quantity;
   event.unit = known->base_unit;
   event.location = c.location;
-  event.stock = usable_type(s.next, c.stock);
+  event.restricted = c.restricted && s.next.material.empty();
+  event.stock = event.restricted && c.stock == lot::StockType::unrestricted
+                    ? lot::StockType::restricted
+                    : usable_type(s.next, c.stock);
+  event.portions = portions_with(s, c, stock_line_of(c.location, event.stock, *quantity));
   event.indexed = s.any_size;
   event.places_units = !c.serials.empty() && in_force(s.ctx, feature::holds_follow_stock);
   if (s.any_size) event.root = c.root;
@@ -130,6 +143,7 @@ made take_in(step& s, const lot::TakeInT& c) {
   event.awaiting.push_back(awaited_name(plant, c.batch));
   if (c.concession) event.concession = std::make_unique<lot::ConcessionT>(*c.concession);
   s.emit(std::move(event));
+  take_inspections(s, c, awaited_name(plant, c.batch), *quantity);
   expect_early_uses(s);
   note_serials(s, c.serials);
   date_arrival(s, *known, *quantity, c.expires, false);
@@ -166,7 +180,8 @@ made give_back(step& s, const lot::GiveBackT& c) {
   event.taken = *take(s.next, where.type, where.location, row->quantity);
   event.serials = row->serials;
   event.reason = c.reason;
-  s.emit(std::move(event));
+  s.emit(lot::GivenBackT(event));
+  leave_source(s, event);
   return s.done();
 }
 

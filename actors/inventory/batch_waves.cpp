@@ -137,7 +137,7 @@ std::vector<process::WorkT> take_tokens(step& s) {
 }
 
 bool goes_downstream(const lot::HoldEntryT& hold) {
-  return hold.location.empty() && hold.rework_order.empty() &&
+  return hold.location.empty() && hold.rework_order.empty() && !hold.own_stock_only &&
          hold.status != lot::HoldStatus::future;
 }
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "actors/inventory/batch_limits.hpp"
+#include "actors/inventory/portions/portions.hpp"
 
 namespace millrace::actors {
 
@@ -35,6 +36,13 @@ decimal stock_of(const lot::StateT& state, lot::StockType type) {
 decimal stock_total(const lot::StateT& state) {
   decimal sum;
   for (const auto& line : state.stock) sum += line.quantity;
+  return sum;
+}
+
+decimal stock_at(const lot::StateT& state, std::string_view location) {
+  decimal sum;
+  for (const auto& line : state.stock)
+    if (location.empty() || line.location == location) sum += line.quantity;
   return sum;
 }
 
@@ -183,13 +191,15 @@ decimal free_unrestricted(const lot::StateT& state) {
 }
 
 decimal allocatable_of(const lot::StateT& state) {
-  if (!is_released(state) || batches::blocking_wait(state)) return zero;
+  if (!is_released(state) || state.restriction_due || batches::blocking_wait(state)) return zero;
   const auto granted = reserved_total(state) + allocated_total(state);
-  auto free = free_unrestricted(state) - granted;
+  auto free = free_unrestricted(state);
+  if (!state.portions.empty()) free = within_portions(state, free);
+  free -= granted;
   if (state.expired)
     free -= stock_of(state, lot::StockType::unrestricted) - batches::fresh_unrestricted(state);
   if (state.quality == lot::Quality::conditionally_released && state.concession &&
-      state.concession->quantity)
+      state.concession->quantity && state.portions.empty())
     free = std::min(free, *state.concession->quantity - state.conceded - granted);
   return std::max(zero, free);
 }
@@ -218,6 +228,13 @@ availability availability_of(const lot::StateT& state) {
         {"batch.held", std::to_string(state.more_holds->in_force) + " more holds", {}, "qms"});
   if (!is_released(state))
     out.blockers.push_back({"batch.not_released", stock_blocker_by(state), {}, "qms"});
+  if (state.restriction_due)
+    out.blockers.push_back({"batch.restricted_stock", "restriction", {}, "qms"});
+  for (const auto& portion : state.portions)
+    for (const auto& limit : portion.limits)
+      if (!portion.places.empty())
+        out.blockers.push_back(
+            {"batch.concession", "concession " + limit.concession->concession, {}, "qms"});
   if (state.expired) out.blockers.push_back({"batch.expired", "expiry", state.expires, "qms"});
   for (const auto& input : state.awaiting)
     if (!input.starts_with(batches::awaited_early_use))

@@ -17,6 +17,8 @@ namespace lot = millrace::batch;
 /// All stock of that type, over all places.
 [[nodiscard]] decimal stock_of(const lot::StateT& state, lot::StockType type);
 [[nodiscard]] decimal stock_total(const lot::StateT& state);
+/// Of all types; an empty location means the whole lot.
+[[nodiscard]] decimal stock_at(const lot::StateT& state, std::string_view location);
 [[nodiscard]] decimal reserved_total(const lot::StateT& state);
 [[nodiscard]] decimal allocated_total(const lot::StateT& state);
 

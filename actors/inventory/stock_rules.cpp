@@ -6,6 +6,7 @@
 
 #include "actors/inventory/facts/facts.hpp"
 #include "actors/inventory/held/locked_stock.hpp"
+#include "actors/inventory/portions/decisions.hpp"
 #include "actors/inventory/unit_places.hpp"
 #include "actors/inventory/units.hpp"
 
@@ -129,49 +130,30 @@ obstacle quality_is(const lot::StateT& state) {
           std::string("The quality is ") + EnumNameQuality(state.quality) + '.'};
 }
 
+finding not_to_be_restricted(const question& q) {
+  if (!q.state.restriction_due) return std::nullopt;
+  return obstacle{Refusal::restricted_stock,
+                  "The lot follows a change of restricted use once its holds have ended."};
+}
+
 finding lot_released(const question& q) {
-  return is_released(q.state) ? std::nullopt : finding(quality_is(q.state));
+  return is_released(q.state) ? not_to_be_restricted(q) : finding(quality_is(q.state));
 }
 
-finding concession_terms(const question& q, timestamp at, decimal quantity) {
-  const auto& terms = *q.state.concession;
-  const auto no = [&](const std::string& what) {
-    return obstacle{Refusal::concession, "Concession " + terms.concession + what};
-  };
-  if (terms.until.given() && terms.until <= at)
-    return no(" ended at " + terms.until.to_string() + '.');
-  const bool to_customer = !terms.customer.empty() && terms.customer == q.wanted.customer;
-  const bool for_order = !terms.order.empty() && terms.order == q.wanted.order;
-  if ((!terms.customer.empty() || !terms.order.empty()) && !to_customer && !for_order)
-    return no(" is for " +
-              (terms.customer.empty() ? "order " + terms.order : "customer " + terms.customer) +
-              " only.");
-  if (terms.quantity && q.state.conceded + quantity > *terms.quantity)
-    return no(" is for " + text_of(*terms.quantity, q.state) + ", used are " +
-              text_of(q.state.conceded, q.state) + '.');
-  return std::nullopt;
-}
+finding within_concession(const question& q) { return why_not_conceded(q.s, q.state, q.wanted); }
 
-/// `allocatable` already keeps new grants within the concession's quantity.
-finding within_concession(const question& q) {
-  if (q.state.quality != Quality::conditionally_released || !q.state.concession)
-    return std::nullopt;
-  return concession_terms(q, q.s.ctx.now(),
-                          q.wanted.what == purpose::ship ? q.wanted.quantity : decimal());
-}
-
+/// A lot whose concession has ended is in quarantine, but the use may have been before the end.
 finding stock_released(const question& q) {
   const auto& state = q.state;
   const auto retests_rejection = [](const lot::LotT& one) {
     return one.open && one.quality_before == Quality::rejected;
   };
   if (state.quality == Quality::rejected ||
-      (!is_released(state) && std::ranges::any_of(state.lots, retests_rejection)))
+      (!is_released(state) && std::ranges::any_of(state.lots, retests_rejection)) ||
+      (state.quality == Quality::quarantine && !state.concession))
     return quality_is(state);
-  if (state.concession && state.quality != Quality::released)
-    return concession_terms(q, q.wanted.at.given() ? q.wanted.at : q.s.ctx.now(),
-                            q.wanted.quantity);
-  return state.quality == Quality::quarantine ? finding(quality_is(state)) : std::nullopt;
+  if (auto why = not_to_be_restricted(q)) return why;
+  return within_concession(q);
 }
 
 /// Stock under a rework hold is consumed on the review board's decision.
@@ -221,9 +203,6 @@ finding enough_to_grant(const question& q) {
   if (without_holds >= wanted && state.expired)
     return obstacle{Refusal::expired, "Only " + text_of(free, state) + " are free and in date."};
   if (without_holds >= wanted && any_hold(state)) return partly_held(state);
-  if (without_holds >= wanted && state.concession)
-    return obstacle{Refusal::concession, "Concession " + state.concession->concession +
-                                             " has only " + text_of(free, state) + " left."};
   return obstacle{Refusal::short_stock, "Wanted " + text_of(wanted, state) + ", allocatable are " +
                                             text_of(free, state) + '.' + other_stock(q)};
 }
@@ -293,7 +272,7 @@ finding enough_to_take(const question& q) {
     return obstacle{Refusal::not_released, "The stock is in quality inspection."};
   auto why = short_of(q, free);
   if (in_inspection && wanted.to_other_lot)
-    why.detail += " Inspection stock stays in its lot until its usage decision.";
+    why.detail += " To move inspection stock, set `stock` to quality_inspection.";
   return why;
 }
 

@@ -98,6 +98,7 @@ void ask_hold(step& s, const sp::ContainmentT& c, const std::string& batch) {
   hold.reason = c.reason;
   hold.source = "supplier/" + std::string(s.ctx.id());
   hold.person = c.placed_by;
+  if (c.hold) hold.location = c.hold->location;
   s.d.ask<lot::schema>(batch, hold, tag_of("hold", c.containment, batch), Lane::hold);
 }
 

@@ -1,5 +1,6 @@
-// How a plant finds the lots of a hold on a supplier lot. A receipt may name no supplier, so the
-// actor `*` keeps these holds and searches the lots instead of one supplier's receipts.
+// How a plant finds the lots of a hold on a supplier lot, a material or a location. A receipt may
+// name no supplier, so the actor `*` keeps these holds and searches the lots instead of one
+// supplier's receipts.
 #include <algorithm>
 
 #include "actors/common/paging.hpp"
@@ -25,7 +26,13 @@ constexpr std::string_view old_receipts = "find old";
 
 void search(step& s, const sp::ContainmentT& c, std::string_view what, std::string_view after) {
   const auto tag = std::string(what) + '\x1f' + c.containment;
-  if (what == first_receipts)
+  // Both searches are the same for stock. The second finds what was arriving during the first.
+  if (c.supplier_lots.empty() && c.hold->material.empty())
+    s.d.find_page("batch", {}, tag, after, page_size(s.ctx), Lane::hold);
+  else if (c.supplier_lots.empty())
+    s.d.find_page("batch", {{"material", c.hold->material}}, tag, after, page_size(s.ctx),
+                  Lane::hold);
+  else if (what == first_receipts)
     s.d.find_page("batch", {{"supplier_lot", c.supplier_lots.front()}}, tag, after,
                   page_size(s.ctx), Lane::hold);
   else if (what == later_receipts)
@@ -37,6 +44,7 @@ void search(step& s, const sp::ContainmentT& c, std::string_view what, std::stri
 bool has_received(step& s, const sp::ContainmentT& c, std::string_view batch) {
   const auto* state = s.ctx.look_up_state<lot::schema>(batch);
   if (state == nullptr) return false;
+  if (c.supplier_lots.empty()) return holds_stock(c, *state);
   // If the first receipt named no supplier, the state's supplier is that of a later one.
   const bool delivered_it = state->sources.empty() || state->supplier.empty() ||
                             s.ctx.look_up_row<sp::schema, sp::SupplierLotRowT>(
@@ -109,7 +117,7 @@ made lots_found(step& s, const answer& a) {
   for (const auto id : a.found)
     if (is_to_ask(s, c, id) && has_received(s, c, id)) batches.emplace_back(id);
   const bool more = a.truncated && !a.found.empty();
-  const bool ends = !more && what == later_receipts && is_indexed(s);
+  const bool ends = !more && what == later_receipts && (c.supplier_lots.empty() || is_indexed(s));
   if (ends || !batches.empty()) ask_batches(s, c.containment, std::move(batches), ends);
   if (more)
     search(s, c, what, a.found.back());
@@ -131,13 +139,18 @@ made check_lot(step& s, const sp::CheckLotT& c) {
     register_once(s);
   const auto open = s.next.containments;
   for (const auto& one : open)
-    if (holds_receipt(one, c.supplier, c.supplier_lot) && is_to_ask(s, one, c.batch))
+    if ((holds_receipt(one, c.supplier, c.supplier_lot) ||
+         (one.supplier_lots.empty() && !one.lifting &&
+          std::ranges::count(c.holds, one.containment) != 0)) &&
+        is_to_ask(s, one, c.batch))
       ask_batches(s, one.containment, {c.batch}, !one.scanning);
   for (const auto& hold : c.holds) {  // the release may have begun since the lot looked
     if (const auto* one = find_containment(s.next, hold); one && !one->lifting) continue;
     lot::ReleaseHoldT release;
     release.hold = hold;
-    release.reason = "The hold on supplier lot " + c.supplier_lot + " was released.";
+    release.reason = c.supplier_lot.empty()
+                         ? "The hold was released."
+                         : "The hold on supplier lot " + c.supplier_lot + " was released.";
     s.d.tell<lot::schema>(c.batch, release, Lane::hold);
   }
   return s.done();
@@ -163,7 +176,8 @@ bool is_held_by(step& s, const sp::ContainmentT& c, const std::string& batch) {
   if (!row || !row->entry || row->released_at.given()) return false;
   const auto& entry = *row->entry;
   return entry.type == c.hold->type && entry.status != lot::HoldStatus::future && !entry.quantity &&
-         entry.serials.empty() && entry.location.empty() && !entry.cleared_at.given();
+         entry.serials.empty() && (entry.location.empty() || entry.location == c.hold->location) &&
+         !entry.cleared_at.given();
 }
 
 void pass_on_receipt(step& s, const sp::LotReceivedT& c) {

@@ -244,9 +244,21 @@ bool concerns(const millrace::supplier::ContainmentT& containment, std::string_v
 
 bool holds_receipt(const millrace::supplier::ContainmentT& containment,
                    std::string_view from_supplier, std::string_view supplier_lot) {
-  if (!containment.hold || !concerns(containment, supplier_lot, {})) return false;
+  if (!containment.hold || containment.supplier_lots.empty() ||
+      !concerns(containment, supplier_lot, {}))
+    return false;
   const auto& wanted = containment.hold->supplier;
   return wanted.empty() || from_supplier.empty() || wanted == trim_blanks(from_supplier);
+}
+
+bool holds_stock(const millrace::supplier::ContainmentT& containment,
+                 const millrace::batch::StateT& batch) {
+  const auto* scope = containment.hold.get();
+  return scope && !containment.lifting && containment.supplier_lots.empty() &&
+         (scope->material.empty() || scope->material == batch.material) &&
+         std::ranges::any_of(batch.stock, [&](const auto& line) {
+           return scope->location.empty() || line.location == scope->location;
+         });
 }
 
 }  // namespace millrace::actors

@@ -78,6 +78,10 @@ inline constexpr std::array rule_catalogue{
         "inspection.hold_on_failed_result", rule_type::choice, "no",
         "which results hold the lot as soon as they fail: any, or those that the plan requires",
         "no|required|yes"},
+    rule_entry{
+        "inspection.stops", rule_type::choice, "lot",
+        "covered_stock: an inspection and its rejection leave the rest of a released lot free",
+        "lot|covered_stock"},
     rule_entry{"recipe.approve_second_person", rule_type::choice, "no",
                "yes: the author of a revision may not approve it", "no|yes"},
     rule_entry{"batch_release.automatic", rule_type::choice, "no",

@@ -6,26 +6,19 @@
 #include <cstdlib>
 #include <tuple>
 
+#include "actors/inventory/portions/portions.hpp"
 #include "actors/policy/rules.hpp"
 
 namespace millrace::actors {
 
 lot_offer offer_of(std::string_view id, const millrace::batch::StateT& state,
                    std::string_view order_id) {
-  const auto* concession = state.quality == millrace::batch::Quality::conditionally_released
-                               ? state.concession.get()
-                               : nullptr;
-  const bool for_others = concession != nullptr && concession->order != order_id &&
-                          (!concession->order.empty() || !concession->customer.empty());
-  return {std::string(id), for_others ? decimal() : state.allocatable, state.unit, state.expires,
+  return {std::string(id), grantable_to(state, {.order = order_id}), state.unit, state.expires,
           state.received_at};
 }
 
 decimal stock_at_place(const millrace::batch::StateT& state, const std::string& location) {
-  decimal sum;
-  for (const auto& line : state.stock)
-    if (location.empty() || line.location == location) sum += line.quantity;
-  return sum;
+  return stock_at(state, location);
 }
 
 decimal rework_stock(const millrace::batch::StateT& state, std::string_view order_id) {

@@ -11,6 +11,7 @@
 #include "actors/production/order_parts.hpp"
 #include "actors/production/production_confirmation.hpp"
 #include "cluster/feature_level.hpp"
+#include "schemas/production/planned_lot_kind.hpp"
 
 namespace millrace::actors {
 
@@ -178,6 +179,20 @@ made with_bounded_lists(made d, const po::StateT& state, context& ctx) {
   return d;
 }
 
+void note_planned_lot(made& d, const po::StateT& state, const po::CommandUnion& command,
+                      const context& ctx) {
+  const auto* created = command.AsCreate();
+  const auto* changed = command.AsChange();
+  const auto batch = created ? created->batch : changed ? changed->batch : std::string();
+  if (batch.empty() || d.outcome == engine::Outcome::refused ||
+      !in_force(ctx, feature::quality_portions))
+    return;
+  millrace::planned_lot::AssignT note;
+  note.order = ctx.id();
+  note.material = created ? created->material : state.material;
+  d.tell<millrace::planned_lot::schema>(batch, note, Lane::hold);
+}
+
 made decide_command(const po::StateT& state, const po::CommandUnion& command, context& ctx) {
   using po::Command;
   switch (command.type) {
@@ -250,7 +265,9 @@ made decide_command(const po::StateT& state, const po::CommandUnion& command, co
 decision<order::schema> order::decide(const schema::state& state, const schema::command& command,
                                       context& ctx) {
   using namespace order_parts;
-  return with_bounded_lists(decide_command(state, command, ctx), state, ctx);
+  auto d = with_bounded_lists(decide_command(state, command, ctx), state, ctx);
+  note_planned_lot(d, state, command, ctx);
+  return d;
 }
 
 decision<order::schema> order::on_continue(const schema::state& state, const continuation& c,

@@ -184,7 +184,8 @@ millrace::material::NoteSerialsT serial_note(const po::MovementT& m,
 
 template <class Reverse>
 void request_reversal(made& d, po::ReportKind kind, const po::MovementT& movement,
-                      const std::string& reason, timestamp occurred_at, context& ctx) {
+                      const std::string& reason, timestamp occurred_at, context& ctx,
+                      Reverse ask = {}) {
   po::ReversalRequestedT event;
   if (in_force(ctx, feature::corrections))
     event.occurred_at = occurred_at.given() ? occurred_at : ctx.now();
@@ -192,7 +193,6 @@ void request_reversal(made& d, po::ReportKind kind, const po::MovementT& movemen
   event.report = movement.report;
   event.reason = reason;
   d.emit(std::move(event));
-  Reverse ask;
   ask.order = ctx.id();
   ask.report = movement.report;
   ask.reason = reason;
@@ -202,9 +202,9 @@ void request_reversal(made& d, po::ReportKind kind, const po::MovementT& movemen
 
 template <class Reverse>
 made ask_reversal(po::ReportKind kind, const po::MovementT& movement, const std::string& reason,
-                  timestamp occurred_at, context& ctx) {
+                  timestamp occurred_at, context& ctx, Reverse ask = {}) {
   made d;
-  request_reversal<Reverse>(d, kind, movement, reason, occurred_at, ctx);
+  request_reversal(d, kind, movement, reason, occurred_at, ctx, std::move(ask));
   if (!ctx.reposting()) d.wait();
   return d;
 }
@@ -607,8 +607,13 @@ made reverse_consumption(const po::StateT& state, const po::ReverseConsumptionT&
   if (auto answered =
           parked_at_lot ? unpostable(state) : reversal_answer(state, movement, c.report))
     return std::move(*answered);
-  return ask_reversal<lot::ReverseConsumeT>(po::ReportKind::reverse_consumption, *movement,
-                                            c.reason, c.occurred_at, ctx);
+  if (!c.location.empty() && !in_force(ctx, feature::quality_portions))
+    return made::refuse_with("command.unknown",
+                             "The field location needs feature level 5. Finish the upgrade first.");
+  lot::ReverseConsumeT ask;
+  ask.location = c.location;
+  return ask_reversal(po::ReportKind::reverse_consumption, *movement, c.reason, c.occurred_at, ctx,
+                      std::move(ask));
 }
 
 made reverse_production(const po::StateT& state, const po::ReverseProductionT& c, context& ctx) {

@@ -34,6 +34,15 @@ po::MovementT return_of(const po::ReturnConsumptionT& c, const po::MovementT& is
   return m;
 }
 
+/// A reversed consumption counts too, so that a repeat of its return changes nothing.
+bool returns_all(const po::MovementT& m, const po::MovementT& issue, context& ctx) {
+  const auto* item = ctx.look_up<material>(m.material);
+  const auto quantity = item ? convert(*item, m.quantity, m.unit, item->base_unit) : std::nullopt;
+  return in_force(ctx, feature::quality_portions) && issue.posted_quantity.is_positive() &&
+         quantity == issue.posted_quantity - issue.returned &&
+         (m.serials.empty() || std::ranges::is_permutation(m.serials, serials_in_force(issue)));
+}
+
 /// Why the return does not fit its consumption; nullopt if it does.
 std::optional<made> misfit(const po::MovementT& m, const po::MovementT& issue, context& ctx) {
   const auto* item = ctx.look_up<material>(m.material);
@@ -85,6 +94,14 @@ made return_consumption(const po::StateT& state, const po::ReturnConsumptionT& c
   if (auto why = unpostable(state)) return std::move(*why);
   if (!issue)
     return made::park(po::Refusal::report_unknown, "There is no report " + c.consumption + " yet.");
+  if (returns_all(m, *issue, ctx)) {
+    po::ReverseConsumptionT reversal;
+    reversal.report = c.consumption;
+    reversal.reason = c.reason;
+    reversal.occurred_at = c.occurred_at;
+    reversal.location = c.location;
+    return reverse_consumption(state, reversal, ctx);
+  }
   if (auto why = misfit(m, *issue, ctx)) return std::move(*why);
   millrace::batch::ReverseConsumeT ask;
   ask.order = ctx.id();

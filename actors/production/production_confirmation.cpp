@@ -351,12 +351,22 @@ void move_places(po::MovementT& movement, const std::string& location) {
 }
 
 /// Has the lot book the movement at the corrected location too. Call before `move_places`.
-void relocate_stock(made& d, const pc::PostingT& posting, const pc::CorrectT& c) {
+void relocate_stock(made& d, const pc::PostingT& posting, const pc::CorrectT& c,
+                    const context& ctx) {
   if (!posting.mirrored_for.empty()) return;
   const bool issues =
       posting.kind == ReportKind::consumption || posting.kind == ReportKind::reverse_production;
   for (const auto& place : posting.movement->places) {
     if (place.location == c.location) continue;
+    if (posting.kind == ReportKind::production && in_force(ctx, feature::quality_portions)) {
+      millrace::batch::CorrectLocationT rest;
+      rest.booked = std::make_unique<millrace::batch::StockLineT>(place);
+      rest.unit = posting.movement->unit;
+      rest.location = c.location;
+      rest.reason = c.reason;
+      d.tell<millrace::batch::schema>(posting.movement->batch, rest, Lane::confirmation);
+      continue;
+    }
     millrace::batch::TransferStockT move;
     move.quantity = place.quantity;
     move.unit = posting.movement->unit;
@@ -390,7 +400,7 @@ made correct(const pc::StateT& state, const pc::CorrectT& c, context& ctx) {
   if (posting.confirmation) put(*posting.confirmation);
   if (posting.movement) put(*posting.movement);
   if (posting.movement && !c.location.empty()) {
-    relocate_stock(d, posting, c);
+    relocate_stock(d, posting, c, ctx);
     move_places(*posting.movement, c.location);
   }
   pc::PostingCorrectedT event;

@@ -149,6 +149,7 @@ rel::VerdictsT verdicts_now(const rel::StateT& state, context& ctx) {
       else
         gather_run(out, e, id, ctx);
     for (const auto& lot : e.batch->lots) {
+      if (!lot.via.empty()) continue;
       const auto* inspected = look<inspection>(out, ctx, lot.inspection);
       if (inspected != nullptr) out.evidence.back().note = note_of(*inspected);
       e.inspections.emplace_back(lot.inspection, inspected);

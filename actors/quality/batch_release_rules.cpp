@@ -170,6 +170,11 @@ void judge_inspections(const batch_evidence& e, const batch_release_policy& poli
       add(out, "inspection", subject, Verdict::wait,
           "Inspection " + lot.inspection + " has not all its results.");
   }
+  for (const auto& lot : e.batch->lots)
+    if (lot.open && !lot.via.empty())
+      add(out, "inspection", "batch/" + lot.via, Verdict::wait,
+          "The batch is a part of " + lot.via + ", whose inspection " + lot.inspection +
+              " is open.");
   using millrace::batch::Quality;
   const bool free =
       e.batch->quality == Quality::released || e.batch->quality == Quality::conditionally_released;
@@ -182,8 +187,9 @@ void judge_inspections(const batch_evidence& e, const batch_release_policy& poli
 std::vector<millrace::batch::LotT> last_lots(const millrace::batch::StateT& batch) {
   std::vector<millrace::batch::LotT> out;
   for (const auto& lot : batch.lots)
-    if (std::ranges::none_of(batch.lots,
-                             [&](const auto& l) { return l.retest_of == lot.inspection; }))
+    if (lot.via.empty() && std::ranges::none_of(batch.lots, [&](const auto& l) {
+          return l.retest_of == lot.inspection;
+        }))
       out.push_back(lot);
   return out;
 }

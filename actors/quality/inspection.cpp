@@ -62,6 +62,8 @@ made create(const lots::StateT& state, const lots::CreateT& c, context& ctx) {
   start.retest_of = c.retest_of;
   if (c.quantity) start.quantity = std::make_unique<decimal>(*c.quantity);
   start.unit = c.unit;
+  start.plan = c.plan;
+  start.own_characteristics = !c.characteristics.empty();
   d.ask<lot::schema>(c.batch, start, ask_start, Lane::release);
   return std::move(d.wait());
 }
@@ -255,7 +257,7 @@ std::optional<std::string> unclear_units(const lots::StateT& state, const lots::
   for (const auto& unit : undecided)
     if (const auto row =
             ctx.look_up_row<lot::schema, lot::SerialRowT>(state.batch, "serials", unit);
-        row && row->order.empty() && row->gone.empty())
+        row && row->order.empty() && (row->gone.empty() || row->in_part))
       return "Unit " + unit + " has failed. Name it in the `serials` of one of the quantities.";
   if (frees_by_name && keeps_unnamed)
     return "Name the `serials` of the stock that is not released, or any unit could be shipped.";

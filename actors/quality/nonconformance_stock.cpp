@@ -93,6 +93,8 @@ bool can_cover(step& s, const nc::AffectedT& affected, const std::string& hold) 
   const auto entry = hold_entry(s, affected.batch, hold);
   if (!entry || entry->type != lot::HoldType::quality || entry->cleared_at.given()) return false;
   if (is_whole(affected)) return true;
+  if (is_rejection(*entry) && entry->own_stock_only)
+    return kept_under(s, affected.batch, s.next.hold) >= kept_by(*entry);
   const std::set<std::string_view> units(affected.serials.begin(), affected.serials.end());
   return !entry->serials.empty() &&
          std::ranges::all_of(entry->serials, [&](const auto& one) { return units.contains(one); });

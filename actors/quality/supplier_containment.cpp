@@ -8,6 +8,7 @@
 #include "actors/common/acted_before.hpp"
 #include "actors/common/draft.hpp"
 #include "actors/inventory/stock.hpp"
+#include "actors/masterdata/material.hpp"
 #include "actors/masterdata/supplier.hpp"
 #include "actors/policy/rules.hpp"
 #include "cluster/base/sha256.hpp"
@@ -287,6 +288,25 @@ bool over(const pr::StateT& state) {
   return state.status == pr::Status::withdrawing || state.status == pr::Status::withdrawn;
 }
 
+std::optional<made> why_no_scope(step& s, const pr::PlaceHoldT& c, bool on_stock) {
+  const auto invalid = [](const char* why) { return made::refuse_with("request.invalid", why); };
+  if (!on_stock && trim_blanks(c.supplier_lot).empty())
+    return invalid("Name a supplier_lot, a material or a location.");
+  if (!on_stock) return std::nullopt;
+  if (!c.supplier_lot.empty() || !c.supplier.empty())
+    return invalid("A hold on a material or a location takes no supplier and no supplier_lot.");
+  if (!in_force(s.ctx, feature::quality_portions))
+    return made::refuse_with("command.unknown",
+                             "A hold on a material or a location needs feature level 5. Finish the "
+                             "cluster's upgrade first, and hold each lot meanwhile.");
+  if (s.ctx.plant() == enterprise_plant)
+    return c.location.empty() ? std::nullopt
+                              : std::optional(invalid("A location is held in its own plant."));
+  if (!c.material.empty() && s.ctx.look_up<material>(c.material) == nullptr)
+    return invalid("The material is not defined at this plant, so nothing would be held.");
+  return std::nullopt;
+}
+
 made place_hold(step& s, const pr::PlaceHoldT& c) {
   if (!in_force(s.ctx, feature::supplier_lot_holds))
     return made::refuse_with("command.unknown",
@@ -294,12 +314,13 @@ made place_hold(step& s, const pr::PlaceHoldT& c) {
                              "upgrade first, and hold each lot meanwhile.");
   pr::RequestedT event;
   event.supplier = trim_blanks(c.supplier);
-  event.supplier_lots = {std::string(trim_blanks(c.supplier_lot))};
-  if (event.supplier_lots.front().empty())
-    return made::refuse_with("request.invalid", "supplier_lot must not be blank.");
+  const bool on_stock = !c.material.empty() || !c.location.empty();
+  if (auto no = why_no_scope(s, c, on_stock)) return std::move(*no);
+  if (!on_stock) event.supplier_lots = {std::string(trim_blanks(c.supplier_lot))};
   if (s.ctx.sequence() != 0) {
     if (s.next.hold && !over(s.next) && s.next.hold->type == c.type &&
-        s.next.supplier == event.supplier && s.next.supplier_lots == event.supplier_lots)
+        s.next.supplier == event.supplier && s.next.supplier_lots == event.supplier_lots &&
+        s.next.hold->material == c.material && s.next.hold->location == c.location)
       return s.done();
     return made::refuse(pr::Refusal::exists, "The id " + std::string(s.ctx.id()) +
                                                  " has been used. A new hold needs a new id.");
@@ -313,6 +334,8 @@ made place_hold(step& s, const pr::PlaceHoldT& c) {
   event.hold->supplier = event.supplier;
   event.hold->type = c.type;
   event.hold->home = home;
+  event.hold->material = c.material;
+  event.hold->location = c.location;
   s.emit(std::move(event));
   ask_plant(s, home);
   if (home == enterprise_plant)

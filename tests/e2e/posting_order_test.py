@@ -295,6 +295,14 @@ class OneNode(Postings):
         becomes(lambda: [one["state"] for one in self.site.open("F")], ["waiting", "expected", "blocked"])
         self.assert_equal_stock("F")
 
+    def test_a_corrected_location_moves_what_is_left_of_an_output_that_was_accepted(self):
+        self.refuse("NOWHERE")
+        self.site.produce("F", 10, location="NOWHERE")
+        self.site.accept("F")
+        self.site.send("wms", "batches/F/post-movement", {"posting": "S", "movement": "551", "quantity": "3", "unit": "EA"})
+        self.correct_location("production", "F", "LINE")
+        becomes(lambda: self.places_of("F"), {"LINE": 7})
+
     def test_a_corrected_location_moves_an_issue_also_in_a_held_lot(self):
         for place in ("DOCK", "STORE"):
             self.site.receive_by_wms("L", 10, location=place)

@@ -6,6 +6,8 @@
 #include "actors/inventory/batch_waves.hpp"
 #include "actors/inventory/facts/facts.hpp"
 #include "actors/inventory/facts/without_lot.hpp"
+#include "actors/inventory/packing/packing.hpp"
+#include "actors/inventory/portions/decisions.hpp"
 #include "actors/inventory/unit_places.hpp"
 #include "cluster/feature_level.hpp"
 
@@ -57,9 +59,13 @@ lot::ShippedT issue_of(step& s, const lot::DepartT& c, decimal quantity) {
   event.item = c.item;
   event.report = c.report;
   event.customer = c.customer;
-  event.taken = stock_picture(s.next).choose({claim_kind::departure, quantity,
-                                              place_of(s, c.serials).type.value_or(c.stock),
-                                              location_for(s, c.location, c.serials)});
+  const auto location = location_for(s, c.location, c.serials);
+  const claim gone{claim_kind::departure, quantity, place_of(s, c.serials).type.value_or(c.stock),
+                   location};
+  event.taken = stock_picture(s.next).choose(gone);
+  const recipient to{{}, c.customer, c.occurred_at.given() ? c.occurred_at : s.ctx.now()};
+  if (!s.next.portions.empty() && usable_by(s.next, to, location) >= quantity)
+    event.taken = stock_picture(without_excluded_stock(s.next, to)).choose(gone);
   event.quantity = quantity_in(event.taken);
   event.erp_id = s.next.erp_id;
   event.occurred_at = c.occurred_at;
@@ -122,6 +128,7 @@ std::optional<obstacle> broken_rule(step& s, const lot::ShippedRowT& row) {
   if (const auto why =
           why_unreleased(s, {.what = purpose::ship, .customer = row.customer, .at = row.at}))
     return unreleased(why->detail);
+  if (const auto why = why_departure_not_conceded(s, row)) return unreleased(why->detail);
   for (const auto& line : row.taken) {
     const bool accepted = line.type == lot::StockType::quality_inspection && s.ctx.reposting() &&
                           s.next.quality == lot::Quality::released &&
@@ -151,10 +158,13 @@ void record_departure(step& s, const lot::DepartT& c, decimal quantity) {
   event.departed = quantity;
   if (event.quantity == quantity) event.movement = number_of_use(s);
   event.serials = c.serials;
-  for (const auto& one : s.next.allocations)
-    if (one.shipment == c.shipment && one.item == c.item && c.serials.empty() &&
-        count_of(one.serials) == quantity)
-      event.serials = one.serials;
+  event.packed_in = c.packed_in;
+  if (!c.handling_unit.empty()) event.handling_units = {c.handling_unit};
+  if (const auto allocated = allocation_of(s.next, c.shipment, c.item)) {
+    if (c.serials.empty() && count_of(allocated->serials) == quantity)
+      event.serials = allocated->serials;
+    if (c.handling_unit.empty() && allocated->quantity == quantity) name_handling_units(s, event);
+  }
   const auto is_there = [&](const auto& unit) { return is_in_stock(s, unit); };
   event.other_units =
       s.next.places_units && !event.serials.empty() &&
@@ -164,9 +174,9 @@ void record_departure(step& s, const lot::DepartT& c, decimal quantity) {
   const bool named_held =
       lacks_blocked_stock(c, event.taken) &&
       ((c.location.empty() && c.serials.empty()) || picture.has_unplaced_holds());
-  const bool took_held = named_held || event.quantity < quantity ||
-                         picture.may_be_held(event.taken) ||
-                         unit_at_held_place(s, s.next, event.serials);
+  const bool took_held =
+      named_held || event.quantity < quantity || picture.may_be_held(event.taken) ||
+      held_handling_unit(s, event.packed_in) || unit_at_held_place(s, s.next, event.serials);
   const auto issued = event.quantity;
   s.emit(std::move(event));
   const auto row = row_after(s, {});

@@ -122,6 +122,8 @@ void note_issue(lot::ShippedRowT& row, const lot::ShippedT& e, timestamp at) {
   row.serials = e.serials;
   row.report = e.report;
   row.movement = e.movement;
+  row.handling_units = e.handling_units;
+  row.packed_in = e.packed_in;
 }
 
 void put_shipped(const lot::StateT& state, evolution& evo, const lot::ShippedT& e) {
@@ -171,6 +173,15 @@ static void put_unreceived(evolution& evo, const std::string& unit) {
   evo.put_row("serials", unit, row);
 }
 
+void add_customer_return(evolution& evo, const std::string& customer, decimal quantity) {
+  if (customer.empty()) return;
+  auto row = evo.row<lot::CustomerReturnRowT>("customer_returns", customer)
+                 .value_or(lot::CustomerReturnRowT());
+  row.quantity += quantity;
+  row.quantity.is_positive() ? evo.put_row("customer_returns", customer, row)
+                             : evo.erase_row("customer_returns", customer);
+}
+
 void put_fact_rows(const lot::EventUnion& event, evolution& evo) {
   put_judgements(event, evo);
   if (const auto* e = event.AsStockAdjusted()) {
@@ -181,6 +192,8 @@ void put_fact_rows(const lot::EventUnion& event, evolution& evo) {
   }
   if (const auto* e = event.AsReceiptReversed()) {
     mark_reversed(evo, key_of("receipt", e->receipt));
+    if (const auto row = evo.row<lot::MovementRowT>("movements", key_of("receipt", e->receipt)))
+      add_customer_return(evo, row->customer, -e->quantity);
     for (const auto& unit : e->serials) put_unreceived(evo, unit);
   }
   if (const auto* e = event.AsShipmentReversed()) put_shipment_reversed(evo, *e);

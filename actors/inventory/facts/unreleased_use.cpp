@@ -28,9 +28,12 @@ std::vector<lot::StockLineT> released_stock(const lot::StateT& state) {
 std::string why_suspect(step& s, const lot::ConsumeT& c, decimal quantity) {
   if (c.stock != lot::StockType::unrestricted)
     return std::string("Its stock type was ") + EnumNameStockType(c.stock) + '.';
-  if (const auto why = why_unreleased(
-          s,
-          {.what = purpose::consume, .quantity = quantity, .order = c.order, .at = c.occurred_at}))
+  if (const auto why = why_unreleased(s, {.what = purpose::consume,
+                                          .quantity = quantity,
+                                          .location = c.location,
+                                          .serials = c.serials,
+                                          .order = c.order,
+                                          .at = c.occurred_at}))
     return why->detail;
   if (const auto why = unit_not_released(s, c.serials)) return why->detail;
   if (const auto why = unit_at_held_place(s, s.next, c.serials)) return why->detail;
@@ -42,9 +45,11 @@ std::string why_suspect(step& s, const lot::ConsumeT& c, decimal quantity) {
   };
   const auto released = released_stock(s.next);
   const auto named = holds_naming(s, c.serials);
-  const bool for_rework = std::ranges::any_of(
-      named, [&](const auto& id) { return !find_hold(s, id)->rework_order.empty(); });
-  if (for_rework || (there(released) < quantity && there(s.next.stock) > there(released)))
+  const bool held_here = std::ranges::any_of(named, [&](const auto& id) {
+    const auto* hold = find_hold(s, id);
+    return !hold->rework_order.empty() || hold->own_stock_only;
+  });
+  if (held_here || (there(released) < quantity && there(s.next.stock) > there(released)))
     return "Stock of the lot was held, blocked or in inspection, and its released stock does not "
            "cover the report.";
   if (quantity_in(released) < quantity && s.next.disposed.is_positive())

@@ -7,6 +7,7 @@
 #include "actors/inventory/batch_waves.hpp"
 #include "actors/inventory/facts/facts.hpp"
 #include "actors/inventory/held/locked_stock.hpp"
+#include "actors/inventory/portions/decisions.hpp"
 #include "actors/inventory/unit_places.hpp"
 #include "cluster/feature_level.hpp"
 
@@ -30,8 +31,8 @@ lot::StateT without_holds(step& s, const lot::HoldEntryT& hold, decimal quantity
   std::erase_if(out.holds, [&](const lot::HoldEntryT& other) {
     const bool ordered_it = reworks && decided && hold.source == "hold/" + other.hold;
     if (ordered_it) s.authorising_holds.push_back(other.hold);
-    return other.hold == hold.hold ||
-           (!is_part(other) && (stays || ordered_it || (decided && is_rejection(other))));
+    return other.hold == hold.hold || (!is_part(other) && (stays || ordered_it)) ||
+           (decided && is_rejection(other) && (!is_part(other) || other.own_stock_only));
   });
   return out;
 }
@@ -159,19 +160,12 @@ taking take_free(step& s, const lot::StateT& state, use wanted) {
   const auto location = location_for(s, wanted.location, wanted.serials);
   wanted.location = location;
   if (auto why = why_not(s, state, wanted)) return {std::move(why)};
-  return {{},
-          take_unused(s, state, wanted.type, location, wanted.quantity).value_or(stock_lines()),
-          {wanted.serials.begin(), wanted.serials.end()}};
-}
-
-void replace_hold(step& s, lot::HoldEntryT hold) {
-  if (!in_force(s.ctx, feature::holds_follow_stock)) {
-    hold.places.clear();
-    hold.moved_units.clear();
-  }
-  lot::HoldPlacedT event;
-  event.hold = std::make_unique<lot::HoldEntryT>(std::move(hold));
-  s.emit(std::move(event));
+  auto lines = wanted.what == purpose::consume && !state.portions.empty()
+                   ? take_unused(s, without_excluded_stock(state, recipient_of(s, wanted)),
+                                 wanted.type, location, wanted.quantity)
+                   : std::nullopt;
+  if (!lines) lines = take_unused(s, state, wanted.type, location, wanted.quantity);
+  return {{}, lines.value_or(stock_lines()), {wanted.serials.begin(), wanted.serials.end()}};
 }
 
 void place_at(lot::HoldEntryT& hold, const stock_lines& put, decimal quantity) {
@@ -183,6 +177,16 @@ void place_at(lot::HoldEntryT& hold, const stock_lines& put, decimal quantity) {
 }
 
 }  // namespace
+
+void replace_hold(step& s, lot::HoldEntryT hold) {
+  if (!in_force(s.ctx, feature::holds_follow_stock)) {
+    hold.places.clear();
+    hold.moved_units.clear();
+  }
+  lot::HoldPlacedT event;
+  event.hold = std::make_unique<lot::HoldEntryT>(std::move(hold));
+  s.emit(std::move(event));
+}
 
 bool keeps_all(const lot::HoldEntryT& hold, decimal quantity, const serials& units) {
   return quantity <= kept_by(hold) && quantity <= share_of(hold, quantity, units);

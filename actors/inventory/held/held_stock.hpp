@@ -13,6 +13,8 @@ struct taking {
   std::vector<std::string> serials = {};  // as named, or all units of a hold that it takes whole
 };
 
+/// Changes an open hold's entry, and tells nobody.
+void replace_hold(step& s, lot::HoldEntryT hold);
 /// Whether a hold on a quantity or on units covers that much, and every unit that is named.
 [[nodiscard]] bool keeps_all(const lot::HoldEntryT& hold, decimal quantity,
                              const std::vector<std::string>& units);

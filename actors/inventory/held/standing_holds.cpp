@@ -1,0 +1,61 @@
+// A plant keeps its holds on materials and locations where it keeps those on supplier lots.
+#include "actors/inventory/held/standing_holds.hpp"
+
+#include <algorithm>
+
+#include "actors/masterdata/supplier.hpp"
+#include "schemas/production/planned_lot_kind.hpp"
+
+namespace millrace::actors::batches {
+
+std::optional<made> announce_planned_lot(step& s) {
+  const auto* planned = in_force(s.ctx, feature::quality_portions)
+                            ? s.ctx.look_up_state<millrace::planned_lot::schema>(s.ctx.id())
+                            : nullptr;
+  if (planned == nullptr)
+    return made::refuse_with("actor.unknown", "There is no batch/" + std::string(s.ctx.id()));
+  const auto* known = s.ctx.look_up<material>(planned->material);
+  if (known == nullptr)
+    return made::refuse(lot::Refusal::material_unknown,
+                        "Order " + planned->order + " is to make the lot, but its material " +
+                            planned->material + " is not defined at this plant.");
+  lot::AnnouncedT event;
+  event.material = planned->material;
+  event.unit = known->base_unit;
+  event.quality = placing_of(*known, lot::Into::by_plan, s.ctx.now()).quality;
+  event.serial_managed = known->serial_managed;
+  event.order = planned->order;
+  s.emit(std::move(event));
+  expect_early_uses(s);
+  return std::nullopt;
+}
+
+void heed_standing_holds(step& s) {
+  const auto has_grown = [&s](const std::string& location) {
+    return stock_at(s.next, location) > stock_at(s.before, location);
+  };
+  const bool may_have_moved = s.next.stock.size() > 1 || s.before.stock.size() > 1 ||
+                              (!s.next.stock.empty() && has_grown(s.next.stock.front().location));
+  if (!may_have_moved || !in_force(s.ctx, feature::quality_portions)) return;
+  const auto* keeper = s.ctx.look_up<supplier>(any_supplier);
+  if (keeper == nullptr) return;
+  millrace::supplier::CheckLotT check;
+  for (const auto& one : keeper->containments) {
+    if (!holds_stock(one, s.next) || !has_grown(one.hold->location)) continue;
+    const auto* open = find_hold(s, one.containment);
+    if (open && is_active(*open) && (!is_part(*open) || !open->location.empty())) continue;
+    lot::HoldEntryT entry;
+    entry.hold = one.containment;
+    entry.type = one.hold->type;
+    entry.source = "supplier/" + std::string(any_supplier);
+    entry.reason = one.reason;
+    entry.location = one.hold->location;
+    entry.placed_by = one.placed_by;
+    raise_hold(s, std::move(entry));
+    check.holds.push_back(one.containment);
+  }
+  check.batch = s.ctx.id();
+  if (!check.holds.empty()) s.d.tell<millrace::supplier::schema>(any_supplier, check, Lane::hold);
+}
+
+}  // namespace millrace::actors::batches

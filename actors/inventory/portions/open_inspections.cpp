@@ -1,0 +1,220 @@
+// An inspection from its start to its end without a decision. The lot and each of its parts have an
+// entry for it, with the stock that it covers there.
+#include <algorithm>
+
+#include "actors/inventory/portions/decisions.hpp"
+#include "actors/policy/rules.hpp"
+
+namespace millrace::actors::batches {
+
+namespace {
+
+constexpr std::size_t inspections_max = 5'000;
+
+lot::InspectionStartedT start_of(const step& s, const lot::LotT& entry) {
+  lot::InspectionStartedT event;
+  event.inspection = entry.inspection;
+  event.retest_of = entry.retest_of;
+  event.material = s.next.material;
+  event.unit = s.next.unit;
+  event.quantity = stock_of(s.next, lot::StockType::quality_inspection);
+  if (!entry.retest_of.empty()) event.quantity += stock_of(s.next, lot::StockType::blocked);
+  if (!entry.scope) return event;
+  event.scope = std::make_unique<lot::InspectionScopeT>(*entry.scope);
+  if (!entry.scope->shared) event.quantity = entry.scope->quantity + entry.scope->blocked;
+  event.quantity += entry.scope->elsewhere;
+  if (!in_force(s.ctx, feature::quality_portions)) return event;
+  event.entry = std::make_unique<lot::LotT>(entry);
+  event.entry->quality_before = quality_before_inspections(s.next);
+  return event;
+}
+
+/// `with_parts`: the inspection also covers what went to the parts without one.
+void begin_inspection(step& s, lot::LotT entry, bool with_parts, lot::FollowQualityT notice) {
+  const auto* retested = find_inspection(s.next, entry.retest_of);
+  const auto is_elsewhere = [](const lot::LotT& one) {
+    return one.open && one.scope && one.scope->elsewhere.is_positive();
+  };
+  if (entry.scope && with_parts)
+    entry.scope->elsewhere =
+        retested && retested->scope ? retested->scope->elsewhere : s.next.uninspected_parts;
+  const bool shares = entry.scope && entry.scope->quantity.is_zero() &&
+                      std::ranges::any_of(s.next.lots, is_elsewhere);
+  notice.reaches_stock =
+      with_parts && (shares || (entry.scope && entry.scope->elsewhere > decimal()));
+  notice.inspection = for_parts(s, entry);
+  s.emit(start_of(s, entry));
+  if (!entry.retest_of.empty() || is_batch_managed(s)) tell_parts(s, std::move(notice));
+}
+
+/// Output that the material's plan puts into inspection stock needs that plan's inspection.
+bool decides_on_output(step& s, const lot::StartInspectionT& c) {
+  const auto* known = s.ctx.look_up<material>(s.next.material);
+  const auto* plan = known ? effective_plan(*known, known->revision, s.ctx.now()) : nullptr;
+  return plan == nullptr || (!c.own_characteristics && (c.plan.empty() || c.plan == plan->plan));
+}
+
+lot::LotT entry_from(const step& s, lot::LotT sent, const std::string& via) {
+  sent.inspection = as_seen_here(s, sent.inspection);
+  sent.retest_of = as_seen_here(s, sent.retest_of);
+  sent.via = via;
+  sent.in_process = sent.takes_output = false;
+  sent.scope->elsewhere = {};
+  return sent;
+}
+
+}  // namespace
+
+const lot::LotT* find_inspection(const lot::StateT& state, std::string_view id) {
+  const auto found = std::ranges::find(state.lots, id, &lot::LotT::inspection);
+  return found == state.lots.end() ? nullptr : &*found;
+}
+
+std::vector<std::string> retested_by(const lot::StateT& state, const lot::LotT& inspected) {
+  std::vector<std::string> out;
+  for (const auto* one = &inspected; one && !one->retest_of.empty() && out.size() < inspections_max;
+       one = find_inspection(state, one->retest_of))
+    out.push_back(one->retest_of);
+  return out;
+}
+
+lot::Quality quality_before_inspections(const lot::StateT& state) {
+  const auto open = std::ranges::find(state.lots, true, &lot::LotT::open);
+  const bool is_stopped =
+      state.quality == lot::Quality::under_test || state.quality == lot::Quality::retest;
+  return is_stopped && open != state.lots.end() ? open->quality_before : state.quality;
+}
+
+lot::Quality plain_quality(const lot::StateT& state) {
+  const auto quality = quality_before_inspections(state);
+  const bool by_portions = quality == lot::Quality::conditionally_released ||
+                           (quality == lot::Quality::quarantine && state.concession);
+  return by_portions && !state.portions.empty() ? lot::Quality::released : quality;
+}
+
+lot::Quality quality_without(const lot::StateT& state, std::string_view closed,
+                             lot::Quality settled) {
+  const bool usable =
+      settled == lot::Quality::released || settled == lot::Quality::conditionally_released;
+  for (const auto& other : state.lots)
+    if (other.open && other.inspection != closed && !(usable && other.own_stock_only))
+      return other.retest_of.empty() ? lot::Quality::under_test : lot::Quality::retest;
+  return settled;
+}
+
+std::unique_ptr<lot::LotT> for_parts(const step& s, lot::LotT inspected) {
+  inspected.inspection = with_plant(s, inspected.inspection);
+  inspected.retest_of = with_plant(s, inspected.retest_of);
+  if (!inspected.scope) inspected.scope = std::make_unique<lot::InspectionScopeT>();
+  return std::make_unique<lot::LotT>(std::move(inspected));
+}
+
+made start_inspection(step& s, const lot::StartInspectionT& c) {
+  if (find_inspection(s.next, c.inspection))
+    return made::refuse(lot::Refusal::inspection_exists,
+                        "Inspection " + c.inspection + " was started before.");
+  const auto* retested = find_inspection(s.next, c.retest_of);
+  if (!c.retest_of.empty() && !retested)
+    return made::refuse(lot::Refusal::inspection_unknown,
+                        "There is no inspection " + c.retest_of + " of this lot to retest.");
+  if (s.next.lots.size() >= inspections_max)
+    return made::refuse(
+        lot::Refusal::too_many,
+        "The lot has 5,000 inspections, which is the limit. Receive further stock into a new lot.");
+  const auto wanted = c.quantity && s.any_size ? in_lot_unit(s, *c.quantity, c.unit) : std::nullopt;
+  if (c.quantity && s.any_size && !wanted) return unit_refusal(s, c.unit);
+  lot::LotT entry;
+  entry.inspection = c.inspection;
+  entry.retest_of = c.retest_of;
+  if (s.any_size)
+    entry.scope = std::make_unique<lot::InspectionScopeT>(scope_for(s.next, wanted, retested));
+  entry.in_process = s.next.arrived.is_zero() && !s.next.order.empty();
+  entry.takes_output = entry.in_process && decides_on_output(s, c);
+  entry.own_stock_only = !entry.in_process && rule_of(s.ctx, "inspection.stops") == "covered_stock";
+  const bool with_parts = !wanted || *wanted >= entry.scope->quantity + s.next.uninspected_parts;
+  begin_inspection(s, std::move(entry), with_parts,
+                   notice_of(s, lot::QualityChange::inspection_started));
+  return s.done();
+}
+
+void follow_start(step& s, const std::string& via, const lot::FollowQualityT& c, bool only_source) {
+  auto entry = entry_from(s, *c.inspection, via);
+  if (find_inspection(s.next, entry.inspection)) return;
+  const bool covers = c.reaches_stock && only_source;
+  const auto* retested = find_inspection(s.next, entry.retest_of);
+  const bool shared = entry.scope->shared;
+  *entry.scope = scope_for(s.next, covers ? std::nullopt : std::optional(decimal()), nullptr);
+  entry.scope->shared &= covers || shared;
+  // A retest covers what a rejection has blocked, and not what the warehouse has.
+  if (retested && retested->scope)
+    entry.scope->blocked = retested->scope->blocked;
+  else if (!entry.retest_of.empty() && s.next.quality == lot::Quality::rejected && only_source)
+    entry.scope->blocked = stock_of(s.next, lot::StockType::blocked);
+  begin_inspection(s, std::move(entry), covers, notice_of(s, c.change, &c));
+}
+
+void close_inspection(step& s, lot::LotT inspected, lot::FollowQualityT notice) {
+  lot::InspectionCancelledT event;
+  event.inspection = inspected.inspection;
+  event.reason = notice.reason;
+  event.by_portion = in_force(s.ctx, feature::quality_portions);
+  if (event.by_portion)
+    event.quality =
+        quality_without(s.next, inspected.inspection, quality_before_inspections(s.next));
+  s.emit(std::move(event));
+  watch_concession(s);
+  notice.inspection = for_parts(s, std::move(inspected));
+  tell_parts(s, std::move(notice));
+}
+
+made cancel_inspection(step& s, const lot::CancelInspectionT& c) {
+  const auto* inspected = find_inspection(s.next, c.inspection);
+  if (!inspected || !inspected->open) return s.done();
+  auto notice = notice_of(s, lot::QualityChange::inspection_cancelled);
+  notice.reason = c.reason;
+  close_inspection(s, *inspected, std::move(notice));
+  return s.done();
+}
+
+std::vector<lot::LotT> inspections_sent(step& s, std::vector<lot::StockLineT> leaving) {
+  s.reindex();
+  std::vector<lot::LotT> out;
+  bool has_share = false;
+  for (const auto& one : s.next.lots) {
+    if (!one.open) continue;
+    auto sent = one;
+    auto& scope = *sent.scope;
+    scope.quantity = scope.blocked = scope.elsewhere = {};
+    for (auto line : stock_in_scope(s.next, one, lot::Decision::accept)) {
+      line.quantity = std::min(line.quantity, quantity_at(leaving, line.location, line.type));
+      (line.type == lot::StockType::blocked ? scope.blocked : scope.quantity) +=
+          quantity_in(withdraw(leaving, line));
+    }
+    scope.shared &= has_share;
+    has_share |= scope.quantity.is_positive();
+    if (scope.quantity.is_positive() || scope.blocked.is_positive() || scope.shared ||
+        is_batch_managed(s))
+      out.push_back(std::move(sent));
+  }
+  return out;
+}
+
+void take_inspections(step& s, const lot::TakeInT& c, const std::string& via, decimal arrived) {
+  for (const auto& sent : c.inspections) {
+    auto entry = entry_from(s, sent, via);
+    for (auto* share : {&entry.scope->quantity, &entry.scope->blocked})
+      *share = decimal::proportion(*share, arrived, c.quantity).value_or(*share);
+    const auto* known = find_inspection(s.next, entry.inspection);
+    if (!known || (known->open && entry.scope->quantity.is_positive())) s.emit(start_of(s, entry));
+  }
+}
+
+const lot::LotT* inspection_of_output(const lot::StateT& state, lot::StockType type) {
+  if (type != lot::StockType::unrestricted && type != lot::StockType::quality_inspection)
+    return nullptr;
+  const auto found = std::ranges::find_if(
+      state.lots, [](const auto& one) { return one.open && one.takes_output; });
+  return found == state.lots.end() ? nullptr : &*found;
+}
+
+}  // namespace millrace::actors::batches

@@ -1,0 +1,137 @@
+// A part of a lot is the same material under another number or in another plant, so it follows what
+// quality decides on the lot. Stock takes the present state along, and later changes follow it in
+// the same lane. The rows of the movements name the parts, also those that are still in transit.
+#include <algorithm>
+#include <map>
+
+#include "actors/inventory/portions/decisions.hpp"
+
+namespace millrace::actors::batches {
+
+namespace {
+
+constexpr std::string_view own_movements = "post\x1f";
+
+bool makes_part(const lot::MovementRowT& row) {
+  return !row.batch.empty() && !row.reversed && row.movement != "309";
+}
+
+keyed_rows<lot::MovementRowT> movements_after(step& s, std::string_view after) {
+  if (s.next.issued.is_zero() || !in_force(s.ctx, feature::quality_portions)) return {};
+  return s.ctx.rows<lot::MovementRowT>("movements", own_movements, after, s.page());
+}
+
+/// How much the lot has taken from the sender. A long history is counted only in part.
+decimal taken_from(step& s, const std::string& plant, std::string_view batch) {
+  constexpr std::size_t rows_max = 5'000;
+  const auto prefix = "take\x1f" + end_name(plant, batch) + '\x1f';
+  decimal sum;
+  for (const auto& [key, row] : s.ctx.rows<lot::MovementRowT>("movements", prefix, {}, rows_max))
+    if (row.plant == plant && row.batch == batch && makes_part(row)) sum += row.quantity;
+  return sum;
+}
+
+}  // namespace
+
+std::string with_plant(const step& s, const std::string& inspection) {
+  const bool is_own = !inspection.empty() && inspection.find('/') == std::string::npos;
+  return is_own ? awaited_name(s.ctx.plant(), inspection) : inspection;
+}
+
+std::string as_seen_here(const step& s, const std::string& inspection) {
+  const auto own = std::string(s.ctx.plant()) + '/';
+  return inspection.starts_with(own) ? inspection.substr(own.size()) : inspection;
+}
+
+bool is_batch_managed(step& s) {
+  const auto* known = s.ctx.look_up<material>(s.next.material);
+  return known == nullptr || known->batch_managed;
+}
+
+bool has_parts(step& s) {
+  const auto rows = movements_after(s, {});
+  return rows.size() == s.page() ||
+         std::ranges::any_of(rows, [](const auto& one) { return makes_part(one.second); });
+}
+
+lot::FollowQualityT notice_of(const step& s, lot::QualityChange change,
+                              const lot::FollowQualityT* followed) {
+  auto out = followed ? *followed : lot::FollowQualityT();
+  out.change = change;
+  if (followed) return out;
+  out.origin = awaited_name(s.ctx.plant(), s.ctx.id());
+  out.by = by_whom(s.ctx);
+  return out;
+}
+
+void tell_parts(step& s, lot::FollowQualityT notice) {
+  const auto rows = movements_after(s, std::exchange(notice.after, {}));
+  const bool only_inspected = notice.inspection && notice.inspection->scope &&
+                              notice.inspection->scope->elsewhere.is_positive();
+  std::map<std::pair<std::string, std::string>, decimal> allowances;  // by plant and lot
+  for (const auto& [key, row] : rows) {
+    if (!makes_part(row)) continue;
+    const bool shares =
+        !only_inspected || row.lines.front().type == lot::StockType::quality_inspection;
+    const auto share = shares ? std::min<decimal>(notice.allowance, row.quantity) : decimal();
+    allowances[{row.plant, row.batch}] += share;
+    notice.allowance -= share;
+  }
+  lot::PartsNotifiedT event;
+  event.change = notice.change;
+  event.more = rows.size() == s.page();
+  for (auto own = notice; const auto& [part, allowance] : allowances) {
+    own.allowance = allowance;
+    s.d.tell<lot::schema>(part.second, own, Lane::hold, part.first);
+    event.parts.push_back(awaited_name(part.first, part.second));
+  }
+  if (event.more) {
+    notice.after = rows.back().first;
+    s.d.tell<lot::schema>(s.ctx.id(), notice, Lane::hold);
+  }
+  if (!event.parts.empty()) s.emit(std::move(event));
+}
+
+void leave_source(step& s, const lot::GivenBackT& e) {
+  if (taken_from(s, e.plant, e.batch) > e.quantity) return;
+  const auto via = awaited_name(e.plant, e.batch);
+  auto notice = notice_of(s, lot::QualityChange::inspection_cancelled);
+  notice.reason = "The stock has gone back to " + via + '.';
+  for (const auto& one : std::vector(s.next.lots))
+    if (one.open && one.via == via) close_inspection(s, one, notice);
+  notice.change = lot::QualityChange::restriction;
+  follow_restriction(s, via, notice);
+}
+
+made follow_quality(step& s, const lot::FollowQualityT& c) {
+  if (!c.after.empty()) {
+    tell_parts(s, c);
+    return s.done();
+  }
+  const auto plant = plant_seen(s.ctx);
+  const auto sender = s.ctx.from().from.substr(s.ctx.from().from.find('/') + 1);
+  const auto taken = taken_from(s, plant, sender);
+  // Stock that has come back to a lot brings that lot's own decisions round again.
+  if (taken.is_zero() || c.origin == awaited_name(s.ctx.plant(), s.ctx.id())) return s.done();
+  const bool only_source = taken >= s.next.arrived - s.next.counted;
+  switch (c.change) {
+    case lot::QualityChange::expiry:
+      follow_expiry(s, c, only_source);
+      break;
+    case lot::QualityChange::restriction:
+      follow_restriction(s, awaited_name(plant, sender), c);
+      break;
+    case lot::QualityChange::inspection_started:
+      follow_start(s, awaited_name(plant, sender), c, only_source);
+      break;
+    case lot::QualityChange::inspection_cancelled:
+    case lot::QualityChange::usage_decided:
+      return follow_end(s, c);
+    case lot::QualityChange::rejection_overruled:
+      if (auto no = release_rejected_lot(s, c)) return std::move(*no);
+      break;
+  }
+  return s.done();
+}
+
+}  // namespace millrace::actors::batches

@@ -1,0 +1,153 @@
+// How portions follow the stock. Three rules serve all events:
+//   1. Named units, and a use that a portion allows, come out of that portion.
+//   2. Anything else takes free stock first. What a line then lacks has moved on with the event.
+//   3. Stock that comes back to the lot may be a portion's, and joins it.
+#include <algorithm>
+
+#include "actors/inventory/portions/portions.hpp"
+#include "actors/inventory/units.hpp"
+
+namespace millrace::actors {
+
+namespace {
+
+using line_list = std::vector<lot::StockLineT>;
+
+/// What an event means to the portions.
+struct portion_effect {
+  std::optional<recipient> used_by = {};
+  std::span<const std::string> units = {};
+  bool counts = false;  // against the quantities of the concessions
+  bool returns = false;
+};
+
+portion_effect effect_of(const lot::EventUnion& event, timestamp at) {
+  const auto when = [at](timestamp stated) { return stated.given() ? stated : at; };
+  if (const auto* e = event.AsConsumed())
+    return {recipient{e->order, {}, when(e->occurred_at)}, e->serials, true};
+  if (const auto* e = event.AsShipped())
+    return {recipient{{}, e->customer, when(e->occurred_at)}, e->serials, true};
+  if (const auto* e = event.AsStockSent()) return {.units = e->transit->serials, .counts = true};
+  if (const auto* e = event.AsMovementPosted()) return {.units = e->serials};
+  if (const auto* e = event.AsMovementReversed())
+    return {.units = e->serials, .counts = e->from_part, .returns = e->taken.empty()};
+  if (const auto* e = event.AsStockAdjusted()) return {.units = e->serials, .returns = true};
+  if (const auto* e = event.AsReceived()) return {.returns = e->customer_return};
+  const bool reverses =
+      event.AsConsumptionReversed() || event.AsShipmentReversed() || event.AsSendingRefused();
+  return {.counts = reverses, .returns = reverses};
+}
+
+/// The part of `from` that `less` does not have.
+line_list surplus_of(const line_list& from, const line_list& less) {
+  line_list out;
+  for (auto line : from) {
+    line.quantity -= quantity_at(less, line.location, line.type);
+    if (line.quantity.is_positive()) out.push_back(std::move(line));
+  }
+  return out;
+}
+
+/// Takes up to `most` of what both lists have in the same line out of both.
+line_list take_common(line_list& a, line_list& b, decimal most) {
+  line_list out;
+  for (auto& line : a) {
+    auto part = line;
+    part.quantity = std::min({line.quantity, quantity_at(b, line.location, line.type), most});
+    withdraw(b, part);
+    line.quantity -= part.quantity;
+    most -= part.quantity;
+    deposit(out, part);
+  }
+  return out;
+}
+
+decimal own_share(const lot::PortionT& portion, const portion_effect& what) {
+  if (!what.units.empty() && !portion.serials.empty()) {
+    const serial_set own(portion.serials.begin(), portion.serials.end());
+    return decimal::from_units(
+        std::ranges::count_if(what.units, [&](const auto& unit) { return own.contains(unit); }));
+  }
+  return what.used_by && why_excluded(portion, *what.used_by).empty()
+             ? within_allowance(portion, quantity_in(portion.places))
+             : decimal();
+}
+
+void count_use(lot::PortionT& portion, decimal quantity) {
+  for (auto& limit : portion.limits) limit.used = std::max(decimal(), limit.used + quantity);
+}
+
+/// Moves up to `quantity` of the gained stock into the portion, and returns how much that was.
+decimal join_portion(lot::PortionT& portion, line_list& gained, decimal quantity) {
+  const auto joined = take_last(gained, quantity);
+  for (const auto& line : joined) deposit(portion.places, line);
+  return quantity_in(joined);
+}
+
+void follow_stock(lot::StateT& state, const line_list& before, const portion_effect& what,
+                  bool is_output) {
+  auto lost = surplus_of(before, state.stock), gained = surplus_of(state.stock, before);
+  auto stayed = surplus_of(before, lost);
+  for (auto& portion : state.portions) {
+    const auto had = quantity_in(portion.places);
+    take_common(portion.places, lost, own_share(portion, what));
+    auto places = std::exchange(portion.places, {});
+    portion.places = take_common(places, stayed, had);
+    auto missing = had - quantity_in(portion.places);
+    missing -= join_portion(portion, gained, missing);
+    const auto back = what.returns ? join_portion(portion, gained, portion.left) : decimal();
+    portion.left += missing - back;
+    if (what.counts) count_use(portion, missing - back);
+    if (is_output && portion.takes_output) join_portion(portion, gained, quantity_in(gained));
+  }
+}
+
+bool has_ended(const lot::PortionT& portion) {
+  return std::ranges::any_of(portion.limits, &lot::LimitT::ended);
+}
+
+/// A lot that has only stock of ended concessions waits in quarantine for a retest.
+lot::Quality quality_by_portions(const lot::StateT& state, const lot::PortionT* shown) {
+  if (shown == nullptr) return lot::Quality::released;
+  auto usable = stock_total(state) - stock_of(state, lot::StockType::quality_inspection);
+  for (const auto& one : state.portions)
+    if (has_ended(one)) usable -= quantity_in(one.places);
+  return has_ended(*shown) && !usable.is_positive() ? lot::Quality::quarantine
+                                                    : lot::Quality::conditionally_released;
+}
+
+/// `concession` and `conceded` show the first portion with stock, or an empty lot's last one.
+void summarise_portions(lot::StateT& state) {
+  const auto stocked =
+      std::ranges::find_if(state.portions, [](const auto& one) { return !one.places.empty(); });
+  const auto* shown = stocked != state.portions.end() ? &*stocked
+                      : state.stock.empty()           ? &state.portions.back()
+                                                      : nullptr;
+  const bool had_ended =
+      state.quality == lot::Quality::quarantine && std::ranges::any_of(state.portions, has_ended);
+  if ((is_released(state) || had_ended) && (shown || state.concession))
+    state.quality = quality_by_portions(state, shown);
+  state.concession =
+      shown ? std::make_unique<lot::ConcessionT>(*shown->limits.back().concession) : nullptr;
+  state.conceded = shown ? decimal(shown->limits.back().used) : decimal();
+}
+
+}  // namespace
+
+void evolve_portions(lot::StateT& state, const line_list& stock_before,
+                     const lot::EventUnion& event, timestamp at) {
+  if (const auto* decided = event.AsUsageDecided(); decided && decided->by_portion)
+    state.portions = decided->portions;
+  else if (const auto* taken = event.AsTakenIn(); taken && !taken->portions.empty())
+    state.portions = taken->portions;
+  else if (!state.portions.empty())
+    follow_stock(state, stock_before, effect_of(event, at), event.AsProduced() != nullptr);
+  if (state.portions.empty()) return;
+  if (event.AsConcessionEnded())
+    for (auto& portion : state.portions)
+      for (auto& limit : portion.limits)
+        limit.ended |= limit.concession->until.given() && limit.concession->until <= at;
+  summarise_portions(state);
+}
+
+}  // namespace millrace::actors
