@@ -17,7 +17,8 @@ int hex_digit(char c) {
   return -1;
 }
 
-result<std::string> decode(std::string_view raw, bool plus_is_blank) {
+/// `is_barcode`: GS, which separates the fields of a scanned barcode, is allowed.
+result<std::string> decode(std::string_view raw, bool plus_is_blank, bool is_barcode = false) {
   std::string out;
   out.reserve(raw.size());
   for (std::size_t i = 0; i < raw.size(); ++i) {
@@ -33,7 +34,9 @@ result<std::string> decode(std::string_view raw, bool plus_is_blank) {
     }
   }
   if (!is_utf8(out)) return error{"request.malformed", "the request target is not UTF-8"};
-  if (has_control_characters(out))
+  auto printable = out;
+  if (is_barcode) std::erase(printable, '\x1d');
+  if (has_control_characters(printable))
     return error{"request.malformed", "the request target has control characters"};
   return out;
 }
@@ -72,7 +75,8 @@ result<target> parse_target(std::string_view raw) {
     const auto equals = std::min(pair.find('='), pair.size());
     auto name = decode(pair.substr(0, equals), true);
     if (!name) return name.error();
-    auto value = decode(pair.substr(std::min(equals + 1, pair.size())), true);
+    auto value = decode(pair.substr(std::min(equals + 1, pair.size())), true,
+                        *name == "q" && path == "/v1/views/search");
     if (!value) return value.error();
     out.query.emplace_back(std::move(*name), std::move(*value));
   }

@@ -39,8 +39,9 @@ void print_section(const json_value& document, const std::string& list, const st
 }
 
 void print_whole_hold(const json_value& view) {
-  terminal::record(members_named(view, {"hold", "status", "problems", "type", "reason", "supplier",
-                                        "supplier_lot", "placed_by", "placed_at", "waits_for"}));
+  terminal::record(members_named(
+      view, {"hold", "status", "problems", "type", "reason", "supplier", "supplier_lot", "material",
+             "location", "placed_by", "placed_at", "waits_for"}));
   if (!value_at(view, "/complete").truth())
     terminal::line("This hold may not reach everything. The reasons are at the end.");
   print_section(view, "parts", "Plants", {"plant", "status", "lots", "recall"});
@@ -124,7 +125,8 @@ result<int> preview_hold_release(api_session& api, word_span words) {
   } else {
     terminal::record(members_named(*preview, {"hold", "authority"}));
     print_section(*preview, "held", "Held now", {"plant", "lots"});
-    print_section(*preview, "steps", "Would release", {"plant", "supplier_lot", "batch"});
+    print_section(*preview, "steps", "Would release",
+                  {"plant", "supplier_lot", "material", "location", "batch"});
     note_release_effects(*preview);
   }
   return terminal::report_gaps(*preview);
@@ -149,8 +151,9 @@ result<int> release_whole_hold(api_session& api, word_span words, const std::str
                                                     '-' + sha256_hex(path).substr(0, 12)));
     step.set("accepted", obstacle.empty());
     if (!obstacle.empty())
-      gaps.emplace_back(step.text(step.has("batch") ? "batch" : "supplier_lot") + " in " +
-                        step.text("plant") + " is not released: " + obstacle);
+      gaps.emplace_back(step.text("batch") + step.text("supplier_lot") + step.text("material") +
+                        step.text("location") + " in " + step.text("plant") +
+                        " is not released: " + obstacle);
   }
   plan->set("steps", steps).set("complete", gaps.empty()).set("incomplete", gaps);
   if (api.wants_json()) {
@@ -160,7 +163,8 @@ result<int> release_whole_hold(api_session& api, word_span words, const std::str
                    : steps.empty() ? "Nothing is left to release."
                                    : "The release is accepted for every plant. `millrace hold "
                                      "show` says when the systems have followed.");
-    terminal::section("Steps", steps, {"plant", "supplier_lot", "batch", "accepted"});
+    terminal::section("Steps", steps,
+                      {"plant", "supplier_lot", "material", "location", "batch", "accepted"});
     note_release_effects(*plan);
   }
   return terminal::report_gaps(*plan);

@@ -258,6 +258,7 @@ class recall : public std::enable_shared_from_this<recall> {
       ledger.entries[n].lot_lists_units = state.places_units();
       ledger.entries[n].past = actors::lot_past(state);
       ledger.accounts[n] = {state, v.stamp};
+      if (lists_possible_ && !options_.at.given()) found_.whereabouts.note(v);
     };
     const auto take_trace = [self = shared_from_this()](auto& traced, auto& shipped) {
       auto& found = self->found_;
@@ -420,6 +421,7 @@ class recall : public std::enable_shared_from_this<recall> {
   void settle_balances() {
     const auto reads = new_reads();
     read_explanations(*reads);
+    found_.whereabouts.read(*reads);
     for (const auto& site : plants_read_) {
       auto& tolerances = tolerances_[site] = tolerances_of(g_, {});
       if (!can_read(site)) continue;

@@ -8,6 +8,7 @@
 #include "actors/quality/recall_ledger.hpp"
 #include "nodes/common/json_text.hpp"
 #include "nodes/gateway/domain/input_freshness.hpp"
+#include "nodes/gateway/domain/lot_packing.hpp"
 #include "nodes/gateway/domain/tracing.hpp"
 
 namespace millrace::gateway {
@@ -33,6 +34,7 @@ struct recall_result {
   /// The lots of the reasons and what was made from them. It may include lots of `traced`.
   actors::genealogy_result possible = {};
   std::vector<tracing::shipped> possible_shipments = {};
+  traced_whereabouts whereabouts = {};
 
   void add(actors::doubts::reason one) {
     gaps.push_back(text_of(one));

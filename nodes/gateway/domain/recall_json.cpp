@@ -6,6 +6,7 @@
 
 #include "nodes/gateway/domain/recall.hpp"
 #include "nodes/gateway/quality/doubt_json.hpp"
+#include "nodes/gateway/quality/whole_hold.hpp"
 #include "schemas/text.hpp"
 
 namespace millrace::gateway {
@@ -50,6 +51,8 @@ void write_shipments(std::string& out, const std::vector<tracing::shipped>& ship
     i.some("customer", s->row.customer).text("batch", s->lot.batch);
     i.some("serial", serial_of(s)).flag("certain", !s->unnamed);
     i.text("quantity", s->row.quantity.to_string()).when("at", s->row.at);
+    if (!s->row.handling_units.empty())
+      json_texts(s->row.handling_units).dump_to(i.key("handling_units"));
   }
 }
 
@@ -102,6 +105,45 @@ void write_lots(json_object& o, const recall_result& found) {
   }
 }
 
+/// A unit is listed with its lot, or else with the handling units that may contain it.
+void write_packed(json_object& o, const recall_result& found) {
+  std::set<actors::lot_id> listed;
+  json_array all(o.key("handling_units"));
+  for (const auto number : found.page.nodes) {
+    const auto& n = found.traced.nodes[number];
+    const auto lot = found.whereabouts.lots.find({n.plant, n.batch});
+    if (lot == found.whereabouts.lots.end()) continue;
+    for (const auto& [row, certain] : lot->second.in_plant) {
+      const bool has_unit = n.serial.empty() || std::ranges::count(row.serials, n.serial) != 0;
+      if ((!has_unit && !row.serials.empty()) ||
+          !listed.insert({n.plant, n.batch, row.handling_unit}).second)
+        continue;
+      json_object i(all.next());
+      i.text("handling_unit", row.handling_unit).text("plant", n.plant).text("batch", n.batch);
+      i.text("quantity", row.quantity.to_string()).some("unit", n.unit);
+      i.some("location", row.location).flag("certain", certain && has_unit);
+      json_texts(found.whereabouts.around(n.plant, row.handling_unit)).dump_to(i.key("packed_in"));
+    }
+  }
+}
+
+void write_returns(json_object& o, const recall_result& found) {
+  std::set<actors::lot_id> listed;
+  json_array all(o.key("returns"));
+  for (const auto number : found.page.nodes) {
+    const auto& n = found.traced.nodes[number];
+    const auto lot = found.whereabouts.lots.find({n.plant, n.batch});
+    if (lot == found.whereabouts.lots.end() || !listed.insert(lot->first).second) continue;
+    for (const auto& [customer, quantity] : lot->second.returned)
+      json_object(all.next())
+          .text("customer", customer)
+          .text("plant", n.plant)
+          .text("batch", n.batch)
+          .text("quantity", quantity.to_string())
+          .some("unit", n.unit);
+  }
+}
+
 void write_possible(json_object& o, const recall_result& found) {
   std::vector<std::size_t> positions;
   {
@@ -128,6 +170,8 @@ void write_recall(json_object& o, const recall_origin& from, const recall_result
   o.some("supplier", from.supplier).some("supplier_lot", trim_blanks(from.supplier_lot));
   write_lots(o, found);
   write_shipments(o.key("shipments"), found.shipments, found.traced, found.page.nodes);
+  write_packed(o, found);
+  write_returns(o, found);
   write_possible(o, found);
   {
     json_array plants(o.key("searched"));

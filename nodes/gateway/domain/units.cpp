@@ -13,10 +13,12 @@
 #include "nodes/common/json_text.hpp"
 #include "nodes/gateway/core.hpp"
 #include "nodes/gateway/domain/read_group.hpp"
+#include "nodes/gateway/domain/removed_parts.hpp"
 #include "nodes/gateway/domain/tracing.hpp"
 #include "schemas/inventory/batch_kind.hpp"
 #include "schemas/masterdata/material_kind.hpp"
 #include "schemas/quality/inspection_kind.hpp"
+#include "schemas/text.hpp"
 
 namespace millrace::gateway {
 namespace {
@@ -75,6 +77,7 @@ struct unit_view : std::enable_shared_from_this<unit_view> {
   lot::SerialRowT row;
   std::map<std::string, millrace::inspection::StateT> inspections;
   std::optional<genealogy_result> inputs;
+  std::set<std::string> unavailable;  // plants, which the walks name
 
   unit_view(core& core_, call_ptr call_, address a, std::string unit)
       : g(core_), c(std::move(call_)), where(std::move(a)), serial(std::move(unit)) {}
@@ -103,7 +106,9 @@ struct unit_view : std::enable_shared_from_this<unit_view> {
         const auto stored = unpack_table<lot::MoreHoldRowT>(r.row);
         if (stored.entry) state.holds.push_back(std::move(*stored.entry));
       });
-    for (const auto& one : state.lots) read_inspection(*reads, one.inspection);
+    for (const auto& one : state.lots)
+      if (is_actor_id(one.inspection))
+        read_inspection(*reads, one.inspection);  // else another plant's
     reads->run([self = shared_from_this()] { self->walk(actors::walk_direction::up); });
   }
   void read_inspection(read_group& reads, const std::string& id) {
@@ -125,7 +130,9 @@ struct unit_view : std::enable_shared_from_this<unit_view> {
         ->run(true, [self = shared_from_this(), down](genealogy_result& r, auto& shipments) {
           if (down) return self->answer(r, shipments);
           self->inputs = std::move(r);
-          self->walk(actors::walk_direction::down);
+          const auto reads = std::make_shared<read_group>(self->g, self->c, &self->unavailable);
+          set_removed_parts_aside(*reads, *self->inputs);
+          reads->run([self] { self->walk(actors::walk_direction::down); });
         });
   }
 

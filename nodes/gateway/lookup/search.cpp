@@ -1,6 +1,7 @@
 // GET /v1/views/search: finds what a number refers to, in every plant of the caller.
 // Ids and external ids are index look-ups derived from the schemas, so users' kinds are found too.
 // The indexes are exact, so they are asked for the text as typed, in upper case and in lower case.
+// A scanned GS1 barcode is searched for each number in it.
 // If they have nothing, the message log may know the text as a document number.
 #include <flatbuffers/reflection.h>
 
@@ -11,6 +12,7 @@
 #include "actors/inventory/stock.hpp"
 #include "nodes/gateway/domain/recall.hpp"
 #include "nodes/gateway/domain/supplier_receipts.hpp"
+#include "nodes/gateway/lookup/gs1_label.hpp"
 #include "nodes/gateway/lookup/lookup_routes.hpp"
 #include "nodes/gateway/messages/message_search.hpp"
 #include "schemas/masterdata/material_generated.h"
@@ -23,8 +25,8 @@ constexpr std::size_t search_bytes_max = 120;
 constexpr std::uint32_t prefix_hits_max = 10;  // per kind and plant
 constexpr std::size_t logged_hits_max = 200;
 /// These kinds rank first, and also match by the start of their id.
-constexpr std::array<std::string_view, 5> everyday_kinds{"order", "batch", "hold", "shipment",
-                                                         "material"};
+constexpr std::array<std::string_view, 6> everyday_kinds{"order",    "batch",         "hold",
+                                                         "shipment", "handling_unit", "material"};
 
 struct search_hit {
   address where;
@@ -56,6 +58,13 @@ void describe_hit(search_hit& hit, const kind_model& kind, const actor_view& vie
 }
 
 std::set<std::string> spellings_of(const std::string& text) {
+  if (const auto label = read_gs1_label(text)) {
+    const auto bare =
+        label->gtin.substr(std::min(label->gtin.find_first_not_of('0'), label->gtin.size()));
+    std::set out{text, label->sscc, label->gtin, bare, label->lot, label->serial};
+    out.erase("");
+    return out;
+  }
   auto upper = text;
   for (auto& c : upper)
     if (c >= 'a' && c <= 'z') c = static_cast<char>(c - 'a' + 'A');
@@ -96,8 +105,10 @@ class number_search : public std::enable_shared_from_this<number_search> {
   /// `text` is one of `spellings_`, here and below.
   void find_actors(read_group& reads, const std::string& site, const kind_model& kind,
                    const std::string& text) {
-    // An order's processes have the order's numbers.
-    if (kind.name == "order_release" || kind.name == "production_confirmation") return;
+    // An order's processes have the order's numbers, and a planned lot has its lot's.
+    if (kind.name == "order_release" || kind.name == "production_confirmation" ||
+        kind.name == "planned_lot")
+      return;
     if (is_actor_id(text))
       reads.actor({site, kind.name, text}, [this](const actor_view& v) {
         add({v.where, "id"}, v);
@@ -242,7 +253,8 @@ void add_search_route(route_table& routes) {
       serial?, supplier?, supplier_lot?, material?, status?})");
   routes.add(
       {.route = "GET /v1/views/search",
-       .summary = "Find an order, lot, serial number, supplier lot, external id or document number",
+       .summary = "Find an order, lot, serial number, supplier lot, external id, document number "
+                  "or GS1 barcode",
        .needs = api::access::read,
        .plants = api::scope::filtered,
        .query = "q, plant?, limit?: integer",

@@ -354,8 +354,13 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
                 ". Withdraw the containment to end it."};
     for (const auto& part : whole_.parts) {
       if (part.covers != hold_part::role::supplier_lot || !part.in_force()) continue;
-      if (may_read(part.plant))
-        add({part.plant, "supplier_containment", part.id}, "supplier_lot", part.supplier_lot);
+      const address process{part.plant, "supplier_containment", part.id};
+      if (may_read(part.plant) && !part.location.empty())
+        add(process, "location", part.location);
+      else if (may_read(part.plant) && !part.material.empty())
+        add(process, "material", part.material);
+      else if (may_read(part.plant))
+        add(process, "supplier_lot", part.supplier_lot);
       else
         remains.insert("Later receipts stay held, because " + part.plant +
                        " is outside this client's rights.");
@@ -479,7 +484,7 @@ void add_hold_view_routes(route_table& routes) {
               .query = "plant?",
               .response = R"({hold, authority,
                 steps: {plant, path "POST a reason here; to a batch also `hold`", batch?,
-                        supplier_lot?}[],
+                        supplier_lot?, material?, location?}[],
                 held: {plant, lots: integer}[], other_holds: {plant, batch, holds: string[]}[],
                 recall: boolean "A recall is open, and stays so",
                 complete: boolean "The steps end the hold in every plant", incomplete: string[]})",

@@ -66,6 +66,8 @@ void take_containment(hold_part& out, const millrace::supplier_containment::Stat
   out.doubt_causes = state.doubt_causes;
   out.supplier = state.hold ? state.hold->supplier : state.supplier;
   if (state.supplier_lots.size() == 1) out.supplier_lot = state.supplier_lots.front();
+  if (state.hold) out.material = state.hold->material;
+  if (state.hold) out.location = state.hold->location;
   out.waits_for = state.waits_for;
   for (const auto& step : state.steps)
     if (step.batches != 0) out.reached.insert(step.plant);
@@ -248,6 +250,8 @@ json_value whole_hold::summary(const identity& client,
     for (const auto system : one.not_notified) skipped.insert(EnumNameSystem(system));
     if (!one.supplier_lot.empty()) out.set("supplier_lot", one.supplier_lot);
     if (!one.supplier.empty()) out.set("supplier", one.supplier);
+    if (!one.material.empty()) out.set("material", one.material);
+    if (!one.location.empty()) out.set("location", one.location);
   }
   out.set("doubt_causes", json_texts(doubt_causes_of(*this, client)));
   out.set("plants", json_texts(plants)).set("waits_for", json_texts(awaited));

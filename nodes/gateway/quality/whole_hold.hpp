@@ -19,7 +19,7 @@ struct hold_part {
   std::string plant, id;
   millrace::hold::Status status = millrace::hold::Status::requested;
   batch::HoldType type = batch::HoldType::quality;
-  std::string reason, placed_by, supplier, supplier_lot;
+  std::string reason, placed_by, supplier, supplier_lot, material, location;
   timestamp placed_at, enforced_at, released_at;
   bool recall = false;
   bool by_process = false;        // an inspection or another actor has placed it

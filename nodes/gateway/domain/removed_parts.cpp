@@ -1,0 +1,46 @@
+// A part is out of its assembly if its consumption has posted, and the part has been in stock
+// since.
+#include "nodes/gateway/domain/removed_parts.hpp"
+
+#include "actors/common/row_keys.hpp"
+#include "schemas/masterdata/material_generated.h"
+
+namespace millrace::gateway {
+namespace {
+
+void mark_if_posted(read_group& reads, actors::genealogy_edge& edge, const std::string& why) {
+  reads.row({edge.from_plant, "batch", edge.from}, "movements",
+            actors::key_of("consume", edge.order, edge.report),
+            [&edge, why](const row_view&) { edge.removed_because = why; });
+}
+
+void read_part(read_group& reads, actors::genealogy_edge& edge, const std::string& material) {
+  reads.row({edge.from_plant, "batch", edge.from}, "serials", edge.from_serial,
+            [&reads, &edge](const row_view& r) {
+              if (unpack_table<batch::SerialRowT>(r.row).order != edge.order)
+                mark_if_posted(reads, edge, "it has come back to its lot");
+            });
+  reads.row({edge.from_plant, "material", material}, "serials", edge.from_serial,
+            [&reads, &edge](const row_view& r) {
+              const auto owner = unpack_table<material::SerialRowT>(r.row).batch;
+              if (owner != edge.from) mark_if_posted(reads, edge, "it has come into lot " + owner);
+            });
+}
+
+}  // namespace
+
+void set_removed_parts_aside(read_group& reads, actors::genealogy_result& inputs) {
+  for (auto& edge : inputs.edges)  // a repair consumes a unit and produces it again
+    if (!edge.from_serial.empty() && !edge.order.empty() && edge.from_serial != edge.to_serial &&
+        edge.from_node != actors::genealogy_edge::nowhere &&
+        !inputs.nodes[edge.from_node].material.empty())
+      read_part(reads, edge, inputs.nodes[edge.from_node].material);
+  reads.after([&inputs] {
+    std::erase_if(inputs.edges, [&](const actors::genealogy_edge& edge) {
+      if (!edge.removed_because.empty() && edge.to_node == 0) inputs.removed.push_back(edge);
+      return !edge.removed_because.empty();
+    });
+  });
+}
+
+}  // namespace millrace::gateway

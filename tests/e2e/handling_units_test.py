@@ -1,0 +1,208 @@
+"""Pallets and cases: packing, moving, holding and shipping by number, and what a recall and the search say of them."""
+
+import unittest
+import urllib.parse
+
+from millrace_cluster import Stub, eventually, run
+from quality_shop import QualityShop, small_pages
+from shop import amount, becomes, line
+
+SSCC = "340123450000000017"
+
+
+def setUpModule():
+    global cluster, erp
+    erp = unittest.enterModuleContext(Stub())
+    endpoint = f'[[endpoints]]\nplant = "with-erp"\nsystem = "erp"\nadapter = "rest"\nurl = "{erp.url}"\nallowed = ["127.0.0.1/32"]\n'
+    cluster = unittest.enterModuleContext(small_pages(endpoint))
+
+
+class Warehouse(QualityShop):
+    def do(self, unit, command, system="wms", **body):
+        return self.outcome(system, f"handling-units/{unit}/{command}", body)
+
+    def pack(self, unit, *inner, location=None, **lots):
+        lines = [{"batch": lot} | ({"serials": what} if isinstance(what, list) else amount(what)) for lot, what in lots.items()]
+        return self.do(unit, "pack", lines=lines, handling_units=inner, **({"location": location} if location else {}))
+
+    def unit(self, unit):
+        return self.state(f"handling-units/{unit}")
+
+    def contents(self, unit):
+        return {one.get("batch") or one["handling_unit"]: int(one["quantity"]) for one in self.unit(unit)["contents"]}
+
+    def load(self, shipment, unit):
+        return self.outcome("wms", f"{shipment}/load", {"handling_unit": unit})
+
+    def standing(self, lot):
+        return {one["handling_unit"]: (one["location"], one["packed_in"], one["certain"]) for one in self.recall(lot)["handling_units"]}
+
+
+class Case(unittest.TestCase):
+    plant = None
+
+    def setUp(self):
+        """PAL has 20 of Y and the case CASE with 10 of X. SOLO has 30 of X, and 60 are loose."""
+        self.s = s = Warehouse(cluster, self.plant)
+        s.receive("X", 100, location="A")
+        s.receive("Y", 20, "D", location="A")
+        self.assertEqual([s.pack("CASE", X=10), s.pack("PAL", "CASE", Y=20), s.pack("SOLO", X=30)], ["ok"] * 3)
+
+
+class Packing(Case):
+    def test_contents_are_known_at_once_and_the_lots_stay_as_they_are(self):
+        self.assertEqual((self.s.contents("PAL"), self.s.unit("CASE")["parent"]), ({"Y": 20, "CASE": 1}, "PAL"))
+        self.assertEqual((self.s.stock("X"), self.s.lot("X")["allocatable"]), ({("A", "unrestricted"): 100}, "100"))
+        self.assertEqual(self.s.standing("X"), {"CASE": ("A", ["PAL"], True), "SOLO": ("A", [], True)})
+
+    def test_nothing_is_packed_if_one_line_cannot_be(self):
+        self.assertEqual([self.s.pack("NEW", X=61), self.s.pack("NEW", X=60, Y=1)], ["batch.short_stock"] * 2)
+        self.assertEqual((self.s.pack("NEW", X=1, TYPO=1), self.s.contents("NEW")), ("actor.unknown", {}))
+
+    def test_a_handling_unit_is_in_one_other_at_most_and_never_in_itself(self):
+        outcomes = [self.s.pack("SOLO", "CASE"), self.s.pack("CASE", "PAL"), self.s.pack("PAL", "PAL")]
+        self.assertEqual(outcomes, ["handling_unit.nested", "handling_unit.nested", "request.invalid"])
+
+    def test_unpacking_frees_the_stock_for_another(self):
+        self.assertEqual(self.s.do("SOLO", "unpack", lines=[{"batch": "X"} | amount(5)]), "ok")
+        self.assertEqual((self.s.do("PAL", "unpack"), self.s.pack("NEW", "CASE", X=65)), ("ok", "ok"))
+        self.assertEqual((self.s.unit("PAL")["status"], self.s.contents("SOLO")), ("empty", {"X": 25}))
+
+    def test_a_use_that_exceeds_the_loose_stock_leaves_the_pallets_in_doubt(self):
+        self.s.scrap("X", 60)
+        self.assertEqual({certain for *_, certain in self.s.standing("X").values()}, {True})
+        self.s.release(1, line("C"))
+        self.s.consume("R1", "X", 1)
+        self.assertEqual({certain for *_, certain in self.s.standing("X").values()}, {False})
+        self.s.consume("R2", "X", 39)
+        becomes(lambda: (self.s.standing("X"), self.s.unit("SOLO")["status"]), ({}, "empty"))
+
+    def test_a_unit_is_in_one_case_and_leaves_it_when_it_is_used(self):
+        self.s.receive("Z", 3, "U", serials=["U1", "U2", "U3"], location="A")
+        self.assertEqual([self.s.pack("BOX", Z=["U1", "U2"]), self.s.pack("BOX2", Z=["U2"])], ["ok", "batch.not_packed"])
+        self.assertEqual(self.s.ship("Z", 1, serials=["U1"]), "ok")
+        becomes(lambda: self.s.unit("BOX")["contents"][0]["serials"], ["U2"])
+        self.assertEqual(self.s.do("BOX", "move", to_location="B"), "ok")
+        self.assertEqual(self.s.ship("Z", 1, serials=["U2"]), "ok")
+        self.assertEqual(self.s.stock("Z"), {("A", "unrestricted"): 1})
+
+    def test_inspection_stock_is_packed_and_ships_after_its_result(self):
+        self.s.untested("Q", 10, location="DOCK")
+        self.s.inspect("I", "Q")
+        self.assertEqual([self.s.pack("QP", Q=10), self.s.do("QP", "move", to_location="B")], ["ok", "ok"])
+        shipment = self.s.plan(C=10)
+        self.assertEqual(self.s.load(shipment, "QP"), "batch.not_released")
+        self.s.decide("I", "accept")
+        self.assertEqual(self.s.load(shipment, "QP"), "ok")
+
+
+class Moving(Case):
+    plant = "with-erp"
+
+    def test_only_the_move_is_posted_and_a_held_lot_keeps_the_whole_pallet_in_place(self):
+        self.s.hold("Y")
+        self.assertEqual((self.s.do("PAL", "move", to_location="B"), self.s.stock("X")), ("batch.held", {("A", "unrestricted"): 100}))
+        self.s.free("Y")
+        self.assertEqual([self.s.do(unit, "move", to_location="B") for unit in ("CASE", "PAL")], ["handling_unit.nested", "ok"])
+        self.assertEqual((self.s.unit("PAL")["location"], self.s.stock("X")[("B", "unrestricted")]), ("B", 10))
+
+        def posted():
+            postings = [request.json["data"] for request in erp.requests if "movement" in request.json["data"]]
+            return sorted((one["movement"], one["batch"], one["quantity"], one["to_location"]) for one in postings)
+
+        becomes(posted, [("311", "X", "10", "B"), ("311", "Y", "20", "B")])
+
+
+class Holding(Case):
+    def hold(self, unit):
+        self.assertEqual(self.s.do(unit, "place-hold", "qms", hold="H", reason="damaged"), "ok")
+
+    def test_a_hold_stops_that_pallet_and_no_other_stock_or_shipment(self):
+        self.s.ship("X", 5)
+        shipment = self.s.plan(C=40, D=20)
+        self.assertEqual(self.s.load(shipment, "SOLO"), "ok")
+        self.hold("SOLO")
+        becomes(lambda: (self.s.state("holds/H")["status"], self.s.state(shipment)["stopped"]), ("enforced", ["H"]))
+        refused = [self.s.load(shipment, "SOLO"), self.s.do("SOLO", "move", to_location="B"), self.s.do("SOLO", "unpack")]
+        self.assertEqual((refused, self.s.load(shipment, "PAL")), (["batch.held"] * 3, "ok"))
+        self.s.free("X")
+        self.assertEqual(self.s.load(shipment, "SOLO"), "ok")
+
+    def test_one_hold_takes_several_pallets_which_its_authority_can_move(self):
+        for unit in "SOLO", "PAL":
+            self.hold(unit)
+        self.assertEqual([self.s.lot(lot)["allocatable"] for lot in "XY"], ["60", "0"])
+        moves = [self.s.do("PAL", "move", system, to_location="CAGE", hold="H") for system in ("wms", "qms")]
+        self.assertEqual(moves, ["command.not_owner", "ok"])
+        self.assertEqual([self.s.ship("X", 1, location="CAGE"), self.s.ship("X", 61), self.s.ship("X", 60)], ["batch.held"] * 2 + ["ok"])
+
+    def test_a_held_pallet_that_has_left_is_an_escape(self):
+        self.hold("SOLO")
+        self.s.send("wms", "shipments/S/report-departure", {"report": "R", "customer": "K", "handling_units": ["SOLO"]})
+        becomes(lambda: self.s.state("holds/H")["status"], "enforced_with_escapes")
+
+
+class Shipping(Case):
+    def shipped(self, lot):
+        return [(one["quantity"], one["handling_units"]) for one in self.s.recall(lot)["shipments"]]
+
+    def test_two_pallets_of_one_lot_leave_on_one_item_and_come_back_with_its_reversal(self):
+        self.s.do("SOLO", "move", to_location="B")
+        shipment = self.s.plan(C=40, D=20)
+        outcomes = [self.s.load(shipment, unit) for unit in ("CASE", "SOLO", "PAL", "TYPO")]
+        self.assertEqual(outcomes, ["shipment.handling_unit_unavailable", "ok", "ok", "shipment.handling_unit_unavailable"])
+        self.assertEqual((self.s.do("PAL", "unpack"), self.s.do("PAL", "move", to_location="DOCK")), ("handling_unit.loaded", "ok"))
+        self.s.dispatch(shipment)
+        self.assertEqual((self.s.stock("X"), self.s.standing("X")), ({("A", "unrestricted"): 60}, {}))
+        self.assertEqual((self.shipped("X"), self.shipped("Y")), ([("40", ["SOLO", "PAL"])], [("20", ["PAL"])]))
+        becomes(lambda: [self.s.unit(unit)["status"] for unit in ("PAL", "CASE", "SOLO")], ["shipped"] * 3)
+        self.s.send("wms", f"{shipment}/reverse", {"reason": "test"})
+        becomes(lambda: [self.s.unit(unit).get("location") for unit in ("PAL", "CASE", "SOLO")], ["DOCK", "DOCK", "B"])
+
+    def test_a_mixed_pallet_is_loaded_whole_or_not_at_all_and_only_once(self):
+        self.s.hold("Y")
+        shipment = self.s.plan(C=100, D=20)
+        self.assertEqual(self.s.load(shipment, "PAL"), "batch.held")
+        becomes(lambda: self.s.lot("X")["allocations"], [])
+        self.assertEqual([self.s.load(one, "SOLO") for one in (shipment, shipment, self.s.plan(C=30))], ["ok"] + ["batch.not_packed"] * 2)
+
+    def test_a_departure_by_number_is_booked_once_for_two_senders(self):
+        report = {"report": "R", "customer": "K", "handling_units": ["PAL"]}
+        self.s.send("wms", "shipments/S/report-departure", report)
+        becomes(lambda: self.s.unit("PAL")["status"], "shipped")
+        self.s.send("erp", "shipments/S/report-departure", report | {"report": "R2"})
+        self.assertEqual(self.s.outcome("wms", "shipments/T/report-departure", report), "shipment.handling_unit_unavailable")
+        self.assertEqual(self.shipped("X"), [("10", ["PAL"])])
+        shown = run("recall", "--lot", f"{self.s.plant}/X", "--url", cluster.url).stdout
+        self.assertRegex(shown, r"(?s)On handling units.*SOLO.*Shipped.*PAL")
+
+    def test_one_item_takes_a_lot_from_two_locations(self):
+        self.s.receive("X", 10, location="B")
+        shipment = self.s.plan(C=30)
+        places = [("A", 20), ("A", 5), ("B", 10)]
+        outcomes = [self.s.outcome("wms", f"{shipment}/allocate", {"item": "C", "batch": "X", "location": at} | amount(n)) for at, n in places]
+        self.assertEqual(outcomes, ["ok", "shipment.allocated_already", "ok"])
+        self.s.dispatch(shipment)
+        self.assertEqual(self.s.stock("X"), {("A", "unrestricted"): 80})
+
+
+class Search(Case):
+    def test_a_scanned_label_finds_the_pallet_and_the_lot(self):
+        self.s.pack(SSCC, X=1)
+        self.s.receive("L-17", 1)
+        pallet, lot = ("handling_unit", SSCC), ("batch", "L-17")
+        labels = {
+            f"(00) {SSCC}": [pallet],
+            f"]C100{SSCC}": [pallet],
+            f"00{SSCC}02040123451111181527010137120\x1d10L-17": [lot, pallet],
+            "(01)04012345111118(17)270101(10)L-17": [lot],
+            "]C1010401234511111810L-17\x1d21S-1": [lot],
+            "010401234511111910L-17": [],  # a wrong check digit
+        }
+        for label, expected in labels.items():
+            found = eventually(label, lambda: cluster.get(f"/v1/views/search?plant={self.s.plant}&q={urllib.parse.quote(label)}"))
+            self.assertEqual([(one["kind"], one["id"]) for one in found["items"]], expected, label)
+
+
+if __name__ == "__main__":
+    unittest.main()
