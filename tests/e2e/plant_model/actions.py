@@ -48,12 +48,15 @@ def pick_lot(h, c, lots):
     return c.pick("lot", [lot for lot in lots if lot not in doubted] if c.routine else lots + [lot for lot in lots if lot in doubted])
 
 
-async def pick_pieces(h, c, lot, stocks=(FREE,), usual=None, hold=None):
+async def pick_pieces(h, c, lot, stocks=(FREE,), usual=None, hold=None, loose=False):
     """Pieces from one line of the lot: those that `hold` covers, else clean ones if there are enough."""
-    if h.suspicion.narrowed(lot):
+    if h.suspicion.narrowed(lot) or lot.conceded() or any(piece.pallet for piece in lot.pieces):
         await h.catch_up(lot)  # or the books would show free pieces that are gone
     line = c.pick("from", sorted(line for line in lot.lines() if line.stock in stocks))
     there = lot.at(line)
+    if any(piece.pallet for piece in there):
+        raids = not loose and bool(hold or c.risk("raids", 0.2))
+        there, lot.raided = [piece for piece in there if raids or not piece.pallet], lot.raided or raids
     quantity = c.number("quantity", 1, len(there), None if c.flag("all", 0.15) else usual)
     quantity = len(there) if c.made.get("all") else quantity
     if hold:

@@ -5,11 +5,12 @@ import dataclasses
 import json
 import re
 
+import limit_checks
 import tally
 from actions import key_of, lines_in
 from erp import CLOSED, count
 from history import Failed, Failure, serials
-from physical import FREE, Lot
+from physical import FREE, Lot, Search
 
 QUEUED = ("waiting", "sending", "retrying", "blocked")
 BALANCE_PARTS = ("in_stock", "in_transit", "consumed", "moved_to_lots", "shipped", "scrapped", "returned", "unexplained")
@@ -78,8 +79,8 @@ async def unlisted_escapes(h, holds):
 
 
 def lists_for(hold, name):
-    """A reopened nonconformance holds as `<id>~<n>`. The product of stock that is held by location gets a hold of its own."""
-    by_location = any(scope.location for scope in hold.scopes.values())
+    """A reopened nonconformance holds as `<id>~<n>`. The product of stock that is held by location or pallet gets its own hold."""
+    by_location = hold.on_pallet or any(scope.location for scope in hold.scopes.values())
     return hold.id in (None, name.partition("~")[0]) or by_location and name.startswith("unreleased-")
 
 
@@ -220,12 +221,20 @@ def doubted_uses(h, doubts):
     return [use for use in unreported if any((h.plants[piece.lot.plant], piece.lot.name) in lots for piece in use.pieces)]
 
 
+def with_doubts(page):
+    """Version 0.3 says only that a recall is incomplete."""
+    doubts = [] if page["complete"] else [{"cause": "incomplete", "class": "unread"}]
+    return page | {"doubts": doubts, "possible_batches": [], "possible_shipments": []}
+
+
 async def recall_faults(h, supplier_lot, final):
     """A recall names every lot and customer, or a doubt covers it. Before the end, it need not know what nobody has reported yet."""
     lots, _ = h.floor.recall(supplier_lot, reported=not final)
     plants = {real: plant for plant, real in h.plants.items()}
     path = f"/v1/views/recall?supplier={h.supplier}&supplier_lot={h.shared(supplier_lot)}"
     pages = [await h.get(f"{path}&plant={real}") for real in plants if lots]
+    if not h.api.has("batches/explain-difference", "doubt"):
+        pages = list(map(with_doubts, pages))
     doubts = [doubt for page in pages for doubt in page["doubts"]]
     if any(page["complete"] == bool(page["doubts"]) for page in pages):
         return [Failure("a recall's doubts contradict its status", f"{supplier_lot}: {doubts}")]
@@ -256,10 +265,25 @@ async def recall_faults(h, supplier_lot, final):
                 for lot, unit in lots if {(*key_of(lot), None), (*key_of(lot), unit)}.isdisjoint(named | possible)]
     failures += [Failure("a recall omits a customer that no doubt covers", f"{supplier_lot}: {one.shipment} to {one.customer} {causes}")
                  for one in departures if (one.shipment, one.customer) not in told]
+    failures += omitted_pallets(h, supplier_lot, pages, {key[:2] for key in named}, departures)
     for (plant, name, unit), entry in named.items() if final else ():
         if "balance" in entry and (plant, name) in h.floor.lots:
             failures += balance_faults(h, h.floor.lots[plant, name], unit, entry["balance"])
     return failures
+
+
+def omitted_pallets(h, supplier_lot, pages, named, departures):
+    """A recall says on which pallets the stock of its lots stands, and on which it has left."""
+    contains = Search(lambda piece: piece.supplier_lot == supplier_lot, reported=True)
+    standing = {(one["handling_unit"], one.get("location")) for page in pages for one in page.get("handling_units", ())}
+    left = {(one["shipment"], pallet) for page in pages for one in page["shipments"] for pallet in one.get("handling_units", ())}
+    due = [(pallet, pallet.pieces, (pallet.name, pallet.location) in standing) for pallet in h.floor.pallets]
+    due += [(one.pallet, one.pieces, (one.shipment, one.pallet.name) in left) for one in departures if one.pallet]
+    for pallet, pieces, listed in due:
+        if any(key_of(piece.lot) in named and contains(piece) for piece in pieces):
+            h.tally.judges(tally.PALLETS, (supplier_lot, pallet))
+            if not listed:
+                yield Failure("a recall omits a pallet", f"{supplier_lot}: {pallet} at {pallet.location}")
 
 
 def balance_faults(h, lot, unit, balance):
@@ -276,6 +300,7 @@ def balance_faults(h, lot, unit, balance):
 async def at_the_end(h, books):
     in_stock = [piece for lot in h.floor.stocked() for piece in lot.pieces]
     failures = [*dead_letters(h), *free_suspects(h, books.lots, h.suspicion.suspects(in_stock))]
+    failures += limit_checks.free_limited(h, books.lots, h.limits.stops)
     failures += await unlisted_escapes(h, h.suspicion.holds.values())
     failures += await stock_differences(h, books)
     failures += stopped_good_stock(h, books)

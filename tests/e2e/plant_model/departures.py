@@ -11,8 +11,8 @@ from suspicion import Scope
 
 def leave(h, name, customer, pieces):
     lot = pieces[0].lot
-    lot.irregular |= pieces[0].line.stock != FREE or bool(lot.concession)
-    h.floor.remove(pieces, "shipped")
+    lot.irregular |= pieces[0].line.stock != FREE or bool(lot.conceded()) or h.limits.reaches(lot)
+    h.floor.remove(pieces, "shipped", customer=customer)
     h.floor.departures.append(Departure(name, customer, lot, pieces))
     return h.floor.departures[-1]
 
@@ -66,7 +66,7 @@ async def depart_allocated(h, c):
 @action(routine=1, rough=1.5, needs="shipments/reverse")
 async def reverse_shipment(h, c):
     """The goods never left."""
-    gone = {one.shipment: one for one in h.floor.departures if all(piece.fate == "shipped" for piece in one.pieces)}
+    gone = {one.shipment: one for one in h.floor.departures if not one.pallet and all(piece.fate == "shipped" for piece in one.pieces)}
     departure = gone[c.pick("shipment", gone)]
     lot, report = departure.lot, departure.report
     require((not report or report.system == "wms") and not lot.inspection and not lot.irregular and not h.suspicion.narrowed(lot))

@@ -27,9 +27,10 @@ async def recall(h, c):
 
 
 async def decide_on_good_lots(h):
-    """An open inspection stops its whole lot, because a rejection would hold all of it. Released stock must ship after the decision."""
+    """An open inspection stops its lot and the parts, because a rejection would hold them. Released stock must ship after the decision."""
     doubted = h.suspicion.doubted()
-    for one in [one for one in h.records["inspections"] if one.lot not in doubted and any(line.stock == FREE for line in one.lot.lines())]:
+    good = {lot for lot in h.floor.stocked() if lot not in doubted and any(line.stock == FREE for line in lot.lines())}
+    for one in [one for one in h.records["inspections"] if one.lot not in doubted and good & h.floor.receivers(one.lot)]:
         await (inspection.reject(h, one) if one.failed else inspection.free(h, one, {"decision": "accept"}, due=True))
 
 
@@ -92,5 +93,6 @@ async def ship_good_stock(h):
 async def end(h):
     h.details, h.tally.step = False, "end"
     await finish_work(h)
+    h.floor.forget_raided_pallets()
     await settle(h)
     await ship_good_stock(h)

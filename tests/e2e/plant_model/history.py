@@ -10,6 +10,7 @@ import uuid
 
 from api import fields_in, timestamp
 from erp import MAPPING, Erp
+from limits import Limits
 from millrace_cluster import PATIENCE_S
 from physical import BACKFLUSHED, INSPECTED, PRODUCED, PURCHASED, SECOND_GRADE, SERIALISED, Floor, thing
 from suspicion import Suspicion
@@ -58,7 +59,7 @@ class History:
         self.plants = {plant: f"{name}{plant}" for plant in "ab"[: setup.plants]}
         self.erp = Erp({real: plant for plant, real in self.plants.items()}, exact=self.api.has("batches/made-from"))
         self.floor = Floor()
-        self.suspicion = Suspicion(self.floor)
+        self.suspicion, self.limits = Suspicion(self.floor), Limits()
         self.supplier = self.shared("ACME")
         self.records = collections.defaultdict(list)  # the roles' own papers: orders, shipments and so on
         self.materials, self.reports, self.transcript, self.emitted = set(), [], [], set()
@@ -70,6 +71,10 @@ class History:
     def shared(self, name):
         """The name under which Millrace knows something that all plants of a cluster share."""
         return f"{self.name}-{name}"
+
+    def has_portions(self):
+        """Whether Millrace lets unreleased stock change its lot, and knows planned lots."""
+        return self.site.upgraded and self.api.has("batches/transfer-plant", "stock")
 
     async def commission(self):
         for plant, real in self.plants.items():

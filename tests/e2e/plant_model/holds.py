@@ -3,10 +3,10 @@
 import checks
 from actions import action
 from history import each, serials
-from physical import PURCHASED
+from physical import LOCATIONS, PRODUCED, PURCHASED
 from receiving import SUPPLIER_LOTS
 from script import require
-from suspicion import AUTHORITY, Scope
+from suspicion import AUTHORITY, Area, Scope
 
 
 def narrow(h, c, lot, ways):
@@ -118,6 +118,27 @@ async def hold_supplier_lot(h, c):
     body = {"supplier_lot": h.shared(supplier_lot), "supplier": h.supplier, "type": "quality"}
     await h.must("qms", "enterprise", f"supplier-containments/{h.shared(name)}/place-hold", body)
     h.suspicion.open(name, "hold on a supplier lot", supplier_lot=supplier_lot, type="quality", id=h.shared(name))
+
+
+@action(routine=0, rough=0.6, needs="supplier-containments/place-hold location")
+async def hold_area(h, c):
+    """One command holds a material or a location of a plant."""
+    require(h.site.upgraded)
+    plant, name, material = c.variant("plant", "a", *h.plants), c.new("hold", "AH"), c.maybe("material", 0.5, PURCHASED + PRODUCED)
+    area = Area(plant, material, None if material else c.pick("location", [place for place in LOCATIONS if place != "LINE"]))
+    await h.send(lambda report: True)
+    await h.must("qms", plant, f"supplier-containments/{name}/place-hold", {"material": area.material, "location": area.location})
+    await h.reaches(plant, f"supplier-containments/{name}", lambda state: state["status"].startswith(("contained", "enforced")), 3)
+    hold = h.suspicion.open(name, f"hold on a {'material' if material else 'location'}", area=area)
+    h.suspicion.cover_area(hold, [piece for lot in h.floor.stocked() for piece in lot.pieces], whole=bool(material))
+
+
+@action(routine=0, rough=1)
+async def release_area(h, c):
+    hold = c.pick("hold", [one for one in h.suspicion.holds.values() if one.area])
+    await checks.escapes_are_listed(h, hold)
+    await h.must("qms", hold.area.plant, f"supplier-containments/{hold}/release-hold")
+    h.suspicion.release(hold)
 
 
 @action(routine=0, rough=1)

@@ -1,14 +1,16 @@
-"""Quality control: inspections, usage decisions, batch releases and expiry dates."""
+"""Quality control: inspections, usage decisions and batch releases."""
 
 import asyncio
 
 import checks
-from actions import action, handled_lots
+import limit_checks
+from actions import action, lines_in
 from api import timestamp
 from history import CHARACTERISTICS, amount, each, serials
+from limits import OPEN_INSPECTION
 from physical import BLOCKED, FREE, INSPECTED, INSPECTION, Concession, thing
 from script import require
-from shipping import CUSTOMERS
+from shipping import CUSTOMERS, ask_too_much, excluded_customers
 from suspicion import Scope
 
 LAPSE_S = 1.0
@@ -20,16 +22,23 @@ class Inspection:
     lot: object
     retest_of: object = None
     failed: bool = False
+    audit: bool = False  # of released stock
     blocked: tuple = ()  # by its rejection
 
     def __str__(self):
         return self.name
 
     def claims(self, lot):
-        return lot is self.lot
+        return lot in self.lot.family()
 
     def pieces(self):
-        return [piece for piece in self.lot.pieces if piece.line.stock == (BLOCKED if self.retest_of else INSPECTION)]
+        """Also those that were split off or transferred before they had a result."""
+        away, stock = (self.retest_of.blocked, BLOCKED) if self.retest_of else (self.lot.sent_untested, INSPECTION)
+        pieces = self.lot.pieces + [piece for part in self.lot.family()[1:] for piece in part.pieces if piece in away]
+        return [piece for piece in pieces if piece.line.stock == stock]
+
+    def lots(self):
+        return list(dict.fromkeys([self.lot, *(piece.lot for piece in self.pieces())]))
 
 
 async def tell(h, inspection, command, body=None, due=False):
@@ -42,14 +51,18 @@ def awaits_inspection(lot):
 
 async def begin(h, inspection, fields=None, due=False):
     lot = inspection.lot
-    await h.catch_up(lot)
+    require(not any(one.inspection for one in inspection.lots()))
+    await h.catch_up(*lot.family())
     body = {"batch": lot.name, "retest_of": inspection.retest_of and inspection.retest_of.name} | (fields or {})
     if not await tell(h, inspection, "create", body, due):
         return False
     if lot.material not in INSPECTED and "characteristics" not in body:
         await tell(h, inspection, "release", {"characteristics": CHARACTERISTICS})
-    lot.inspection = inspection
+    for one in inspection.lots():
+        one.inspection = inspection
     h.records["inspections"].append(inspection)
+    if h.site.upgraded:
+        await limit_checks.takes_effect(h, h.limits.start(OPEN_INSPECTION, lot))
     return True
 
 
@@ -60,25 +73,42 @@ async def measure(h, inspection):
     await tell(h, inspection, "record-result", body)
 
 
-def end(h, inspection):
-    inspection.lot.inspection = None
+async def end(h, inspection, stock=None):
+    """The pieces become `stock`, unless the inspection ends without a result."""
+    pieces, parts = inspection.pieces(), inspection.lots()[1:]
+    for lot in h.floor.lots.values():
+        lot.inspection = None if lot.inspection is inspection else lot.inspection
+        lot.sent_untested -= set(pieces if stock else ())
     h.records["inspections"].remove(inspection)
+    h.limits.end(OPEN_INSPECTION, inspection.lot)
+    if stock:
+        h.floor.relabel(pieces, stock)
+    for part in parts if stock else ():  # the result reaches them a moment later
+        await h.reaches(part.plant, f"batches/{part.name}", lambda state: any(line.stock == stock for line in lines_in(state)), 3)
+
+
+def tested_lots(inspection):
+    """Also the parts that have used up their untested pieces."""
+    return {*inspection.lots(), *(piece.lot for piece in inspection.lot.sent_untested)}
 
 
 async def free(h, inspection, body, due=False):
     """Asks for a decision that frees the stock."""
     lot, rejection = inspection.lot, inspection.retest_of and h.suspicion.holds.get(inspection.retest_of.name)
-    await h.catch_up(lot)
-    for hold in filter(None, (rejection, h.suspicion.holds.get(f"use of {lot}"))):
+    await h.catch_up(*lot.family())
+    for hold in filter(None, (rejection, *(h.suspicion.holds.get(f"use of {one}") for one in tested_lots(inspection)))):
         await checks.escapes_are_listed(h, hold)
     if not await tell(h, inspection, "decide-usage", body, due):
         return False
-    h.floor.relabel(inspection.pieces(), FREE)
-    lot.concession = None
-    h.suspicion.input_released(lot)
+    for piece in inspection.pieces() if h.site.upgraded else lot.pieces:  # below feature level 5, a lot has one decision
+        piece.concession = None
+    for one in tested_lots(inspection):
+        h.suspicion.input_released(one)
     if rejection:
         h.suspicion.release(rejection)
-    end(h, inspection)
+    await end(h, inspection, FREE)
+    for customer in excluded_customers(lot)[:1]:  # the decision was on other pieces than the conceded ones
+        await ask_too_much(h, lot, customer, f"AFTER-{inspection}")
     return True
 
 
@@ -93,8 +123,9 @@ async def inspect(h, c):
         fields = {"characteristics": CHARACTERISTICS}
     if not await begin(h, inspection, fields, due=c.routine):
         return
-    if len(inspection.pieces()) > 1 and c.flag("sample", 0.5):
-        pieces = h.suspicion.best(inspection.pieces(), 1)
+    here = [piece for piece in inspection.pieces() if piece.lot is lot]
+    if len(here) > 1 and c.flag("sample", 0.5):
+        pieces = h.suspicion.best(here, 1)
         if await tell(h, inspection, "draw-sample", {"sample": "1", "location": pieces[0].line.location} | amount(pieces)):
             h.floor.remove(pieces, "sampled")
     await measure(h, inspection)
@@ -111,8 +142,9 @@ async def decide_on(h, c, inspection):
     lot, pieces = inspection.lot, inspection.pieces()
     divisible = len(pieces) > 1 and len(lot.lines()) == 1 and not lot.irregular and not inspection.retest_of
     by_unit = h.api.has("inspections/decide-usage", "quantities.serials")
-    divisible = divisible and (by_unit or not pieces[0].serial)
-    ways = ("reject", "conditional") if inspection.failed else ("accept", "accept", "accept", *["partly"] * divisible, "cancel")
+    divisible = divisible and inspection.lots() == [lot] and (by_unit or not pieces[0].serial)
+    if_passed = ("accept", "accept", "accept", *["partly"] * divisible, "cancel")
+    ways = ("reject", "conditional", "conditional") if inspection.failed else if_passed
     decision = c.variant("decision", ways[0], rough=ways[1:])
     if decision == "accept":
         await free(h, inspection, {"decision": "accept"}, due=c.routine)
@@ -128,18 +160,17 @@ async def decide_on(h, c, inspection):
         await concede(h, c, inspection)
     elif decision == "cancel":
         if not inspection.retest_of and await tell(h, inspection, "cancel"):
-            end(h, inspection)
+            await end(h, inspection)
     else:
         await reject(h, inspection)
 
 
 async def reject(h, inspection):
     lot = inspection.lot
-    await h.catch_up(lot)
+    await h.catch_up(*lot.family())
     if await tell(h, inspection, "decide-usage", {"decision": "reject"}):
         inspection.blocked = inspection.pieces()
-        h.floor.relabel(inspection.blocked, BLOCKED)
-        end(h, inspection)
+        await end(h, inspection, BLOCKED)
         lot.irregular = True
         if inspection.retest_of and (earlier := h.suspicion.holds.get(inspection.retest_of.name)):
             h.suspicion.release(earlier)
@@ -150,15 +181,22 @@ async def reject(h, inspection):
 async def concede(h, c, inspection):
     lot = inspection.lot
     order = c.maybe("for_order", 0.6, [one for one in h.records["orders"] if one.plant == lot.plant])
-    terms, lapses = Concession(order and order.name, c.maybe("for_customer", 0.4, CUSTOMERS)), c.flag("lapses", 0.25)
+    terms, lapses = Concession(order and order.name, c.maybe("for_customer", 0.7, CUSTOMERS)), c.flag("lapses", 0.25)
     body = {"concession": "CON-1", "order": terms.order, "customer": terms.customer, "reason": "urgent"}
-    body |= {"until": timestamp(LAPSE_S if lapses else 86400)} | (each(20) if c.flag("limited", 0.3) else {})
+    terms.quantity, pieces = 20 if c.flag("limited", 0.3) else None, inspection.pieces()
+    body |= {"until": timestamp(LAPSE_S if lapses else 86400)} | (each(terms.quantity) if terms.quantity else {})
     if await free(h, inspection, {"decision": "conditional", "concession": body}):
-        lot.concession, lot.irregular = terms, True
+        lot.irregular = True
+        for piece in pieces if h.site.upgraded else lot.pieces:
+            piece.concession = terms
+        if not h.site.upgraded:
+            terms.quantity = None  # below feature level 5, each part of the lot gets the whole quantity
         if lapses:
             await asyncio.sleep(LAPSE_S)
-            await h.reaches(lot.plant, f"batches/{lot.name}", lambda state: state["quality"] != "conditionally_released")
-            terms.lapsed = lot.misplaced = True
+            for one in {lot, *(piece.lot for piece in pieces)}:
+                await h.reaches(one.plant, f"batches/{one.name}", lambda state: state["quality"] != "conditionally_released")
+                one.misplaced = True
+            terms.lapsed = True
 
 
 @action(routine=0, rough=1.5)
@@ -176,7 +214,7 @@ async def retest(h, c):
 @action(routine=1, rough=1.5)
 async def review(h, c):
     """The batch release process takes the usage decision for a lot whose results have passed."""
-    inspection = c.pick("inspection", [one for one in h.records["inspections"] if not one.failed and not one.retest_of])
+    inspection = c.pick("inspection", [one for one in h.records["inspections"] if not one.failed and not one.retest_of and not one.audit])
     lot, path = inspection.lot, f"batch-releases/{inspection.lot.name}"
     await h.catch_up(lot)
     require(not lot.irregular)
@@ -190,24 +228,10 @@ async def review(h, c):
         decided = state.get("status") == "awaiting_signature" and await h.ask("qms", lot.plant, f"{path}/sign", {"decision": "release"})
     state = decided and await h.reaches(lot.plant, path, lambda state: state["status"] != "acting")
     if state and state["status"] in ("released", "rejected"):
-        h.floor.relabel(inspection.pieces(), FREE if state["status"] == "released" else BLOCKED)
-        end(h, inspection)
+        await end(h, inspection, FREE if state["status"] == "released" else BLOCKED)
         if state["status"] == "rejected":
             lot.irregular = True
             h.suspicion.cover(h.suspicion.open(inspection.name, "rejected lot", id=None), lot, Scope(whole=True))
     else:
         await h.must("qms", lot.plant, f"{path}/cancel")
         await h.reaches(lot.plant, path, lambda state: state["status"] == "cancelled")
-
-
-@action(routine=0, rough=1)
-async def set_expiry(h, c):
-    """The date turns out to have passed, or is extended."""
-    lot = c.pick("lot", handled_lots(h) + [lot for lot in handled_lots(h) if lot.expired] * 5)
-    await h.catch_up(lot)
-    if hold := lot.expired and h.suspicion.holds.get(f"use of {lot}"):
-        await checks.escapes_are_listed(h, hold)
-    if await h.ask("qms", lot.plant, f"batches/{lot.name}/set-expiry", {"expires": timestamp(86400 * (500 if lot.expired else -2))}):
-        if lot.expired:
-            h.suspicion.input_released(lot)
-        lot.expired, lot.irregular = not lot.expired, True

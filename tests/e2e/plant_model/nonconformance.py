@@ -187,7 +187,8 @@ def overrule(h, lot, pieces, unblocked, taken):
     for hold in [hold for hold in h.suspicion.holds.values() if hold.cause == "rejected lot" and lot in hold.scopes]:
         h.suspicion.release(hold)
     h.suspicion.input_released(lot)
-    lot.concession = None
+    for one in h.floor.receivers(lot):
+        one.forget_concessions()
     lot.misplaced |= any(line.stock != FREE for line in lot.lines()) and len(pieces) < len(lot.pieces)
     if freed := [piece for piece in pieces if piece.line.stock in (BLOCKED, RETURNS) and (unblocked or taken.get(piece.line))]:
         h.floor.relabel(freed, FREE)

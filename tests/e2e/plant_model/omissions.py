@@ -1,13 +1,13 @@
 """The commands and fields that no history uses, each with its reason."""
 
 COLLECTIONS = """batches orders shipments inspections nonconformances batch-releases batch-runs holds stock-reconciliations suppliers
-    supplier-containments""".split()
+    supplier-containments handling-units""".split()
 
 EVIDENCE = "Evidence in the batch record. It changes no lot; the release decision that reads it is generated."
 LABEL = "Describes the case. No lot reads it."
 LIMITS = "The model's measurements have one numeric characteristic. Other kinds only change how a verdict is reached."
 TIMES = "Scheduling and costing. No stock depends on it."
-ASSIGNED = "It tells the MES which number to give the product. The lot comes from the production report."
+ASSIGNED = "It tells the MES which numbers to give the units. They come from the production report."
 READ_BACK = "It follows the read-back of a connector that can ask its ERP. The model's ERP is a `rest` endpoint, which cannot be asked."
 ONE_UNIT = "The model counts whole pieces, so planned quantities are exact and have one material."
 
@@ -43,9 +43,8 @@ LEFT_OUT = {
     "nonconformances/raise order": LABEL,
     "nonconformances/raise supplier*": LABEL,
     "nonconformances/raise work_center": LABEL,
-    "orders/change batch": ASSIGNED,
+    "orders/change batch": "It assigns the lot as `batch` of `orders/create` does, which is generated.",
     "orders/change serials": ASSIGNED,
-    "orders/create batch": ASSIGNED,
     "orders/create serials": ASSIGNED,
     "orders/* operations.*_time": TIMES,
     "orders/* operations.description": TIMES,

@@ -2,6 +2,7 @@
 
 import collections
 import dataclasses
+import math
 
 FREE, INSPECTION, BLOCKED, RESTRICTED, RETURNS = "unrestricted", "quality_inspection", "blocked", "restricted", "returns"
 LOCATIONS = ("DOCK", "STORE", "LINE")
@@ -23,6 +24,14 @@ class Concession:
     order: str | None
     customer: str | None
     lapsed: bool = False
+    quantity: int | None = None
+    shipped: set = dataclasses.field(default_factory=set)  # on request
+
+    def allows(self, order=None, customer=None):
+        return not (self.lapsed or order and self.order not in (None, order) or customer and self.customer not in (None, customer))
+
+    def left(self):
+        return self.quantity - sum(piece.fate == "shipped" for piece in self.shipped) if self.quantity else math.inf
 
 
 @thing
@@ -35,8 +44,11 @@ class Lot:
     shelf_days: int = 1000
     expired: bool = False
     restricted: bool = False
-    concession: Concession | None = None
-    inspection: object = None  # the open one
+    parts: list = dataclasses.field(default_factory=list)  # the lots that began as a split or a transfer of this one
+    sent_untested: set = dataclasses.field(default_factory=set)  # pieces that left for a part as inspection stock, and have no result
+    inspection: object = None  # the open one; it may have begun in the lot that this one is a part of
+    mixed: bool = False  # it has had conceded pieces beside others
+    raided: bool = False  # packed pieces were taken without naming their pallet, so nobody knows what its pallets carry
     irregular: bool = False  # something happened after which Millrace may rightly stop the lot
     misplaced: bool = False  # the reports do not say which of its lines changed
     put_back_while_held: bool = False  # Millrace posts such a return later, as blocked stock after a decision on this lot only
@@ -58,12 +70,35 @@ class Lot:
     def at(self, line):
         return [piece for piece in self.pieces if piece.line == line]
 
-    def usable(self, order=None, customer=None):
-        """Whether expiry and concession allow this use."""
-        terms = self.concession
-        if terms and (terms.lapsed or order and terms.order not in (None, order) or customer and terms.customer not in (None, customer)):
-            return False
-        return not self.expired
+    def family(self):
+        return [self, *(lot for part in self.parts for lot in part.family())]
+
+    def conceded(self):
+        return {piece.concession for piece in self.pieces} - {None}
+
+    def forget_concessions(self):
+        for piece in self.pieces:
+            piece.concession = None
+
+    def forget_mixed_concessions(self):
+        """Pieces are about to move, and no report says whether they are the conceded ones."""
+        if len({piece.concession for piece in self.pieces if not piece.serial}) > 1:
+            self.forget_concessions()
+
+    def sort_concessions(self, taken, use):
+        """Pieces of one line look alike. A use takes the conceded ones that it may, then the free ones. A movement takes free ones."""
+        if len({piece.concession for piece in self.pieces if not piece.serial}) < 2:
+            return
+        self.mixed, taken = True, set(taken)
+        if self.misplaced or len(self.conceded()) > 1:
+            return self.forget_concessions()
+        [terms] = self.conceded()
+        for line in {piece.line for piece in taken}:
+            there = sorted(self.at(line), key=lambda piece: piece not in taken)
+            conceded = sum(bool(piece.concession) for piece in there)
+            first = max(0, min(conceded, terms.left())) if use and terms.allows(**use) else 0
+            for piece, label in zip(there, [terms] * first + [None] * (len(there) - conceded) + [terms] * (conceded - first)):
+                piece.concession = label
 
 
 @thing
@@ -85,6 +120,8 @@ class Piece:
     line: Line | None = None
     fate: str | None = None  # None = in stock
     trail: list = dataclasses.field(default_factory=list)  # the lots that it has been in
+    concession: Concession | None = None
+    pallet: object = None
 
     @property
     def lot(self):
@@ -98,6 +135,27 @@ class Departure:
     lot: Lot
     pieces: list
     report: object = None  # None = Millrace shipped it on request
+    pallet: object = None
+
+
+@thing
+class Pallet:
+    name: str
+    plant: str
+    location: str
+    pieces: list = dataclasses.field(default_factory=list)
+    inner: list = dataclasses.field(default_factory=list)
+    parent: object = None
+    lot_of: dict = dataclasses.field(default_factory=dict)  # each piece's, when it was packed
+
+    def __str__(self):
+        return self.name
+
+    def nested(self):
+        return [self, *(one for inner in self.inner for one in inner.nested())]
+
+    def contents(self):
+        return [piece for one in self.nested() for piece in one.pieces]
 
 
 def is_known(record):
@@ -126,16 +184,24 @@ class Search:
 
 class Floor:
     def __init__(self):
-        self.lots, self.pieces, self.departures = {}, [], []
+        self.lots, self.pieces, self.departures, self.pallets = {}, [], [], []
 
     def new_lot(self, plant, name, material, like=None):
         lot = self.lots[plant, name] = Lot(plant, name, material)
         if like:
-            lot.shelf_days, lot.expired, lot.concession, lot.restricted = like.shelf_days, like.expired, like.concession, like.restricted
+            lot.shelf_days, lot.expired, lot.mixed, lot.restricted = like.shelf_days, like.expired, like.mixed, like.restricted
         return lot
 
     def stocked(self):
         return [lot for lot in self.lots.values() if lot.pieces]
+
+    def receivers(self, lot):
+        """The lots that have had pieces of this one, and so on."""
+        steps = {step for piece in self.pieces for step in zip(piece.trail, piece.trail[1:])}
+        found = set(lot.family())
+        while more := {target for source, target in steps if source in found} - found:
+            found |= more
+        return found
 
     def add(self, pieces, lot, line):
         self.pieces += pieces
@@ -149,7 +215,10 @@ class Floor:
         lot.pieces += pieces
         lot.lines_seen.add(line)
 
-    def remove(self, pieces, fate):
+    def remove(self, pieces, fate, **use):
+        """`use` names the `order` or the `customer` that gets them."""
+        for lot in {piece.lot for piece in pieces if not piece.fate}:
+            lot.sort_concessions([piece for piece in pieces if piece.lot is lot], use)
         for piece in pieces:
             piece.fate = fate
         for lot in {piece.lot for piece in pieces}:
@@ -163,6 +232,42 @@ class Floor:
         for piece in pieces:
             piece.line = Line(piece.line.location, stock)
             piece.lot.lines_seen.add(piece.line)
+
+    def pack(self, pallet, pieces, inner):
+        self.pallets += [pallet] * (pallet not in self.pallets)
+        pallet.pieces += pieces
+        for piece in pieces:
+            piece.pallet, pallet.lot_of[piece] = pallet, piece.lot
+        if inner:
+            pallet.inner.append(inner)
+            inner.parent = pallet
+
+    def unpack(self, pallet, pieces, inner):
+        for piece in pieces:
+            piece.pallet = None
+        for one in inner:
+            one.parent = None
+        pallet.pieces, pallet.inner = [piece for piece in pallet.pieces if piece.pallet], [one for one in pallet.inner if one.parent]
+
+    def forget(self, pallet):
+        self.pallets = [one for one in self.pallets if one not in pallet.nested()]
+        for piece in pallet.contents():
+            piece.pallet = None
+
+    def forget_raided_pallets(self):
+        """A pallet is known as long as all its lots' packed pieces stand where they were put, and with one stock type."""
+        for pallet in self.pallets:
+            types = {}
+            for piece in pallet.pieces:
+                lot, mixed = pallet.lot_of[piece], types.setdefault(piece.lot, piece.line.stock) != piece.line.stock
+                lot.raided |= bool(piece.fate or piece.lot is not lot or piece.line.location != pallet.location or lot.misplaced or mixed)
+        while raided := [one for one in self.pallets if any(one.lot_of[piece].raided for piece in one.pieces)]:
+            pallet = raided[0]
+            while pallet.parent:
+                pallet = pallet.parent
+            for piece in pallet.contents():
+                piece.pallet.lot_of[piece].raided = True
+            self.forget(pallet)
 
     def recall(self, supplier_lot, reported, without=()):
         """The (lot, serial number or None) and the departures that contain the supplier lot, other than by the uses `without`."""

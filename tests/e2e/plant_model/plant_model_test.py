@@ -3,6 +3,7 @@
 import collections
 import unittest
 
+import planned_lots
 import tally
 import wire
 from millrace_cluster import PREVIOUS, PROGRAM
@@ -29,6 +30,12 @@ lose-endpoint what={}
 consume order=O1 lot=a/L1 quantity=10
 hold lot=a/L1 hold=H2
 """
+CONCEDED = """
+receive lot=X material=CAST quantity=100
+inspect fails decided_at_once decision=conditional for_customer=NORTH limited
+"""
+SPLIT = "receive lot=X quantity=100\nsplit lot=a/X quantity=50 new=P\n"
+PALLET = "receive lot=X quantity=100\npack lot=a/X quantity=30 pallet=CASE\npack lot=a/X quantity=20 pallet=PAL with=CASE\n"
 
 
 def tampering(change):
@@ -154,6 +161,33 @@ class Histories(unittest.TestCase):
     def test_a_shared_bin_and_opening_stock(self):
         self.check_script("share-bin quantity=5\nimport-opening-stock\nship lot=a/CLIP1-A1-F1 quantity=1\nship lot=a/OLD2 quantity=1")
 
+    def test_a_later_acceptance_leaves_the_concession(self):
+        later = "receive into=a/X quantity=10\ninspect decided_at_once", "audit decided_at_once"
+        uses = "order-conceded customer=SOUTH", "ship lot=a/X quantity=15\nship lot=a/X quantity=15\nship lot=a/X quantity=10"
+        self.check_script(*(f"{CONCEDED}{acceptance}\n{use}" for acceptance in later for use in uses))
+
+    def test_a_lot_is_stopped_before_it_is_made(self):
+        self.check_script(*(f"stop-output by={way} quantity=10" for way in planned_lots.WAYS))
+
+    def test_decisions_reach_the_parts(self):
+        transferred = "setup plants=2\n" + SPLIT + "transfer-plant lot=a/P quantity=10 new=T\n"
+        self.check_script(*(f"{transferred}{decision} lot=a/X" for decision in ("set-expiry", "restrict", "audit")))
+
+    def test_a_result_reaches_stock_that_moved_during_its_inspection(self):
+        script = """
+            setup plants=2
+            receive lot=X material=CAST quantity=100
+            split lot=a/X quantity=50 new=P
+            inspect lot=a/X {}
+            transfer-plant lot=a/P quantity=10 new=T
+            decide {}
+            ship lot=b/T quantity=5 customer=SOUTH"""
+        self.check_script(script.format("", ""), script.format("fails", "decision=conditional for_customer=NORTH"))
+
+    def test_a_held_pallet(self):
+        steps = "hold-pallet hold=H\nmove-pallet to=STORE\nship-pallet\nmove-pallet hold=H to=CAGE\n"
+        self.check_script(*(f"{PALLET}{steps}{last}" for last in ("release\nship-pallet", "ship-pallet as=number")))
+
     def test_many_backflushed_components(self):
         parts = "".join(f"receive lot=L{n} material=PART{n} quantity=20\n" for n in range(250))
         self.check_script(f"{parts}assemble quantity=10\nhold lot=a/L249 watched")
@@ -222,6 +256,22 @@ class Sensitivity(unittest.TestCase):
         outcome = self.assert_fails("a hold is enforced without the ERP's endpoint", script, client)
         self.assertIn("a recall is complete without the ERP's endpoint", outcome.kinds())
         self.assertIn("a report is posted, but the ERP does not have it", outcome.kinds())
+
+    def test_a_decision_without_effect_fails(self):
+        client = tampering(lambda path: wire.Reply(200, {}) if path.endswith("/set-expiry") else None)
+        self.assert_fails("limited stock is free (expiry, in a part of its lot)", SPLIT + "set-expiry lot=a/X", client)
+
+    def test_a_grant_against_a_concession_fails(self):
+        client = tampering(lambda path: wire.Reply(200, {}) if path.endswith("/allocate") else None)
+        self.assert_fails("stock was granted against its concession", CONCEDED + "order-conceded", client)
+
+    def test_moving_a_held_pallet_fails(self):
+        client = tampering(lambda path: wire.Reply(200, {}) if path.endswith("/place-hold") else None)
+        self.assert_fails("a held pallet was moved", PALLET + "hold-pallet\nmove-pallet", client)
+
+    def test_a_recall_without_pallets_fails(self):
+        client = tampering(lambda path: {"handling_units": []} if "/recall" in path else None)
+        self.assert_fails("a recall omits a pallet", PALLET, client)
 
     def test_only_safety_checks_have_a_limit_on_skipping(self):
         counts = {(tally.RECALLS, None): 94, (tally.RECALLS, "trace_cut"): 6, (tally.PLACES, "misplaced"): 1,

@@ -11,7 +11,7 @@ from history import Failed, History
 from script import Choices, Script, Setup, Skip, Step
 
 ROLES = """receiving warehouse production assembly repacking shipping departures holds inspection nonconformance accounting faults
-    endpoints"""
+    endpoints decisions planned_lots pallets"""
 for role in ROLES.split():
     importlib.import_module(role)  # registers its actions
 
@@ -49,6 +49,7 @@ async def take_step(h, name, choices, done):
             done.pop()
             h.transcript.pop()
         return
+    h.floor.forget_raided_pallets()
     await h.send(lambda report: report.due <= h.step_number)
 
 

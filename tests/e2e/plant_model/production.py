@@ -5,7 +5,8 @@ import dataclasses
 from actions import action, arrival_line, handled_lots, named_location, new_pieces, pick_lot, pick_pieces
 from api import timestamp
 from history import ROUTING, amount, each, serials
-from physical import BLOCKED, FREE, INSPECTED, INSPECTION, LOCATIONS, PRODUCED, SECOND_GRADE, SERIALISED, Use, thing
+from limits import CONCESSION, EXPIRY
+from physical import BLOCKED, FREE, INSPECTED, INSPECTION, LOCATIONS, PRODUCED, SECOND_GRADE, SERIALISED, Line, Use, thing
 from script import require
 
 
@@ -93,10 +94,11 @@ async def order(h, c):
 def take_for(h, order, pieces):
     """The pieces leave their lot for the order."""
     lot = pieces[0].lot
-    if pieces[0].line.stock in (INSPECTION, BLOCKED) and not lot.misplaced or not lot.usable(order=order.name):
-        h.suspicion.used_unreleased(pieces)
-    lot.irregular |= pieces[0].line.stock != FREE or bool(lot.concession)
-    h.floor.remove(pieces, "consumed")
+    lot.irregular |= pieces[0].line.stock != FREE or bool(lot.conceded()) or h.limits.reaches(lot)
+    h.floor.remove(pieces, "consumed", order=order.name)
+    unreleased = pieces[0].line.stock in (INSPECTION, BLOCKED) and not lot.misplaced
+    if forbidden := [piece for piece in pieces if unreleased or h.limits.against(piece, order=order.name) in (EXPIRY, CONCESSION)]:
+        h.suspicion.used_unreleased(forbidden)
     h.suspicion.flow(lot, order)
 
 
@@ -157,7 +159,7 @@ async def make(h, c, order, quantity, location, fields=None):
     if order.material in SERIALISED and order in h.suspicion.doubted():
         ways.remove("lot")  # a held lot keeps its units, so the other lot would not exist before the release
     corrected = c and c.maybe("corrected", 0.3, ways if not order.run and any(issue.use.output for issue in issues) else [])
-    lot = h.floor.new_lot(order.plant, name + "c" * (corrected == "lot"), order.material)
+    lot = h.floor.lots.get((order.plant, name)) or h.floor.new_lot(order.plant, name + "c" * (corrected == "lot"), order.material)
     pieces = new_pieces(lot, quantity, h.shared(name))
     for piece in pieces:
         piece.parts = tuple(issue.use for issue in issues if issue.use.unit in (None, piece.serial))
@@ -166,7 +168,8 @@ async def make(h, c, order, quantity, location, fields=None):
     for issue in issues:
         issue.built_in = True
     order.outputs.append(lot)
-    h.floor.add(pieces, lot, arrival_line(lot, location))
+    h.floor.add(pieces, lot, Line(location, INSPECTION) if lot.inspection else arrival_line(lot, location))
+    h.suspicion.arrived(pieces)
     h.suspicion.flow(order, lot)
     body = {"report": f"P-{lot.name}", "batch": lot.name, "location": location} | amount(pieces) | (fields or {})
     if c and c.flag("confirmed", 0.2):
@@ -203,6 +206,8 @@ async def put_back(h, c):
         command, issue.returned = "return-consumption", True
     else:
         command, body = "reverse-consumption", {"report": issue.name}
+        if h.site.upgraded and h.api.has("orders/reverse-consumption", "location") and c.flag("named_place", 0.4):
+            body["location"] = issue.line.location
         order.issues.remove(issue)
     issue.use.pieces = issue.use.pieces[len(pieces):]
     h.floor.put(pieces, issue.lot, issue.line)

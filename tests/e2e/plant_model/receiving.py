@@ -25,9 +25,11 @@ class Receipt:
         return all(not piece.fate and piece.trail == [self.lot] and piece.line == self.line for piece in self.pieces)
 
 
-def takes_more(lot):
-    """A lot takes a further receipt unless quality is dealing with it."""
-    return lot.material in ("RAW", "MOTOR") and not lot.inspection and not lot.concession and not lot.expired
+def takes_more(h, lot):
+    """A lot takes a further receipt unless quality is dealing with it. Inspected goods are added only to conceded ones."""
+    if lot.inspection or lot.expired or lot.material not in PURCHASED:
+        return False
+    return h.site.upgraded if lot.conceded() else lot.material not in INSPECTED
 
 
 async def arrive(h, c, lot, line, pieces, fields):
@@ -45,7 +47,11 @@ async def arrive(h, c, lot, line, pieces, fields):
 
 @action(routine=10, rough=10)
 async def receive(h, c):
-    lot, fields = c.maybe("into", 0.15, [lot for lot in h.floor.lots.values() if takes_more(lot)]), {}
+    lots = [lot for lot in h.floor.lots.values() if takes_more(h, lot)]
+    conceded = [lot for lot in lots if lot.conceded()]
+    lot, fields = c.maybe("into", 0.3 if conceded else 0.15, lots + conceded * 10), {}
+    if lot and lot.irregular and any(piece.concession for piece in h.floor.pieces if piece.lot is lot):
+        await h.catch_up(lot)  # or an earlier use of conceded pieces would be booked against this receipt
     if not lot:
         plant, name = c.variant("plant", *["a", *h.plants]), c.new("lot", "L")
         material = c.pick("material", ["RAW", "RAW", *PURCHASED, *BACKFLUSHED] if c.rng else [c.given.get("material", "RAW")])
@@ -98,7 +104,9 @@ async def customer_return(h, c):
         h.suspicion.flow(other, lot)  # the report names only the lot number, which another plant may have shipped too
     old.fate = "back from the customer"
     use = Use([old], old.report)
-    await arrive(h, c, lot, Line("DOCK", RETURNS), [Piece(old.serial, parts=(use,))], {"stock": RETURNS})
+    named = h.site.upgraded and h.api.has("batches/receive", "customer") and c.flag("names_customer", 0.5)
+    fields = {"stock": RETURNS, "customer": departure.customer if named else None}
+    await arrive(h, c, lot, Line("DOCK", RETURNS), [Piece(old.serial, parts=(use,))], fields)
 
 
 @action(routine=0.5, rough=1, needs="batches/reverse-receipt")

@@ -41,6 +41,7 @@ async def repack(h, c):
     for number, piece in enumerate(pieces):
         piece.parts = (uses[number % len(uses)],)
     h.floor.add(pieces, lot, line)
+    h.suspicion.arrived(pieces)
     body = {"report": "made", "material": material, "location": line.location, "inputs": [entry | {"output_serials": serials(pieces)}]}
     body |= {"stock": FREE, "expires": timestamp(90 * 86400), "erp_id": NUMBER_PREFIX + name} if h.details else {}
     report = await h.report(c, system, plant, f"batches/{name}/made-from", body | amount(pieces), (lot, source))

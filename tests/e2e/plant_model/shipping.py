@@ -1,6 +1,8 @@
 """Goods go to customers: on request, or as a departure that another system has already booked."""
 
-from actions import action, follow, handled_lots, pick_list, pick_lot, pick_pieces
+import limit_checks
+import tally
+from actions import action, follow, handled_lots, lines_in, pick_list, pick_lot, pick_pieces
 from erp import count
 from history import Failed, Failure, each, serials
 from physical import BLOCKED, FREE, INSPECTION, Departure, thing
@@ -50,7 +52,7 @@ async def dispatch(h, shipment, due=False):
     """Picks and ships, or cancels the shipment."""
     lot = shipment.lot
     h.records["shipments"].remove(shipment)
-    if h.suspicion.narrowed(lot):
+    if h.suspicion.narrowed(lot) or lot.conceded():
         await h.catch_up(lot)
     shipped = False
     if len(shipment.candidates()) >= shipment.quantity and await tell(h, shipment, "pick", {"as_allocated": True}, due):
@@ -62,10 +64,28 @@ async def dispatch(h, shipment, due=False):
         await tell(h, shipment, "cancel")
         return
     pieces = follow(lot, taken, shipment.quantity, h.suspicion.best, shipment.candidates())
-    h.floor.remove(pieces, "shipped")
+    h.floor.remove(pieces, "shipped", customer=shipment.customer)
     h.floor.departures.append(Departure(shipment.name, shipment.customer, lot, pieces))
-    if shipment.stock != FREE or not lot.usable(customer=shipment.customer):
+    if shipment.stock != FREE:
         raise Failed(Failure("stock that quality has not released was shipped", f"{shipment} took {len(pieces)} of {lot}"))
+    await limit_checks.shipment_was_allowed(h, h.floor.departures[-1])
+
+
+def excluded_customers(lot):
+    return [customer for customer in CUSTOMERS if any(not terms.allows(customer=customer) for terms in lot.conceded())]
+
+
+async def ask_too_much(h, lot, customer, name):
+    """The customer wants one piece more than the lot's concession leaves for that customer."""
+    await h.catch_up(lot)
+    forbidden = [piece for piece in lot.pieces if piece.concession and not piece.concession.allows(customer=customer)]
+    total = max(len(lot.pieces), lines_in(await limit_checks.state_of(h, lot)).total())
+    units = forbidden[:1] if forbidden[0].serial else []
+    shipment = Shipment(name, customer, lot, len(units) or total - len(forbidden) + 1, FREE, None, units)
+    h.tally.judges(tally.LIMITS, lot)
+    if await plan_and_allocate(h, shipment, due=False):
+        detail = f"{shipment.quantity} of {total} in {lot} for {customer}, who must not get {len(forbidden)}"
+        raise Failed(Failure("stock was granted against its concession", detail))
 
 
 async def choose_shipment(h, c):

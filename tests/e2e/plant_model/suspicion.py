@@ -8,7 +8,7 @@ Every other lot is good, and must ship.
 import collections
 import dataclasses
 
-from physical import Search, thing
+from physical import LOCATIONS, Search, thing
 
 AUTHORITY = {"quality": "qms", "regulatory": "qms", "production": "mes", "logistics": "wms", "supplier": "sqm"}
 
@@ -24,6 +24,23 @@ class Scope:
 
 
 @thing
+class Area:
+    """A material or a location of a plant. A hold on it also covers what arrives later."""
+
+    plant: str
+    material: str | None = None
+    location: str | None = None
+
+    def has(self, piece):
+        lot = piece.lot
+        return lot.plant == self.plant and (lot.material == self.material or piece.line.location == self.location and not lot.misplaced)
+
+    def may_have(self, lot):
+        places = LOCATIONS if lot.misplaced else [line.location for line in lot.lines_seen]
+        return lot.plant == self.plant and (lot.material == self.material or self.location in places)
+
+
+@thing
 class Hold:
     name: str
     cause: str  # names the kind of failure
@@ -34,6 +51,8 @@ class Hold:
     freed: set = dataclasses.field(default_factory=set)  # pieces that have their own decision
     cleared: set = dataclasses.field(default_factory=set)  # lots that have
     placed_on: set = dataclasses.field(default_factory=set)
+    on_pallet: bool = False
+    area: object = None
 
     def __str__(self):
         return self.name
@@ -69,6 +88,12 @@ class Suspicion:
         used = {piece for piece in self.floor.pieces if piece.fate == "consumed" and piece.lot is lot}
         self.cover(hold, lot, Scope(pieces=chosen | used, unnamed=chosen))
 
+    def cover_area(self, hold, pieces, whole=False):
+        for piece in [piece for piece in pieces if hold.area.has(piece)]:
+            if piece.lot not in hold.scopes:
+                self.cover(hold, piece.lot, Scope(whole=whole, location=hold.area.location))
+            hold.scopes[piece.lot].pieces.add(piece)
+
     def release(self, hold, lot=None):
         """At one origin, or at all."""
         hold.scopes.pop(lot, None)
@@ -87,6 +112,7 @@ class Suspicion:
 
     def arrived(self, pieces):
         for hold in self.holds.values():
+            self.cover_area(hold, pieces if hold.area else ())
             hold.freed |= {piece for piece in pieces if piece.lot in hold.cleared}
             for lot, scope in hold.scopes.items():
                 scope.pieces |= {piece for piece in pieces if piece.lot is lot and piece.line.location == scope.location}
@@ -108,9 +134,9 @@ class Suspicion:
         """Those that a careful worker takes: the clean ones first, then those for which others can stand in."""
         suspect = self.suspects(pieces)
         if worst or not suspect:
-            return sorted(pieces, key=lambda piece: piece not in suspect)[:count]
+            return sorted(pieces, key=lambda piece: (piece not in suspect, bool(piece.pallet)))[:count]
         firm = {piece for hold in self.holds.values() for piece in filter(hold.search(), suspect) if not hold.marks_any_instead(piece)}
-        chosen = sorted(pieces, key=lambda piece: (piece in suspect, piece in firm))[:count]
+        chosen = sorted(pieces, key=lambda piece: (piece in suspect, piece in firm, bool(piece.pallet)))[:count]
         self.exchange_unnamed(chosen, self.holds.values(), onto=False)
         return chosen
 
@@ -153,4 +179,5 @@ class Suspicion:
     def doubted(self):
         origins = [lot for hold in self.holds.values() for lot in hold.placed_on]
         origins += [source for source in self.flows if any(hold.supplier_lot == source for hold in self.holds.values())]
+        origins += [lot for hold in self.holds.values() if hold.area for lot in self.floor.lots.values() if hold.area.may_have(lot)]
         return self.downstream(origins + [lot for lot in self.floor.lots.values() if lot.irregular])

@@ -6,9 +6,10 @@ SKIPPED_PERCENT_MAX = 5
 
 SUSPECTS, ESCAPES, ENFORCED = "suspect stock is stopped", "escapes are listed", "`enforced` is true"
 RECALLS, MISSING_SYSTEM = "a recall names the lot", "no good status without the ERP"
+LIMITS, PALLETS = "limited stock is stopped", "a recall names the pallet"
 QUANTITIES, ERP_STOCK = "quantities match the floor", "stock matches the ERP"
 PLACES, GOOD_STOCK = "places and types match the floor", "good stock can ship"
-SAFETY = (SUSPECTS, ESCAPES, ENFORCED, RECALLS, MISSING_SYSTEM, QUANTITIES, ERP_STOCK)
+SAFETY = (SUSPECTS, ESCAPES, ENFORCED, LIMITS, RECALLS, PALLETS, MISSING_SYSTEM, QUANTITIES, ERP_STOCK)
 CHECKS = (*SAFETY, PLACES, GOOD_STOCK)
 
 

@@ -71,7 +71,13 @@ async def request(h, c, command, pieces, fields, hold=None, target=None, line=No
         h.floor.remove(pieces, fate)
         lot.condemned |= bool(hold)
     else:
+        if command == "merge" and not h.site.upgraded:
+            for piece in pieces:
+                piece.concession = None  # below feature level 5, a lot has one decision
         h.floor.move(pieces, target, line)
+        if target in lot.parts and source.stock == INSPECTION:
+            lot.sent_untested |= set(pieces)
+            target.inspection = lot.inspection
         h.suspicion.flow(lot, target)
         h.suspicion.arrived(pieces)
     if hold:
@@ -100,6 +106,18 @@ def settled_lots(h):
     return [lot for lot in handled_lots(h) if not lot.inspection]
 
 
+def divisible_lots(h, c):
+    """The lots that may be split or change plant. Goods are often palletised before their result."""
+    if c.routine or not h.has_portions():
+        return settled_lots(h)
+    tested = [lot for lot in handled_lots(h) if lot.inspection and not lot.inspection.retest_of]
+    return settled_lots(h) + tested * 2
+
+
+def is_untested_part(h, lot):
+    return any(piece in one.sent_untested for one in h.floor.lots.values() for piece in lot.pieces)
+
+
 @action(routine=5, rough=7)
 async def move(h, c):
     lot, pieces, hold = await choose(h, c, (FREE, BLOCKED), under_hold=0.5)
@@ -120,6 +138,7 @@ async def retype(h, c):
     source = pieces[0].line
     stocks = [BLOCKED] if hold else [FREE, BLOCKED] if source.stock == RETURNS else [FREE, FREE, BLOCKED, BLOCKED, INSPECTION]
     line = Line(source.location, c.pick("stock", [stock for stock in stocks if stock != source.stock]))
+    require(line.stock != INSPECTION or not is_untested_part(h, lot))  # two inspections would share pieces that look alike
     if (source.stock, line.stock) in RETYPE:
         done = await request(h, c, "post-movement", pieces, {"movement": RETYPE[source.stock, line.stock]}, hold, line=line)
     else:
@@ -151,13 +170,23 @@ def under_hold(h, command):
 
 @action(routine=3, rough=3)
 async def split(h, c):
-    lot, pieces, hold = await choose(h, c, movable(c), settled_lots(h), under_hold(h, "split"), "split")
+    lot, pieces, hold = await choose(h, c, (*movable(c), RESTRICTED), divisible_lots(h, c), under_hold(h, "split"), "split")
     name, (line, fields) = c.new("new", "S"), destination(c, pieces[0].line, hold)
-    await request(h, c, "split", pieces, {"batch": name} | fields, hold, new_lot(h, lot.plant, name, lot.material), line)
+    await request(h, c, "split", pieces, {"batch": name} | fields, hold, new_part(h, lot.plant, name), line)
 
 
 def new_lot(h, plant, name, material):
     return lambda source: h.floor.lots.get((plant, name)) or h.floor.new_lot(plant, name, material, like=source)
+
+
+def new_part(h, plant, name):
+    def part_of(source):
+        if (plant, name) not in h.floor.lots:
+            source.parts.append(h.floor.new_lot(plant, name, source.material, like=source))
+            source.parts[-1].misplaced = source.restricted  # as in `restrict`: stock that is freed later becomes restricted
+        return h.floor.lots[plant, name]
+
+    return part_of
 
 
 @action(routine=1.5, rough=2)
@@ -184,16 +213,17 @@ async def regrade(h, c):
 @action(routine=3, rough=3)
 async def transfer_plant(h, c):
     require(len(h.plants) > 1)
-    lot, pieces, hold = await choose(h, c, (FREE,), settled_lots(h), under_hold(h, "transfer-plant"), "transfer-plant")
-    plant = "b" if lot.plant == "a" else "a"
+    stocks = (FREE, INSPECTION, RESTRICTED) if h.has_portions() and not c.routine else (FREE,)
+    lot, pieces, hold = await choose(h, c, stocks, divisible_lots(h, c), under_hold(h, "transfer-plant"), "transfer-plant")
+    plant, stock = "b" if lot.plant == "a" else "a", pieces[0].line.stock
     name = lot.name if c.flag("same_id", 0.5) else c.new("new", "T")
     if target := h.floor.lots.get((plant, name)):
-        require(not target.inspection)
+        require(not target.inspection and not lot.inspection and stock == FREE)
         await h.catch_up(target)
-    line = Line(c.variant("to", *LOCATIONS), FREE)
+    line = Line(c.variant("to", *LOCATIONS), stock)
     fields = {"plant": h.plants[plant], "batch": None if name == lot.name else name, "to_location": line.location}
-    fields["two_steps"] = c.flag("two_steps", 0.5) or None
-    await request(h, c, "transfer-plant", pieces, fields, hold, new_lot(h, plant, name, lot.material), line)
+    fields |= {"two_steps": c.flag("two_steps", 0.5) or None, "stock": None if stock == FREE else stock}
+    await request(h, c, "transfer-plant", pieces, fields, hold, new_part(h, plant, name), line)
 
 
 @action(routine=1.5, rough=2.5)
@@ -211,7 +241,10 @@ async def reverse_movement(h, c):
         return
     h.records["movements"].remove(movement)
     disposed = movement.hold and (pieces[0].fate or pieces[0].line.stock == BLOCKED or other.material != lot.material)
+    for one in lot, other:
+        one.forget_mixed_concessions()
     if other is not lot:
+        lot.sent_untested -= set(pieces)
         take_back(h, pieces, other)
     h.floor.move(pieces, lot, Line(movement.line.location, BLOCKED) if disposed else movement.line)
     h.suspicion.arrived(pieces)
@@ -226,15 +259,3 @@ def take_back(h, pieces, other):
     for piece in pieces:
         piece.trail.pop()
     h.suspicion.flow(other, pieces[0].lot)
-
-
-@action(routine=0, rough=0.7)
-async def restrict(h, c):
-    """Starts or ends restricted use of a whole lot."""
-    lot = pick_lot(h, c, [lot for lot in settled_lots(h) if not lot.concession])
-    await h.catch_up(lot)
-    restricted = not lot.restricted
-    if await h.ask("qms", lot.plant, f"batches/{lot.name}/set-restriction", {"restricted": restricted}):
-        old, new = (FREE, RESTRICTED) if restricted else (RESTRICTED, FREE)
-        h.floor.relabel([piece for piece in lot.pieces if piece.line.stock == old], new)
-        lot.restricted, lot.irregular, lot.misplaced = restricted, True, True
