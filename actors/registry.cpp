@@ -47,6 +47,7 @@ void register_kinds(kind_registry& kinds) {
   registry.add(make_kind<supplier_containment>());
   registry.add(make_kind<shipment>());
   registry.add(make_kind<handling_unit>());
+  registry.add(make_kind<epcis_history>());
   registry.add(make_kind<node>());
   registry.add(make_kind<placement>());
   registry.add(make_kind<failover>());

@@ -151,7 +151,7 @@ class Events(StockedCase):
 
     def test_units_without_a_lot_are_not_dropped(self):
         unit = ("<epcList/>", "<epcList><epc>urn:epc:id:sgtin:4012345.011111.7</epc></epcList>")
-        self.assertIn("without a lot number", self.send(document("shipping.epcis.xml", unit), "rejected", to=OURS)["reason"])
+        self.assertIn("without a lot number", self.send(document("shipping.epcis.xml", unit), "waiting", to=OURS)["reason"])
 
     def test_a_recall_holds_the_lot_whatever_else_is_wrong(self):
         event = {"type": "ObjectEvent", "eventTime": "soon", "disposition": "recalled", "quantityList": events()[1]["outputQuantityList"]}

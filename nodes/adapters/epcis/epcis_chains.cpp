@@ -3,15 +3,18 @@
 // outputs.
 //
 //   references = ("t" ID | "i" LOT | "o" LOT)*    one a line: transformationID, inputs and outputs
+//                "h"? ("e" LOT)*                  the header has expiry dates; lots that may get
+//                one
 //   hint       = ("t" | "!" | "i" LOT | "o" LOT)*  shared id, too many, intermediate and final lots
 //                ("r" LOT)*                        inputs that have an ILMD number
+//                "h"?                             the first event with that header
 //   LOT        = product, a tab, the lot number; of an output also a tab and its ILMD number
 #include <algorithm>
 #include <map>
 #include <set>
 #include <sstream>
 
-#include "nodes/adapters/epcis/epcis_reader.hpp"
+#include "nodes/adapters/epcis/epcis_expiry.hpp"
 
 namespace millrace::documents::epcis {
 namespace {
@@ -39,8 +42,11 @@ class transformations {
       if (number == all_.size()) all_.emplace_back();
       of_record_.push_back(number);
       inputs_.emplace_back();
+      dated_.emplace_back();
       ++all_[number].events;
       for (const auto& line : lines) {
+        if (line == "h") header_reader_ = std::min(header_reader_, dated_.size() - 1);
+        if (line.starts_with('e')) dated_.back().insert(line.substr(1));
         if (line.starts_with('i')) {
           users_[line.substr(1)].insert(number);
           inputs_.back().push_back(line.substr(1));
@@ -54,6 +60,15 @@ class transformations {
   }
 
   [[nodiscard]] std::string hint_for(std::size_t record) const {
+    auto hint = chain_of(record);
+    for (const auto& lot : dated_[record])  // one that does not fit is awaited
+      if (users_.contains(lot) && hint.size() + lot.size() < hint_bytes_max)
+        hint += 'i' + lot + '\n';
+    return record == header_reader_ ? "h\n" + hint : hint;
+  }
+
+ private:
+  [[nodiscard]] std::string chain_of(std::size_t record) const {
     const auto first = of_record_[record];
     const bool is_shared = all_[first].events > 1;
     std::string hint = is_shared ? "t\n" : "";
@@ -83,7 +98,6 @@ class transformations {
     return hint.size() > hint_bytes_max ? "!" : hint;
   }
 
- private:
   struct transformation {
     std::map<std::string, std::string> outputs;  // by lot, the tab and the ILMD number
     std::size_t events = 0;
@@ -91,7 +105,9 @@ class transformations {
   std::vector<transformation> all_;
   std::vector<std::size_t> of_record_;
   std::vector<std::vector<std::string>> inputs_;  // by record
-  std::map<std::string, std::string> renamed_;    // by output, the same with its ILMD number
+  std::vector<std::set<std::string>> dated_;      // by record
+  std::size_t header_reader_ = SIZE_MAX;
+  std::map<std::string, std::string> renamed_;  // by output, the same with its ILMD number
   std::map<std::string, std::size_t> by_id_;
   std::map<std::string, std::set<std::size_t>> users_;  // by input
 };
@@ -99,10 +115,19 @@ class transformations {
 }  // namespace
 
 std::string references_of(element event) {
-  if (event.name() != "TransformationEvent" || field_of(event, "errorDeclaration")) return {};
-  std::string out;
+  if (!event.name().ends_with("Event") || field_of(event, "errorDeclaration")) return {};
+  std::string out = expiries_in_header(event).empty() ? "" : "h\n";
+  if (event.name() != "TransformationEvent") {
+    if (out.empty() && !field_of(event, "ilmd")) return out;
+    std::set<std::string> lots;
+    for (const auto& one : items_in(event, ""))
+      if (const auto lot = one.item.product + '\t' + one.item.lot;
+          lot.find('\n') == std::string::npos && lots.insert(lot).second)
+        out += 'e' + lot + '\n';
+    return out;
+  }
   if (const auto id = event["transformationID"].peek(); !id.empty())
-    out = 't' + fingerprint(id) + '\n';
+    out.insert(0, 't' + fingerprint(id) + '\n');
   for (const std::string side : {"input", "output"})
     for (const auto& [at, item, quantity, unit] : items_in(event, side))
       if (!item.lot.empty() &&
@@ -123,6 +148,7 @@ later_lots later_lots_in(const std::string& hint) {
   for (const auto& line : lines_in(hint)) {
     out.shares_transformation = out.shares_transformation || line == "t";
     out.too_many = out.too_many || line == "!";
+    out.reads_header = out.reads_header || line == "h";
     const auto tab = line.find('\t');
     if (tab == std::string::npos || tab == 0) continue;
     const auto end = std::min(line.find('\t', tab + 1), line.size());

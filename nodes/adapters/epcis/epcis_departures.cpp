@@ -29,11 +29,20 @@ std::string amount_text(const json_value& line) {
   return line.text("batch") + '\t' + line.text("quantity") + line.text("unit");
 }
 
+using lot_totals = std::map<std::string, decimal>;  // by lot and unit
+
+void add_line(lot_totals& totals, const json_value& line) {
+  auto& sum = totals[line.text("batch") + '\t' + line.text("unit")];
+  if (const auto more = decimal::parse(line.text("quantity")))
+    sum = decimal::checked_add(sum, *more).value_or(sum);
+}
+
 /// The lines of one report, as its shipment has them.
 struct booked_report {
   std::string id = {}, customer = {}, occurred_at = {};
   std::set<std::string> lots = {}, amounts = {};
   bool stands = false;
+  lot_totals totals = {};
 };
 
 class departure_book {
@@ -43,11 +52,13 @@ class departure_book {
     for (const auto& line : event.lines) {
       lots_.insert(line.text("batch"));
       amounts_.insert(amount_text(line));
+      add_line(totals, line);
     }
     const auto content = event.occurred_at + '\n' + event.customer + '\n' + joined_lines(amounts_) +
                          (event.id.empty() ? joined_lines(event.references) : "");
     const auto prefix = std::string(report_prefix);
-    report = prefix + mark_of(event.id) + mark_of(units_) + event.step.front() +
+    report = prefix + mark_of(event.id) + mark_of(units_) +
+             (event.implied_by != 0 ? event.implied_by : event.step.front()) +
              fingerprint(content).substr(0, content_digits);
     const auto& name = !units_.empty() ? units_ : !event.id.empty() ? event.id : content;
     shipment = event.despatch_advice.empty() ? prefix + fingerprint(name).substr(0, 24)
@@ -55,8 +66,11 @@ class departure_book {
   }
 
   [[nodiscard]] std::vector<booked_report> earlier_reports(translation& t) const {
+    return reports_of(t, shipment);
+  }
+  [[nodiscard]] std::vector<booked_report> reports_of(translation& t, const std::string& of) const {
     std::map<std::string, booked_report> found;
-    const auto state = t.state("shipment", shipment);
+    const auto state = t.state("shipment", of);
     for (const auto& line : items_of(state, "departures")) {
       const auto id = line.text("report");
       if (!id.starts_with(report_prefix) || id.size() != report.size() ||
@@ -67,6 +81,7 @@ class departure_book {
               .first->second;
       one.lots.insert(line.text("batch"));
       one.amounts.insert(amount_text(line));
+      add_line(one.totals, line);
       one.stands = one.stands || line.text("status") != "reversed";
     }
     std::vector<booked_report> out;
@@ -90,6 +105,17 @@ class departure_book {
     return has_amounts_of(one) && has_mark_of(one, units_mark_at) &&
            event_.customer == one.customer;
   }
+  /// An implied departure may sum up several pallets, or be one of those that another sums up.
+  [[nodiscard]] bool may_restate(const booked_report& one) const {
+    const auto step = one.id[step_at];
+    const bool is_other_pallet = !units_.empty() && !has_mark_of(one, units_mark_at) &&
+                                 one.id.compare(units_mark_at, mark_digits, mark_of("")) != 0 &&
+                                 one.totals == totals;
+    // `transporting` is reported again along the way.
+    return one.stands && !is_other_pallet && is_one_of(event_.customer, {"", one.customer}) &&
+           (event_.implied_by != 0 || (step >= 'A' && step <= 'Z')) &&
+           (step != report[step_at] || step == 'T');
+  }
   /// Units with serial numbers can come back and leave again, which is an event of its own.
   [[nodiscard]] bool ships_units_again(const booked_report& one) const {
     const auto now = timestamp::parse(event_.occurred_at), then = timestamp::parse(one.occurred_at);
@@ -108,6 +134,7 @@ class departure_book {
   }
 
   std::string report, shipment;
+  lot_totals totals;
 
  private:
   [[nodiscard]] bool has_mark_of(const booked_report& one, std::size_t at) const {
@@ -119,6 +146,28 @@ class departure_book {
   std::set<std::string> lots_, amounts_;
 };
 
+/// Below feature level 5, a line cannot name its handling unit.
+void send_departure(translation& t, const departure_book& book, const shipping_event& event) {
+  auto& command = t.send(System::erp, "shipment", book.shipment, "report-departure",
+                         json_value::make_object({{"report", book.report},
+                                                  {"customer", event.customer},
+                                                  {"occurred_at", event.occurred_at},
+                                                  {"lines", event.lines}}));
+  if (std::ranges::none_of(event.lines, [](const auto& line) { return line.has("handling_unit"); }))
+    return;
+  json_value::array lines;
+  for (const auto& line : event.lines) {
+    auto& copy = lines.emplace_back(json_value::make_object());
+    for (const auto& [key, value] : line.members())
+      if (key != "handling_unit") copy.set(key, value);
+  }
+  auto plain = command;
+  plain.body.set("lines", std::move(lines));
+  plain.key_suffix = "plain";
+  command.fall_back_on = {"command.unknown"};
+  command.fallback.push_back(std::move(plain));
+}
+
 void send_reversal(translation& t, const std::string& shipment, const std::string& report,
                    const char* reason) {
   t.send(System::erp, "shipment", shipment, "reverse",
@@ -126,7 +175,57 @@ void send_reversal(translation& t, const std::string& shipment, const std::strin
       .key_suffix = report;
 }
 
+/// The shipments with which the event's lots went to its customer within a day, if they or the
+/// event have no despatch advice.
+std::set<std::string> shipments_near(translation& t, const shipping_event& event) {
+  constexpr std::int64_t day_ms = 86'400'000;
+  const auto now = timestamp::parse(event.occurred_at);
+  std::set<std::string> lots, out;
+  for (const auto& line : event.lines) {
+    if (!now || !lots.insert(line.text("batch")).second ||
+        t.state("batch", line.text("batch")).is_null())
+      continue;
+    for (const auto& row : t.rows("batch", line.text("batch"), "shipped"))
+      if (const auto then = timestamp::parse(row.text("at"));
+          then && now->plus_ms(-day_ms) < *then && *then < now->plus_ms(day_ms) &&
+          is_one_of(event.customer, {"", row.text("customer")}) &&
+          (event.despatch_advice.empty() || row.text("shipment").starts_with(report_prefix)))
+        out.insert(row.text("shipment"));
+  }
+  return out;
+}
+
 }  // namespace
+
+bool restates_departure(translation& t, const shipping_event& event) {
+  const departure_book book(event);
+  std::set<std::string> shipments;
+  if (event.implied_by == transaction_mark ||
+      (event.implied_by != 0 && event.despatch_advice.empty()))
+    shipments = shipments_near(t, event);
+  shipments.insert(book.shipment);
+  lot_totals booked;
+  std::string other;
+  for (const auto& shipment : shipments)
+    for (const auto& one : book.reports_of(t, shipment)) {
+      if (one.id == book.report) return false;
+      if (!book.may_restate(one)) continue;
+      for (const auto& [lot, quantity] : one.totals)
+        if (book.totals.contains(lot)) {
+          booked[lot] = decimal::checked_add(booked[lot], quantity).value_or(quantity);
+          other = "report " + one.id + " of shipment " + shipment;
+        }
+    }
+  if (other.empty()) return false;
+  if (std::ranges::all_of(book.totals,
+                          [&](const auto& one) { return one.second <= booked[one.first]; }))
+    t.note("These goods are booked already, as " + other + '.');
+  else
+    t.reject("A part of these goods is booked already, as " + other +
+             ". If this event has the whole load, reverse that report and retry. Otherwise report "
+             "the rest, and discard the record.");
+  return true;
+}
 
 void report_departure(translation& t, const shipping_event& event) {
   const departure_book book(event);
@@ -154,11 +253,7 @@ void report_departure(translation& t, const shipping_event& event) {
         "report " +
         other->id + " of shipment " + book.shipment +
         " and retry. If these are further goods, correct that identifier.");
-  t.send(System::erp, "shipment", book.shipment, "report-departure",
-         json_value::make_object({{"report", book.report},
-                                  {"customer", event.customer},
-                                  {"occurred_at", event.occurred_at},
-                                  {"lines", event.lines}}));
+  send_departure(t, book, event);
 }
 
 void reverse_departure(translation& t, const shipping_event& event) {

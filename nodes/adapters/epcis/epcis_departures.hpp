@@ -18,8 +18,16 @@ struct shipping_event {
   std::set<std::string> units = {};       // its SSCCs, else its serial numbers
   std::set<std::string> references = {};  // destinations and business transactions
   json_value::array lines = {};           // as report-departure takes them
+  /// An event that only implies a departure has its own mark for the step, in upper case.
+  char implied_by = 0;
 };
 
+/// The `implied_by` of a TransactionEvent.
+inline constexpr char transaction_mark = 'X';
+
+/// True, with a note, if the goods are booked by an event that reports the same load in another
+/// way.
+[[nodiscard]] bool restates_departure(translation& t, const shipping_event& event);
 void report_departure(translation& t, const shipping_event& event);
 /// For a copy of an event that has an errorDeclaration.
 void reverse_departure(translation& t, const shipping_event& event);

@@ -105,6 +105,24 @@ std::string place_of(std::string_view uri) {
   return std::string(uri);
 }
 
+std::string term_in(const std::string& uri) { return uri.substr(uri.find_last_of(":/-") + 1); }
+
+std::vector<std::pair<std::string, std::string>> typed_values(element event,
+                                                              const std::string& name) {
+  std::vector<std::pair<std::string, std::string>> out;
+  const auto list = field_of(event, name + "List");
+  for (const auto entry : list.children())
+    out.emplace_back(term_in(entry.attribute("type") + entry["type"].text()),
+                     entry.text() + entry[name].text());
+  list.skip();
+  return out;
+}
+
+std::string place_in(element event) {
+  const auto location = event["bizLocation"]["id"].peek();
+  return location.empty() ? event["readPoint"]["id"].peek() : location;
+}
+
 element field_of(element event, std::string_view name) {
   for (const auto owner : {event, event["extension"], event["baseExtension"]})
     if (const auto found = owner[name]) return found;

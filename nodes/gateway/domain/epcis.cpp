@@ -1,6 +1,7 @@
 // A genealogy in GS1's words: EPCIS 2.0 in JSON-LD, one TransformationEvent for each output lot and
 // the order (or movement) that made it. Lots are named by URIs of our own where no GTIN is known;
 // units by material and serial number, as an SGTIN is, so that they keep their name in every lot.
+// Each handling unit is an AggregationEvent that observes it, now or when it left.
 #include <algorithm>
 #include <map>
 #include <set>
@@ -103,6 +104,54 @@ void write_event(json_array& events, const actors::genealogy_result& result, con
       .text("bizTransaction", uri("order", lot.plant, cause));
 }
 
+std::string handling_unit_uri(const std::string& plant, const std::string& id) {
+  const bool is_sscc = id.size() == 18 && id.find_first_not_of("0123456789") == std::string::npos;
+  return is_sscc ? "https://id.gs1.org/00/" + id : uri("handling-unit", plant, id);
+}
+
+void write_aggregation(json_array& events, const actors::genealogy_result& result,
+                       const traced_aggregations::value_type& entry, const plant_zones& zones,
+                       timestamp now) {
+  const auto& [plant, id, shipment] = entry.first;
+  const auto& one = entry.second;
+  const auto at = one.left_at.given() ? one.left_at : now;
+  const auto zone = zones.find(plant);
+  json_object e(events.next());
+  e.text("type", "AggregationEvent").text("eventTime", at.to_string());
+  e.text("eventTimeZoneOffset", utc_offset(at, zone == zones.end() ? "UTC" : zone->second));
+  e.text("action", "OBSERVE").text("parentID", handling_unit_uri(plant, id));
+  std::set<std::string> children;
+  for (const auto& inner : one.inner) children.insert(handling_unit_uri(plant, inner));
+  for (const auto& [node, row] : one.stock)
+    for (const auto& serial : row.serials) children.insert(unit_uri(result, node, plant, serial));
+  write_units(e, "childEPCs", children);
+  if (std::ranges::any_of(one.stock,
+                          [](const auto& each) { return each.second.serials.empty(); })) {
+    json_array list(e.key("childQuantityList"));
+    for (const auto& [node, row] : one.stock) {
+      const auto& lot = result.nodes[node];
+      if (row.serials.empty() && row.quantity.is_positive())
+        write_quantity(list, plant, lot.batch, row.quantity, lot.unit);
+      else if (row.serials.empty())
+        json_object(list.next()).text("epcClass", uri("lot", plant, lot.batch));
+    }
+  }
+  e.text("bizStep", shipment.empty() ? "storing" : "shipping")
+      .text("disposition", shipment.empty() ? "in_progress" : "in_transit");
+  json_object(e.key("readPoint")).text("id", "urn:millrace:plant:" + encode_segment(plant));
+  if (shipment.empty()) return;
+  {
+    json_array list(e.key("bizTransactionList"));
+    json_object(list.next())
+        .text("type", "desadv")
+        .text("bizTransaction", uri("shipment", plant, shipment));
+  }
+  json_array list(e.key("destinationList"));
+  json_object(list.next())
+      .text("type", "owning_party")
+      .text("destination", uri("customer", plant, one.customer));
+}
+
 }  // namespace
 
 std::string genealogy_as_epcis(const actors::genealogy_result& result, timestamp now) {
@@ -112,6 +161,12 @@ std::string genealogy_as_epcis(const actors::genealogy_result& result, timestamp
 std::string genealogy_as_epcis(const actors::genealogy_result& result,
                                const actors::genealogy_page& part, const plant_zones& zones,
                                timestamp now) {
+  return genealogy_as_epcis(result, part, zones, {}, now);
+}
+
+std::string genealogy_as_epcis(const actors::genealogy_result& result,
+                               const actors::genealogy_page& part, const plant_zones& zones,
+                               const traced_aggregations& packed, timestamp now) {
   std::map<output_key, transformation> all;
   for (const auto& edge : result.edges) {
     if (!part.shows(edge)) continue;
@@ -139,6 +194,7 @@ std::string genealogy_as_epcis(const actors::genealogy_result& result,
     json_object body(o.key("epcisBody"));
     json_array events(body.key("eventList"));
     for (const auto& [key, one] : in_order) write_event(events, result, *key, *one, zones);
+    for (const auto& one : packed) write_aggregation(events, result, one, zones, now);
   }
   return out;
 }

@@ -2,6 +2,7 @@
 // more. A plant that cannot be asked is named in the result, never passed over in silence.
 #pragma once
 
+#include <array>
 #include <functional>
 #include <map>
 #include <memory>
@@ -89,5 +90,20 @@ using plant_zones = std::map<std::string, std::string>;
 [[nodiscard]] std::string genealogy_as_epcis(const actors::genealogy_result& result,
                                              const actors::genealogy_page& part,
                                              const plant_zones& zones, timestamp now);
+
+/// What a handling unit has of the traced lots, in the plant or when it left.
+struct traced_aggregation {
+  std::vector<std::pair<std::size_t, millrace::batch::PackedRowT>> stock;  // with its node
+  std::set<std::string> inner;
+  timestamp left_at;
+  std::string customer;
+};
+/// By plant, handling unit and shipment.
+using traced_aggregations = std::map<std::array<std::string, 3>, traced_aggregation>;
+/// The same with an AggregationEvent for each handling unit.
+[[nodiscard]] std::string genealogy_as_epcis(const actors::genealogy_result& result,
+                                             const actors::genealogy_page& part,
+                                             const plant_zones& zones,
+                                             const traced_aggregations& packed, timestamp now);
 
 }  // namespace millrace::gateway

@@ -1,0 +1,85 @@
+// Numbers of different companies can collide, so a product that is a material narrows each search.
+#include "nodes/adapters/epcis/epcis_lots.hpp"
+
+#include <algorithm>
+
+namespace millrace::documents::epcis {
+
+std::string lot_finder::material_of(const std::string& product) {
+  auto [known, is_new] = materials_.try_emplace(product);
+  if (!is_new) return known->second;
+  const auto bare = [](const std::string& code) {
+    return code.substr(std::min(code.find_first_not_of('0'), code.size()));
+  };
+  for (const auto& entry : t_.settings().list("materials"))
+    if (const auto sign = entry.find('='); bare(entry.substr(0, sign)) == bare(product))
+      return known->second = entry.substr(sign + 1);
+  for (const auto& id : {product, product.starts_with('0') ? product.substr(1) : "", bare(product)})
+    if (!t_.state("material", id).is_null()) return known->second = id;
+  return {};
+}
+
+std::vector<std::string> lot_finder::lots_with_source(const std::string& number) {
+  auto ids = t_.find_all("batch", "supplier_lot", number);
+  std::ranges::copy(t_.find_all("batch", connectors::further_supplier_lot, number),
+                    std::back_inserter(ids));
+  return ids;
+}
+
+bool lot_finder::was_received_as(const std::string& id, const std::string& number) {
+  const auto is_it = [&](const json_value& row) { return row.text("supplier_lot") == number; };
+  return std::ranges::none_of(t_.rows("batch", id, "supplier_lots"), is_it) ||
+         std::ranges::any_of(t_.rows("batch", id, "movements"), [&](const json_value& row) {
+           return row.has("source") && is_it(*row.find("source"));
+         });
+}
+
+std::vector<named_lot> lot_finder::lots_of(const trade_item& item, by_source sources) {
+  if (!item.batch.empty()) return {{item.batch, t_.state("batch", item.batch)}};
+  const auto material = material_of(item.product);
+  std::map<std::string, bool> ids{{item.lot, true}};  // true for a number of the lot's own
+  if (!material.empty()) ids[item.lot + '@' + material] = true;
+  for (const auto& id : t_.find_all("batch", "erp_id", item.lot)) ids[id] = true;
+  if (sources != by_source::none)
+    for (const auto& id : lots_with_source(item.lot)) ids.try_emplace(id, false);
+  std::vector<named_lot> out;
+  for (const auto& [id, is_own] : ids) {
+    auto known = t_.state("batch", id);
+    bool matches = is_one_of(material, {"", known.text("material")});
+    if (!is_own && sources == by_source::any)
+      matches = matches || !was_received_as(id, item.lot);
+    else if (!is_own && material.empty())
+      matches = (sources != by_source::received && known.text("supplier_lot") == item.lot) ||
+                was_received_as(id, item.lot);
+    if (matches && known.has("material")) out.push_back({id, std::move(known)});
+  }
+  if (item.other_lot.empty() || (!out.empty() && sources != by_source::any)) return out;
+  for (auto& lot : lots_of({item.product, item.other_lot}, sources))
+    if (std::ranges::count(out, lot.id, &named_lot::id) == 0) out.push_back(std::move(lot));
+  return out;
+}
+
+std::vector<std::string> lot_finder::lots_with_unit(const trade_item& item) {
+  const auto material = material_of(item.product);
+  if (material.empty() && !serial_managed_)
+    serial_managed_ = t_.find_all("material", "tracking", "serial");
+  std::vector<std::string> out;
+  for (const auto& id : material.empty() ? *serial_managed_ : std::vector{material})
+    if (const auto row = t_.row("material", id, "serials", item.serial); row.has("batch"))
+      out.push_back(row.text("batch"));
+  return out;
+}
+
+bool lot_finder::is_ours(const std::string& place) const {
+  return !place.empty() && (t_.serves(place) || t_.serves(place_of(place)));
+}
+
+bool has_number(const named_lot& lot, const std::string& number) {
+  return is_one_of(lot.id, {number, number + '@' + lot.known.text("material")});
+}
+
+std::string numbers_of(const trade_item& item) {
+  return item.other_lot.empty() ? item.lot : item.lot + " (lotNumber " + item.other_lot + ')';
+}
+
+}  // namespace millrace::documents::epcis
