@@ -134,6 +134,14 @@ class body_renderer {
     return out;
   }
 
+  /// Any command may name the material of its lot, which `lot_finder` then removes.
+  rendered member_value(const reflection::Object* table, const std::string& key,
+                        const json_value& node, const json_value* item) {
+    if (key == "material")
+      table = schema_model::built_in().kind("batch")->command("receive")->object;
+    return value({table, key}, node, item);
+  }
+
  private:
   bool reads_null_marker(const target_field& field, const json_value& node,
                          const json_value* item) {
@@ -159,7 +167,7 @@ class body_renderer {
   rendered object(const reflection::Object* table, const json_value& node, const json_value* item) {
     json_value::object members;
     for (const auto& [key, member] : node.members()) {
-      auto part = value({table, key}, member, item);
+      auto part = member_value(table, key, member, item);
       if (!part) return part;
       if (*part) members.push_back({key, **std::move(part)});
     }
@@ -310,7 +318,7 @@ rendered_body render_body(record_scope& scope, const connectors::input_command& 
   const auto* table = schema_model::built_in().kind(command.kind)->command(command.command)->object;
   body_renderer renderer(scope, command.kind == "inspection", out);
   for (const auto& [key, member] : node.members()) {
-    auto part = renderer.value({table, key}, member, item);
+    auto part = renderer.member_value(table, key, member, item);
     if (!part) {
       out.failed_members.push_back(key);
       if (!out.failure) out.failure = part.error();

@@ -9,6 +9,7 @@
 #include "nodes/adapters/kit/record_list.hpp"
 #include "nodes/adapters/kit/stops.hpp"
 #include "nodes/adapters/kit/unread_parts.hpp"
+#include "nodes/adapters/mapping_lots.hpp"
 #include "nodes/adapters/mapping_stops.hpp"
 #include "nodes/adapters/mapping_unread.hpp"
 
@@ -42,7 +43,11 @@ class record_mapper {
   using action = connectors::mapped_record::action;
 
   record_mapper(const json_value& file, record_scope& scope)
-      : inbound_(*file.find("inbound")), scope_(scope), render_(scope.render), stops_(scope) {}
+      : inbound_(*file.find("inbound")),
+        scope_(scope),
+        render_(scope.render),
+        stops_(scope),
+        lots_(scope) {}
 
   /// A member that is a pattern or a template; empty if the mapping does not have it.
   result<std::string> text(const json_value& node, std::string_view name,
@@ -58,6 +63,7 @@ class record_mapper {
 
   connectors::mapped_record map() {
     auto out = by_first_rule();
+    lots_.conclude(out);
     const auto& fault = scope_.form.fault;
     if (!failure_ && fault.empty()) return out;
     out.what = action::reject;
@@ -222,14 +228,22 @@ class record_mapper {
   }
 
   void find_lots(const json_value& node, const json_value* item, std::vector<mentioned_lot>& out) {
-    const auto add_lot = [&](const result<std::string>& id) {
-      if (id && !id->empty())
-        out.push_back({lot_to_hold(*id), item, node.text("command") == "report-consumption"});
+    const auto* body = node.find("body");
+    const auto add_lots = [&](const result<std::string>& number) {
+      if (!number || number->empty()) return;
+      const auto written = body != nullptr && node.text("command") != "regrade"
+                               ? text(*body, "material", item)
+                               : std::string();
+      const auto material = scope_.known_id("material", written ? *written : "");
+      for (auto& id : lots_.lots_to_stop(lot_to_hold(*number), material))
+        out.push_back({std::move(id), item, node.text("command") == "report-consumption"});
     };
-    if (node.text("kind") == "batch") add_lot(text(node, "id", item));
+    if (node.text("kind") == "batch") add_lots(text(node, "id", item));
     if (node.text("kind") == "inspection")
-      if (const auto id = text(node, "id", item)) add_lot(stops_.lot_of_inspection(*id));
-    if (const auto* body = node.find("body")) add_lot(text(*body, "batch", item));
+      if (const auto id = text(node, "id", item))
+        if (auto lot = stops_.lot_of_inspection(*id); !lot.empty())
+          out.push_back({std::move(lot), item, false});
+    if (body != nullptr) add_lots(text(*body, "batch", item));
   }
 
   /// By the commands of all rules, whatever their conditions.
@@ -266,7 +280,7 @@ class record_mapper {
     if (late_stops_ > connectors::record_commands_max) return;
     if (is_rule_unsure_ && c.command == "place-hold" && !node.has("when")) return;
     if (!matches(node, item).value_or(c.command != "place-hold")) return;
-    if (!is_too_large_ && out.size() == connectors::record_commands_max) {
+    if (!is_too_large_ && out.size() >= connectors::record_commands_max) {
       is_too_large_ = true;
       failure_ =
           error{"request.too_large", "The record makes more than 10,000 commands. Split it."};
@@ -284,6 +298,7 @@ class record_mapper {
     if (const auto* given = node.find("body")) body = render_body(scope_, c, *given, item);
     if (!failure_) failure_ = body.failure;
     c.body = std::exchange(body.values, {});
+    auto following = lots_.identify(c, item);
     for (const auto& [name, into] :
          {std::pair{"duplicate_on", &c.duplicate_on}, std::pair{"wait_on", &c.wait_on},
           std::pair{"fall_back_on", &c.fall_back_on}})
@@ -293,7 +308,11 @@ class record_mapper {
     if (const auto* fallback = node.find("fallback")) add_all(*fallback, item, c.fallback);
     succeeded(stops_.examine(c, body));
     has_verdict_[item] = had_verdict || (!c.is_stop && states_verdict(c));
-    if (!is_too_large_) return out.push_back(std::move(c));
+    if (!is_too_large_) {
+      out.push_back(std::move(c));
+      std::ranges::move(following, std::back_inserter(out));
+      return;
+    }
     for (auto& stop : connectors::stops_in({&c, 1})) {
       out.push_back(std::move(stop));
       ++late_stops_;
@@ -304,6 +323,7 @@ class record_mapper {
   record_scope& scope_;
   template_renderer& render_;
   stop_finder stops_;
+  lot_finder lots_;
   std::optional<error> failure_;
   std::set<const json_value*> listed_;  // values that a condition has accepted
   std::map<const json_value*, const json_value*> item_of_unlisted_;  // null = the record

@@ -19,14 +19,23 @@ result<json_value> mapped_endpoint::state(std::string_view kind, const std::stri
   return connectors::state_or_null(*reader_, kind, id);
 }
 
-result<bool> mapped_endpoint::exists(std::string_view kind, const std::string& id) const {
+bool mapped_endpoint::remembers(const std::string& fact) const {
   auto* memory = dynamic_cast<connectors::remembering_reader*>(reader_.get());
+  return memory != nullptr && memory->known().contains(fact);
+}
+
+void mapped_endpoint::remember(std::string fact) const {
+  if (auto* memory = dynamic_cast<connectors::remembering_reader*>(reader_.get()))
+    memory->known().add(std::move(fact));
+}
+
+result<bool> mapped_endpoint::exists(std::string_view kind, const std::string& id) const {
   auto address = std::string(kind) + '/' + id;
-  if (memory != nullptr && memory->known().contains(address)) return true;
+  if (remembers(address)) return true;
   const auto found = state(kind, id);
   if (!found) return found.error().code == "actor.quarantined" ? result<bool>(true) : found.error();
   if (found->is_null()) return false;
-  if (memory != nullptr) memory->known().add(std::move(address));
+  remember(std::move(address));
   return true;
 }
 

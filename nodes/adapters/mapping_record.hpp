@@ -22,6 +22,11 @@ class mapped_endpoint {
   [[nodiscard]] result<json_value> state(std::string_view kind, const std::string& id) const;
   /// Asks the plant only once for an actor that exists, if the reader is a `remembering_reader`.
   [[nodiscard]] result<bool> exists(std::string_view kind, const std::string& id) const;
+  /// For facts about the plant that never change. Without such a reader, nothing is remembered.
+  [[nodiscard]] bool remembers(const std::string& fact) const;
+  void remember(std::string fact) const;
+  /// Null without a plant.
+  [[nodiscard]] connectors::plant_reader* reader() const { return reader_.get(); }
 
  private:
   std::string plant_;

@@ -84,7 +84,9 @@ result<void> note_imports(in::node_client& node, const in::plan& p,
                           const std::vector<std::string>& digests, const in::import_outcome& what) {
   for (std::size_t f = 0; f < p.files.size(); ++f) {
     const auto& file = p.files[f];
-    auto entry = json_value::make_object({{"name", file.path},
+    const bool is_further = f > 0 && p.files[f - 1].path == file.path;  // another type of stock
+    const auto name = file.path + (is_further ? ": " + in::column_of(file, "quantity") : "");
+    auto entry = json_value::make_object({{"name", name},
                                           {"content", file.content},
                                           {"lines", what.files[f].lines},
                                           {"accepted", what.files[f].accepted},
@@ -109,8 +111,7 @@ result<in::import_outcome> check_files(const in::plan& p) {
   return out;
 }
 
-result<in::import_outcome> import_files(in::node_client node, const in::plan& p,
-                                        std::size_t commands) {
+result<in::import_outcome> import_files(in::node_client node, in::plan p, std::size_t commands) {
   std::vector<std::string> digests;
   for (const auto& file : p.files) {
     const auto digest = in::file_digest(file);
@@ -118,6 +119,7 @@ result<in::import_outcome> import_files(in::node_client node, const in::plan& p,
     digests.push_back(*digest);
   }
   if (const auto made = found(node, p); !made) return made.error();
+  if (const auto read = in::read_existing_lots(node, p); !read) return read.error();
   print_progress("plant " + p.plant + ": " + std::to_string(commands) + " commands");
   const auto stream = [&](const in::command_sink& to) {
     return in::stream_commands(p, in::lines_on_disk(p), to);
@@ -139,13 +141,14 @@ int onboard(const options& o) {
 }
 
 int compare(const options& o) {
-  const auto plan = in::load_plan(o.file);
+  auto plan = in::load_plan(o.file);
   if (!plan) return say(plan.error());
+  auto node = node_of(o);
+  if (const auto read = in::read_existing_lots(node, *plan); !read) return say(read.error());
   std::vector<in::rejection> rejected;
   const auto theirs = in::read_stock(*plan, in::lines_on_disk(*plan, print_progress), rejected);
   if (!theirs) return say(theirs.error());
   print_rejections(*plan, rejected);
-  auto node = node_of(o);
   const auto differences = in::compare_stock(node, *plan, *theirs, rejected.size());
   if (!differences) return say(differences.error());
   for (const auto& d : *differences)

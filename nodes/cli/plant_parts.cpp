@@ -149,8 +149,11 @@ void print(const in::plan& p, const in::import_outcome& what, bool json) {
   }
   std::printf("%-24s %-11s %8s %9s %9s\n", "file", "content", "lines", "accepted", "rejected");
   for (std::size_t f = 0; f < p.files.size(); ++f)
-    std::printf("%-24s %-11s %8zu %9zu %9zu\n", p.files[f].path.c_str(), p.files[f].content.c_str(),
-                what.files[f].lines, what.files[f].accepted, what.files[f].rejected);
+    std::printf(
+        "%-24s %-11s %8zu %9zu %9zu%s\n", p.files[f].path.c_str(), p.files[f].content.c_str(),
+        what.files[f].lines, what.files[f].accepted, what.files[f].rejected,
+        p.files[f].quantities.empty() ? ""
+                                      : ("  " + in::column_of(p.files[f], "quantity")).c_str());
   print_rejections(p, what.rejected);
   for (const auto& e : what.exceptions) std::printf("taken, not posted yet: %s\n", e.c_str());
 }

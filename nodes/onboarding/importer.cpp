@@ -317,6 +317,14 @@ void conclude(import_outcome& out, const import_plan& what) {
 
 }  // namespace
 
+result<void> read_existing_lots(node_client& node, plan& p) {
+  const auto path = "/v1/plants/" + percent_encode(p.plant) + "/batches?limit=1000&";
+  return node.each_item(path, [&](const json_value& lot) {
+    if (const auto* material = lot.at("/state/material"))
+      p.existing_lots[lot.text("id")] = material->text();
+  });
+}
+
 import_outcome not_sent(const import_plan& what) {
   import_outcome out;
   out.rejected = what.rejected;

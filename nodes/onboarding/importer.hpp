@@ -47,6 +47,10 @@ struct import_outcome {
   std::vector<std::string> exceptions;  // facts that were taken and could not be posted yet
 };
 
+/// Fills `plan::existing_lots`, so that a lot keeps its id whatever the order of a later export.
+/// Errors: those of node_client.
+[[nodiscard]] result<void> read_existing_lots(node_client& node, plan& p);
+
 /// What a dry run knows: the lines that make no command.
 [[nodiscard]] import_outcome not_sent(const import_plan& what);
 /// Sends the commands that are not there yet, with the token of `system`. Errors: those of

@@ -3,6 +3,7 @@
 
 #include <filesystem>
 #include <fstream>
+#include <set>
 #include <utility>
 
 #include "cluster/base/sha256.hpp"
@@ -25,8 +26,13 @@ result<std::ifstream> open_data(const data_file& file) {
 tables::layout layout_of(const data_file& file) {
   tables::layout out{file.separator, file.encoding};
   for (const auto& f : fields_of(file.content))
-    (f.required || file.columns.contains(f.name) ? out.required : out.optional)
-        .push_back(column_of(file, f.name));
+    if (!file.constants.contains(f.name))
+      (f.required || file.columns.contains(f.name) ? out.required : out.optional)
+          .push_back(column_of(file, f.name));
+  for (const auto& [column, value] : file.only) out.required.push_back(column);
+  for (const auto& [type, column] : file.quantities) out.required.push_back(column);
+  std::set<std::string> seen;
+  std::erase_if(out.required, [&](const std::string& name) { return !seen.insert(name).second; });
   out.sheet = file.sheet;
   out.decimal_comma = file.decimal_comma;
   out.reject_unknown = file.content == "facts";
@@ -53,15 +59,27 @@ line_source lines_on_disk(const plan& p, progress_sink progress) {
     const auto expected = layout_of(file);
     auto rows = tables::reader::open(*in, expected);
     if (!rows) return error{"file.unreadable", file.path + ": " + rows.error().detail};
-    if (const auto unused = unused_columns(*rows, expected); report && !unused.empty())
+    const bool reports = report && (index == 0 || p.files[index - 1].path != file.path);
+    if (const auto unused = unused_columns(*rows, expected); reports && !unused.empty())
       report(file.path + ": columns not imported: " + unused);
     const record_reader reader(p, index, rows->columns(), rows->separator());
-    for (std::size_t count = 1; auto one = rows->next(); ++count) {
-      visit(reader, {one->line, std::move(one->cells), one->fault, one->fault_column});
+    std::size_t count = 0, left_out = 0;
+    while (auto one = rows->next()) {
+      ++count;
+      const csv_line line{one->line, std::move(one->cells), one->fault, one->fault_column};
+      if (reader.is_left_out(line))
+        ++left_out;
+      else
+        visit(reader, line);
       if (report && count % lines_per_progress == 0)
         report(file.path + ": " + std::to_string(count) + " lines read");
     }
     if (in->bad()) return error{"file.unreadable", file.path + " cannot be read to its end"};
+    if (left_out == count && count > 0 && !file.only.empty() && file.content.starts_with("stock"))
+      return error{"file.unreadable",
+                   file.path + ": no line has the values in `only`; check them for leading zeros"};
+    if (reports && left_out > 0)
+      report(file.path + ": " + std::to_string(left_out) + " lines left out");
     return {};
   };
 }
@@ -69,7 +87,8 @@ line_source lines_on_disk(const plan& p, progress_sink progress) {
 line_source lines_in_memory(const plan& p, std::span<const csv_table> loaded) {
   return [&p, loaded](std::size_t index, const line_visitor& visit) -> result<void> {
     const record_reader reader(p, index, loaded[index].columns, p.files[index].separator);
-    for (const auto& line : loaded[index].lines) visit(reader, line);
+    for (const auto& line : loaded[index].lines)
+      if (!reader.is_left_out(line)) visit(reader, line);
     return {};
   };
 }

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "cluster/base/sha256.hpp"
+#include "nodes/onboarding/lot_ids.hpp"
 #include "nodes/onboarding/record.hpp"
 #include "schemas/json.hpp"
 #include "schemas/model.hpp"
@@ -55,8 +56,8 @@ std::string place_of(const record& r) { return r.at("location") + '~' + r.at("ty
 
 bool is_empty_stock(const record& r) { return r.at("quantity") == "0"; }
 
-line_command hold(const record& r) {
-  auto c = command_of(phase::holds, r, "batches/" + r.at("batch"), "place-hold");
+line_command hold(const record& r, const std::string& lot) {
+  auto c = command_of(phase::holds, r, "batches/" + lot, "place-hold");
   r.put(c.body,
         {"hold", "type", "reason", "quantity", "unit", "location", "occurred_at", "person"});
   c.body.set("source", "onboarding");
@@ -78,7 +79,7 @@ std::optional<finding> hold_fault(const record& r, const records& stock) {
     return finding{"quantity", "a hold names a quantity or a location, not both"};
   const auto& model = schema_model::built_in();
   const auto valid =
-      json_to_table(model, *model.kind("batch")->command("place-hold"), hold(r).body.dump());
+      json_to_table(model, *model.kind("batch")->command("place-hold"), hold(r, {}).body.dump());
   if (valid) return std::nullopt;
   const auto& found = valid.error().findings;
   if (found.empty() || found[0].pointer.empty()) return finding{{}, valid.error().detail};
@@ -87,14 +88,14 @@ std::optional<finding> hold_fault(const record& r, const records& stock) {
 
 /// The receipt's number is that of the place, not of the quantity: a line that was corrected
 /// after its import is refused, and never doubles the stock.
-line_command receive(const record& r, const record& lot) {
-  auto c = command_of(phase::lots, r, "batches/" + r.at("batch"), "receive");
+line_command receive(const record& r, const record& lot, const std::string& id) {
+  auto c = command_of(phase::lots, r, "batches/" + id, "receive");
   c.body.set("material", lot.at("material"));
   r.put(c.body, {"quantity", "unit", "location"});
   c.body.set("stock", r.at("type")).set("opening_stock", true);
   lot.put(c.body, {"supplier", "supplier_lot", "expires"});
   c.body.set("receipt", "onboard~" + sha256_hex(place_of(r)).substr(0, 24));
-  put_erp_id(c, lot, "batch");
+  if (!lot.at("batch").empty() && lot.raw("batch") != id) c.body.set("erp_id", lot.raw("batch"));
   for (const auto* pointer : {"/material", "/expires", "/supplier", "/supplier_lot"})
     c.parts.emplace_back(pointer, lot.where());
   return c;
@@ -103,7 +104,7 @@ line_command receive(const record& r, const record& lot) {
 class builder {
  public:
   builder(const plan& p, const line_source& source, const command_sink& sink)
-      : plan_(p), source_(source), sink_(sink) {}
+      : plan_(p), source_(source), sink_(sink), ids_(p) {}
 
   result<import_plan> build() {
     out_.lines.resize(plan_.files.size());
@@ -117,6 +118,7 @@ class builder {
  private:
   struct lot_lines {
     record lot;
+    std::string id;
     records stock = {};
     std::optional<origin> withheld_by = {};  // a rejected line without which the stock is not safe
   };
@@ -155,6 +157,7 @@ class builder {
       r.put(c.body, {"revision", "base_unit", "description", "group", "batch_managed",
                      "inspection_required", "shelf_life_days"});
       put_erp_id(c, r, "material");
+      if (r.at("batch_managed") == "true") batch_managed_.insert(id);
       if (const auto found = routings.extract(id)) put_list(c, "routing", found.mapped());
       if (const auto found = components.extract(id)) put_list(c, "components", found.mapped());
       emit(std::move(c));
@@ -166,80 +169,106 @@ class builder {
   }
 
   void lots() {
-    read_all("lots", [&](const record& r) { add_lot(r); });
-    std::vector<const lot_lines*> order;  // by their first line of stock
-    std::set<std::string> places;
+    read_all("lots", [&](const record& r) {
+      if (const auto* lot = add_lot(r); lot != nullptr && lot->lot.where() != r.where())
+        reject(r, "batch", r.at("batch") + " is there twice");
+    });
     read_all("stock", [&](const record& r) {
-      const auto id = r.at("batch");
-      const auto found = lots_.find(id);
-      if (found == lots_.end()) return reject(r, "batch", id + " is not among the imported lots");
-      if (!places.insert(id + '\x1f' + place_of(r)).second)
-        return reject(r, "location", "the lot's stock of that place and type is there twice");
-      if (r.at("quantity").starts_with('-'))
-        return reject(r, "quantity", "negative stock cannot be imported; correct it in the ERP");
-      if (found->second.stock.empty()) order.push_back(&found->second);
-      found->second.stock.push_back(r);
+      const auto number = r.at("batch"), material = r.at("material");
+      const auto ids = ids_.find(number, material);
+      if (ids.empty())
+        return reject(r, "batch",
+                      number + (material.empty() ? "" : " of material " + material) +
+                          " is not among the imported lots");
+      if (ids.size() > 1)
+        return reject(r, "batch",
+                      "several materials have a lot " + number + "; add the field material");
+      add_stock(r, lots_.at(ids.front()));
+    });
+    read_all("stock_list", [&](const record& r) {
+      if (is_empty_stock(r)) return;
+      if (r.at("batch").empty() && batch_managed_.contains(r.at("material")))
+        return reject(r, "batch", "is empty, but the material is managed in batches");
+      if (auto* lot = add_lot(r)) add_stock(r, *lot);
     });
     for (const auto& [id, one] : lots_)
       if (one.stock.empty()) reject(one.lot, "batch", id + " has no imported stock");
-    const auto holds = read_holds();
-    for (const auto* one : order) {
+    auto holds = read_holds();
+    for (const auto* one : stocked_) {
       if (one->withheld_by) reject_withheld(one->lot, *one);
       for (const auto& r : one->stock)
         if (one->withheld_by)
           reject_withheld(r, *one);
         else if (!is_empty_stock(r))
-          emit(receive(r, one->lot));
+          emit(receive(r, one->lot, one->id));
     }
-    for (const auto& r : holds)
-      emit(hold(r));  // also of withheld lots: an earlier run may have made them
+    for (auto& c : holds)
+      emit(std::move(c));  // also of withheld lots: an earlier run may have made them
     lots_.clear();
   }
 
-  void add_lot(const record& r) {
-    const auto id = r.at("batch");
-    const auto [known, is_new] = lots_.try_emplace(id, lot_lines{r});
-    if (is_new) return;
-    for (const auto* name : {"material", "supplier", "supplier_lot", "expires"}) {
-      if (known->second.lot.at(name) == r.at(name)) continue;
-      known->second.withheld_by = r.where();
-      return reject(r, "batch",
-                    id + " is there twice with different values of " + name +
-                        "; lot numbers must be unique in a plant");
+  /// Null if the line contradicts an earlier one.
+  lot_lines* add_lot(const record& r) {
+    const auto id = ids_.assign(r.at("batch"), r.at("material"));
+    auto& known = lots_.try_emplace(id, lot_lines{r, id}).first->second;
+    for (const auto* name : {"supplier", "supplier_lot", "expires"}) {
+      const bool is_unstated = r.at(name).empty() && plan_.files[r.where().file].content != "lots";
+      if (is_unstated || known.lot.at(name) == r.at(name)) continue;
+      known.withheld_by = r.where();
+      reject(r, "batch",
+             id + " is there twice with different values of " + name +
+                 "; a material's lot numbers must be unique in a plant");
+      return nullptr;
     }
-    reject(r, "batch", id + " is there twice");
+    return &known;
   }
 
-  records read_holds() {
-    const auto withhold = [&](const std::string& id) {
-      if (const auto found = lots_.find(id); found != lots_.end())
-        found->second.withheld_by = out_.rejected.back().at;
+  void add_stock(const record& r, lot_lines& to) {
+    if (!places_.insert(to.id + '\x1f' + place_of(r)).second)
+      return reject(r, "location", "the lot's stock of that place and type is there twice");
+    if (r.at("quantity").starts_with('-'))
+      return reject(r, "quantity", "negative stock cannot be imported; correct it in the ERP");
+    if (to.stock.empty()) stocked_.push_back(&to);
+    to.stock.push_back(r);
+  }
+
+  /// A line without a material holds every lot with its number that it fits.
+  std::vector<line_command> read_holds() {
+    const auto withhold = [&](const std::string& number) {
+      for (const auto& id : ids_.find(number, {}))
+        lots_.at(id).withheld_by = out_.rejected.back().at;
     };
-    records holds;
-    const records no_stock;
+    std::vector<line_command> holds;
     std::map<std::string, std::string> digests;  // by lot and hold
     const auto take = [&](const record& r) {
-      const auto found = lots_.find(r.at("batch"));
-      auto fault = hold_fault(r, found == lots_.end() ? no_stock : found->second.stock);
-      const auto digest = digest_of(plan_, hold(r));
-      if (digests.try_emplace(r.at("batch") + '\x1f' + r.at("hold"), digest).first->second !=
-          digest)
-        fault = finding{"hold",
-                        r.at("hold") + " is there twice for this lot; give each line its own id"};
-      if (!fault) return holds.push_back(r);
+      const auto before = holds.size();
+      auto fault = hold_fault(r, {});
+      for (const auto& id : ids_.find(r.at("batch"), r.at("material"))) {
+        auto c = hold(r, id);
+        const auto digest = digest_of(plan_, c);
+        fault = hold_fault(r, lots_.at(id).stock);
+        if (digests.try_emplace(id + '\x1f' + r.at("hold"), digest).first->second != digest) {
+          fault = finding{"hold",
+                          r.at("hold") + " is there twice for this lot; give each line its own id"};
+          holds.resize(before);
+          break;
+        }
+        if (!fault) holds.push_back(std::move(c));
+      }
+      if (holds.size() > before) return;
       reject(r, fault->pointer, fault->detail);
       withhold(r.at("batch"));
     };
     read_all("holds", take, [&](const record_reader& reader, const csv_line& line) {
-      for (const auto& id : reader.possible_ids(line, "batch")) withhold(id);
+      for (const auto& number : reader.possible_ids(line, "batch")) withhold(number);
     });
     return holds;
   }
 
   void reject_withheld(const record& r, const lot_lines& of) {
     reject(r, "batch",
-           r.at("batch") + " is not imported until " + plan_.files[of.withheld_by->file].path +
-               ':' + std::to_string(of.withheld_by->line) + " is corrected");
+           of.id + " is not imported until " + plan_.files[of.withheld_by->file].path + ':' +
+               std::to_string(of.withheld_by->line) + " is corrected");
   }
 
   void orders() {
@@ -271,7 +300,11 @@ class builder {
   const line_source& source_;
   const command_sink& sink_;
   result<void> read_;
+  lot_ids ids_;
   std::map<std::string, lot_lines> lots_;  // by id
+  std::vector<const lot_lines*> stocked_;  // by their first line of stock
+  std::set<std::string> places_;
+  std::set<std::string> batch_managed_;  // materials whose line says so
   import_plan out_;
 };
 
@@ -293,12 +326,15 @@ import_plan commands_of(const plan& p, const std::vector<csv_table>& tables) {
 result<std::vector<stock_line>> read_stock(const plan& p, const line_source& source,
                                            std::vector<rejection>& rejected) {
   std::vector<stock_line> out;
+  lot_ids ids(p);
   for (std::size_t f = 0; f < p.files.size(); ++f) {
-    if (p.files[f].content != "stock") continue;
+    if (!p.files[f].content.starts_with("stock")) continue;
     const auto read = source(f, [&](const record_reader& reader, const csv_line& line) {
-      if (const auto r = reader.read(line, rejected))
-        out.push_back({r->where(), r->at("batch"), r->at("location"), r->at("type"),
-                       r->at("quantity"), r->at("unit")});
+      const auto r = reader.read(line, rejected);
+      if (!r || (p.files[f].content == "stock_list" && is_empty_stock(*r))) return;
+      const auto number = r->at("batch"), material = r->at("material");
+      out.push_back({r->where(), material.empty() ? number : ids.assign(number, material),
+                     r->at("location"), r->at("type"), r->at("quantity"), r->at("unit")});
     });
     if (!read) return read.error();
   }

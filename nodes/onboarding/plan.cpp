@@ -24,8 +24,8 @@ namespace {
 namespace fs = std::filesystem;
 
 /// What may be imported, in this order: what others name comes before them.
-constexpr std::array contents{"materials", "routings", "components", "lots",
-                              "stock",     "holds",    "orders"};
+constexpr std::array contents{"materials", "routings",   "components", "lots",
+                              "stock",     "stock_list", "holds",      "orders"};
 constexpr std::array code_tables{"stock_type", "hold_type", "order_type", "order_status", "truth"};
 
 error invalid(std::vector<finding> findings) {
@@ -83,6 +83,29 @@ void check_column_keys(const data_file& file, table_reader& in) {
       in.find("columns/" + ours, "unknown key; the fields of " + file.content + " are " + names);
     else if (trim_blanks(theirs).empty())
       in.find("columns/" + ours, "must name a column");
+  for (const auto& [ours, value] : file.constants)
+    if (std::ranges::find(fields, ours, &field::name) == fields.end())
+      in.find("constants/" + ours, "unknown key; the fields of " + file.content + " are " + names);
+    else if (file.columns.contains(ours))
+      in.find("constants/" + ours, "is also in columns");
+  if (file.quantities.empty()) return;
+  if (!file.content.starts_with("stock")) in.find("quantities", "is only for stock and stock_list");
+  for (const auto* name : {"type", "quantity"})
+    if (file.columns.contains(name) || file.constants.contains(name))
+      in.find("quantities", std::string("replaces the field ") + name + "; remove that");
+}
+
+std::vector<data_file> split_by_stock_type(const std::vector<data_file>& files) {
+  std::vector<data_file> out;
+  for (const auto& file : files) {
+    if (file.quantities.empty()) out.push_back(file);
+    for (const auto& [type, column] : file.quantities) {
+      auto& one = out.emplace_back(file);
+      one.constants["type"] = type;
+      one.columns["quantity"] = column;
+    }
+  }
+  return out;
 }
 
 void read_data(const toml::table& from, plan& out, const fs::path& beside, const std::string& where,
@@ -104,8 +127,12 @@ void read_data(const toml::table& from, plan& out, const fs::path& beside, const
   if (in.has("encoding") && !tables::is_encoding(file.encoding))
     in.find("encoding", "is unknown; use a name such as utf-8, windows-1252 or windows-1250");
   texts(in.table("columns"), file.columns, where + "/columns", findings);
+  texts(in.table("constants"), file.constants, where + "/constants", findings);
+  texts(in.table("only"), file.only, where + "/only", findings);
+  texts(in.table("quantities"), file.quantities, where + "/quantities", findings);
   if (std::ranges::find(contents, file.content) == contents.end())
-    in.find("content", "is none of materials, routings, components, lots, stock, holds, orders");
+    in.find("content",
+            "is none of materials, routings, components, lots, stock, stock_list, holds, orders");
   else
     check_column_keys(file, in);
   if (file.path.empty()) in.find("file", "is missing");
@@ -205,6 +232,7 @@ result<plan> load_plan(const std::string& path) {
       if (out.files[i].path == out.files[j].path)
         findings.push_back({"/data/" + std::to_string(j) + "/file", "is there twice"});
   if (!findings.empty()) return invalid(std::move(findings));
+  out.files = split_by_stock_type(out.files);
   std::ranges::stable_sort(out.files, {}, [](const data_file& f) {
     return std::ranges::find(contents, f.content) - contents.begin();
   });

@@ -17,7 +17,10 @@ struct system_entry {
   std::string mapping;  // file of the mapping, checked here; its endpoint is the node's setting
 };
 
-/// A CSV file. `content` is one of materials, routings, components, lots, stock, holds, orders.
+using word_table = std::map<std::string, std::string, std::less<>>;
+
+/// A CSV file. `content` is one of materials, routings, components, lots, stock, stock_list, holds,
+/// orders. A file with a column for each type of stock has one entry for each type.
 struct data_file {
   std::string content;
   std::string path;  // as it is written; `full_path` is beside the plan
@@ -29,9 +32,10 @@ struct data_file {
   bool decimal_point = false;                               // the plan says `decimal_comma = false`
   std::string date_order = {};                              // dmy, mdy or ymd; empty = not stated
   std::string sheet = {};                                   // of a workbook
+  word_table constants = {};   // field -> value, as the file would have it
+  word_table only = {};        // column -> value; other lines are left out
+  word_table quantities = {};  // type of stock -> column
 };
-
-using word_table = std::map<std::string, std::string, std::less<>>;
 
 struct plan {
   std::string plant, name, region, time_zone, based_on;
@@ -43,6 +47,7 @@ struct plan {
   std::map<std::string, word_table, std::less<>> codes;  // field -> theirs -> ours
   std::map<std::string, word_table, std::less<>> xref;   // material, batch, order: theirs -> ours
   std::vector<data_file> files;                          // in the order in which they are imported
+  word_table existing_lots = {};  // id -> material, from `read_existing_lots`
 };
 
 /// Reads the file and its template (`based_on`, whose tables stand below this file's; one level).

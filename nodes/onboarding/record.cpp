@@ -134,9 +134,20 @@ std::vector<field> fields_of(std::string_view content) {
             {"supplier", form::label},
             {"supplier_lot", form::label},
             {"expires", form::expiry}};
-  if (content == "stock")
-    return {
-        batch, {"location", form::label}, {"type", form::code, true, "stock_type"}, quantity, unit};
+  const field of_material{"material", form::id, false, "material"};
+  const field location{"location", form::label};
+  const field stock_type{"type", form::code, true, "stock_type"};
+  if (content == "stock") return {batch, location, stock_type, quantity, unit, of_material};
+  if (content == "stock_list")
+    return {material,
+            {"batch", form::id, false, "batch"},
+            location,
+            stock_type,
+            quantity,
+            unit,
+            {"supplier", form::label},
+            {"supplier_lot", form::label},
+            {"expires", form::expiry}};
   if (content == "holds")
     return {{"hold", form::id, true},
             batch,
@@ -146,7 +157,8 @@ std::vector<field> fields_of(std::string_view content) {
             {"unit", form::unit},
             {"location", form::label},
             {"occurred_at", form::time},
-            {"person"}};
+            {"person"},
+            of_material};
   if (content == "facts")
     return {{"what", form::code, true},
             {"report", form::id, true},
@@ -222,6 +234,19 @@ record_reader::record_reader(const plan& p, std::size_t file,
   fields_ = std::make_shared<const std::vector<field>>(fields_of(source.content));
   for (const auto& f : *fields_)
     cells_.push_back(tables::find_column(columns, column_of(source, f.name)));
+  for (const auto& [column, value] : source.only)
+    only_.emplace_back(tables::find_column(columns, column), value);
+}
+
+bool record_reader::is_left_out(const csv_line& line) const {
+  if (!line.fault.empty()) return false;
+  const auto text_of = [&](std::optional<std::size_t> cell) {
+    return cell ? trim_blanks(line.fields[*cell]) : std::string_view();
+  };
+  if (std::ranges::any_of(only_, [&](const auto& one) { return text_of(one.first) != one.second; }))
+    return true;
+  return plan_.files[file_].content == "stock_list" && text_of(cells_[0]).empty() && cells_[0] &&
+         text_of(cells_[1]).empty();  // neither material nor lot
 }
 
 std::optional<record> record_reader::read(const csv_line& line,
@@ -239,8 +264,13 @@ std::optional<record> record_reader::read(const csv_line& line,
       rejected.push_back({out.where_, column_of(plan_.files[file_], f.name), std::move(reason)});
       return std::nullopt;
     };
-    const std::string theirs(cells_[i] ? trim_blanks(line.fields[*cells_[i]]) : "");
-    const auto ours = cells_[i] ? translated(plan_, plan_.files[file_], sign_, f, theirs) : theirs;
+    const auto& file = plan_.files[file_];
+    const auto constant = file.constants.find(f.name);
+    const bool is_constant = constant != file.constants.end();
+    std::string theirs(cells_[i] ? trim_blanks(line.fields[*cells_[i]]) : "");
+    if (is_constant) theirs = constant->second;
+    if (theirs.empty() && f.name == "quantity" && !file.quantities.empty()) theirs = "0";
+    const auto ours = cells_[i] || is_constant ? translated(plan_, file, sign_, f, theirs) : theirs;
     if (!ours) return reject(ours.error().detail);
     if (f.required && ours->empty())
       return reject(cells_[i] ? "is empty" : "the file has no such column");

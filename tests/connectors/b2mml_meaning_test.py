@@ -193,7 +193,8 @@ class Meaning(StockedCase):
         ]):
             with self.subTest(message):
                 self.send(lot(f"N{number}", quantity(5)))
-                self.assertIn("is placed", self.send(message.replace(">L1<", f">N{number}<"), "rejected")["reason"])
+                status = "waiting" if ">815<" in message else "rejected"  # a lot of 815 with that number may still arrive
+                self.assertIn("is placed", self.send(message.replace(">L1<", f">N{number}<"), status)["reason"])
                 self.expect(f"batches/N{number}", allocatable="0")
 
     def test_a_stop_waits_for_its_lot_and_respects_the_site(self):

@@ -67,6 +67,51 @@ class TableImport(unittest.TestCase):
         self.assertEqual(self.state("batches/GRS-0001")["allocatable"], "0")
         self.cli("compare", self.plan)
 
+    def list_stock(self, *rows):
+        """Replaces the lots and the stock by a list with the layout of SAP's MB52."""
+        self.write("list.csv", "Plant,SLoc,Material,Batch,Unrestricted,In QI,Blocked,BUn\n" + "\n".join(rows) + "\n,,,,999,9,9,\n")
+        text = self.plan.read_text()
+        self.write("gdansk.toml", text[:text.index('[[data]]\ncontent = "lots"')] + """[[data]]
+content = "stock_list"
+file = "list.csv"
+only = { Plant = "PL01" }
+columns = { location = "SLoc", unit = "BUn" }
+quantities = { unrestricted = "Unrestricted", quality_inspection = "In QI", blocked = "Blocked" }
+""")
+
+    def stock(self, lot):
+        return {line.get("type", "unrestricted"): line["quantity"] for line in self.state(f"batches/{lot}")["stock"]}
+
+    def test_a_stock_list_is_read_unchanged(self):
+        rows = ["PL01,0001,4711,K7,70,20,3,ST", "PL01,0001,100200,K7,8,0,,ST", "PL01,0002,815,,12.5,0,0,KG", "PL02,0001,4711,K7,6,0,0,ST"]
+        self.list_stock(*rows)
+        self.assertIn("list.csv: 2 lines left out", self.onboard())
+        self.write("list.csv", "\n".join((self.folder / "list.csv").read_text().splitlines()[:1] + rows[::-1]))
+        self.onboard()
+        self.assertEqual(self.stock("K7"), {"unrestricted": "70", "quality_inspection": "20", "blocked": "3"})
+        self.assertEqual((self.stock("K7@PUMP-100"), self.stock("815")), ({"unrestricted": "8"}, {"unrestricted": "12.5"}))
+        self.assertEqual([self.state(f"batches/{lot}").get("erp_id") for lot in ("K7@PUMP-100", "815")], ["K7", None])
+        self.cli("compare", self.plan)
+        self.edit("gdansk.toml", '"PL01"', '"PL1"')
+        self.assertIn("no line has the values in `only`", self.onboard(code=2))
+
+    def test_a_rejected_line_of_a_stock_list_stays_open(self):
+        self.list_stock("PL01,0001,4711,K7,70,20,many,ST", "PL01,0001,,K8,1,0,0,ST")
+        self.edit("gdansk.toml", 'only = { Plant = "PL01" }', 'constants = { supplier = "ACME" }')
+        report = self.onboard(code=1)
+        for place in ("list.csv:2: Blocked", "list.csv:3: material: is empty"):
+            self.assertIn(place, report)
+        self.assertEqual(self.state("batches/K7")["supplier"], "ACME")
+        self.assertIn("4 lines rejected", self.cli("readiness", self.plant, code=1))
+
+    def test_lots_of_two_materials_share_a_number(self):
+        self.write("lots.csv", "CHARG;MATNR;LIFNR;LICHA;VFDAT\nK7;4711;;;\nK7;815;;S-2;\n")
+        self.write("stock.csv", "CHARG;LGORT;INSMK;MENGE;MEINS;material\nK7;1;F;5;ST;4711\nK7;1;F;7;KG;815\nK7;2;F;1;KG;\n")
+        self.write("holds.csv", f"{HOLDS};material\n1;K7;Q3;both;\n2;K7;Q3;one;815\n")
+        self.assertIn("stock.csv:4: CHARG: several materials have a lot K7", self.onboard(code=1))
+        lots = [self.state(f"batches/{lot}") for lot in ("K7", "K7@815")]
+        self.assertEqual([(lot["arrived"], [one["hold"] for one in lot["holds"]]) for lot in lots], [("5", ["1"]), ("7", ["1", "2"])])
+
     def test_an_unusable_plan_or_header_imports_nothing(self):
         for name, old, new, message in [
             ("gdansk.toml", "expires =", "expiry =", "columns/expiry: unknown key"),

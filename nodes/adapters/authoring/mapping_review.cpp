@@ -196,6 +196,9 @@ void review_fields(const std::string& at, const json_value& node, const reflecti
   for (const auto& [key, value] : node.members()) {
     const auto* field = table.fields()->LookupByKey(key.c_str());
     if (field == nullptr) {
+      if (key == "material" &&
+          (node.has("batch") || table.name()->string_view().starts_with("millrace.batch.")))
+        continue;  // it says which lot is meant
       findings.push_back(
           {at + '/' + key, owner + " has no field " + key + ". It has: " + names + '.'});
     } else if (const auto* type = field->type();

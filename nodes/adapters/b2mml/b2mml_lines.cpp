@@ -10,7 +10,7 @@ namespace {
 constexpr const char* any_lot = "\n";  // no id contains it
 
 /// Completes a part of an assembly from its whole. False if its meaning is not clear.
-bool fit_into(const material_line& whole, material_line& part) {
+bool fit_into(translation& t, const material_line& whole, material_line& part) {
   const bool same_stock = is_one_of(part.material, {"", whole.material}) &&
                           (whole.lot.empty() || is_one_of(part.lot, {"", whole.lot}));
   const bool unstated = part.use == material_use::unstated;
@@ -24,7 +24,7 @@ bool fit_into(const material_line& whole, material_line& part) {
   }
   if (!is_output(whole.use)) return false;
   if (unstated) part.use = material_use::consumed;
-  if (part.use == material_use::consumed) part.output = whole.lot;
+  if (part.use == material_use::consumed) part.output = lot_id(t, whole.lot, whole.material);
   return true;
 }
 
@@ -35,9 +35,8 @@ bool read_identity(translation& t, const material_line* whole, const std::string
   const bool is_plan = at.name().ends_with("Requirement");
   line.use = use_of(t, at);
   line.lot = at["MaterialLotID"].text();
-  line.material = t.id_of("material", at["MaterialDefinitionID"].text());
-  if (line.material.empty()) line.material = t.state("batch", line.lot).text("material");
-  if (whole != nullptr && !fit_into(*whole, line)) {
+  line.material = material_of_lot(t, at, line.lot, product);
+  if (whole != nullptr && !fit_into(t, *whole, line)) {
     leave_unread(t, at, part_rank::essential);
     return false;
   }
@@ -69,6 +68,7 @@ std::vector<material_line> lines_below(translation& t, const std::vector<element
       leave_unread(t, at["Quantity"], part_rank::named);  // of a mere group
       continue;
     }
+    line.lot = lot_id(t, line.lot, line.material);
     if (line.use == material_use::unstated) t.reject(at, "MaterialUse is missing.");
     // The order knows its product, even if it has not arrived yet.
     if (line.material.empty() &&
@@ -84,6 +84,26 @@ std::vector<material_line> lines_below(translation& t, const std::vector<element
 }
 
 }  // namespace
+
+std::string material_of_lot(translation& t, element line, const std::string& number,
+                            const std::string& product) {
+  auto own = t.id_of("material", line["MaterialDefinitionID"].text());
+  auto lots = own.empty() ? lots_with_number(t, number) : connectors::lot_materials();
+  if (lots.empty()) return own;
+  element request;
+  for (auto owner = line; owner && !request; owner = owner.parent())
+    request = owner.first_of({"OperationsRequestID", "ProductionRequestID"});
+  const auto order = t.state("order", t.id_of("order", request.peek()));
+  const auto use = use_of(t, line);
+  // An output can add to a lot that the order has made as another material.
+  if (use == material_use::product && !product.empty()) {
+    const auto is_own = [&](const auto& one) { return lots.contains(one.text("batch")); };
+    if (lots.size() > 1 || std::ranges::none_of(items_of(order, "outputs"), is_own)) return product;
+  }
+  if (!is_output(use)) connectors::narrow_to(lots, items_of(order, "components"));
+  if (lots.size() > 1) t.reject(line, connectors::ask_for_material(number, lots));
+  return lots.size() == 1 ? lots.begin()->second : "";
+}
 
 bool is_output(material_use use) {
   return use == material_use::product || use == material_use::co_product ||

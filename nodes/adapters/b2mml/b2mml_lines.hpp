@@ -6,6 +6,7 @@
 #include <tuple>
 
 #include "nodes/adapters/b2mml/b2mml_message.hpp"
+#include "nodes/adapters/kit/lot_updates.hpp"
 
 namespace millrace::documents::b2mml {
 
@@ -43,6 +44,11 @@ class line_shares {
                                                     const std::vector<element>& lines,
                                                     const std::string& product,
                                                     line_shares& shares);
+
+/// The material of a line's lot: the line's own, else that of the only lot with that number that
+/// fits the order. Empty if it is unknown.
+[[nodiscard]] std::string material_of_lot(translation& t, element line, const std::string& number,
+                                          const std::string& product);
 
 /// True for what an order makes. Samples and scrap are no outputs.
 [[nodiscard]] bool is_output(material_use use);

@@ -123,7 +123,9 @@ void apply_status(translation& t, const named_lot& lot, element part, const std:
                   const stated_status& status) {
   const lot_verdict verdict{"b2mml/" + bounded_id(envelope(part).sender + '/' + name),
                             "B2MML status of " + bounded_id(name) + ": " + bounded_id(status.text)};
-  if (status.value == lot_status::free) return free_lot(t, lot, verdict, name == lot.id);
+  if (status.value == lot_status::free)
+    return free_lot(t, lot, verdict,
+                    name == connectors::number_of_lot(lot.id, lot.known.text("material")));
   hold_lot(t, lot, verdict, "B2MML-" + fingerprint(t.key() + name).substr(0, 16),
            scalar_of(property_of(part, {"holdid"})).text());
 }
@@ -135,16 +137,19 @@ void read_assembly(translation& t, element whole, const std::string& lot) {
     const auto id =
         t.required(part, {part.name() == "AssemblyLot" ? "ID" : "MaterialLotID"}).text();
     const auto material = t.id_of("material", part["MaterialDefinitionID"].text());
-    const auto input = find_lot(t, id, material);
+    const auto input = find_lots(t, id, material);
     const auto quantity =
         quantity_of(t, part, material.empty() ? input.known.text("material") : material);
     inputs.push_back(json_value::make_object({{"batch", input.id},
                                               {"quantity", quantity.value.to_string()},
                                               {"unit", quantity.unit},
                                               {"already_issued", true}}));
-    read_lot_hold(t, part, {input.id});
+    auto meant = input.others;
+    meant.push_back(input.id);
+    read_lot_hold(t, part, meant);
     for (const auto test : property_tests(part))
-      if (may_have_failed(test)) read_test_result(t, test, input.id);
+      for (const auto& one : meant)
+        if (may_have_failed(test)) read_test_result(t, test, one);
     read_assembly(t, part, input.id);
   }
   if (inputs.empty()) return;
@@ -170,6 +175,7 @@ class lot_reader {
     const bool by_sublot = t_.settings().text("sublots") == "receipts" && lists_only_sublots();
     if (by_sublot) receive_sublots();
     if (is_new && !by_sublot) receive_lot();
+    if (is_new && std::ranges::any_of(parts_, &lot_part::has_stock)) lot_.others.clear();
     const auto overtaken = by_sublot ? overtaken_fields() : compare_versions();
     if (!overtaken.status) apply_statuses(lot_status::held);
     read_results();
@@ -203,7 +209,9 @@ class lot_reader {
     const auto number =
         t_.required(noun_, {noun_.name() == "MaterialLot" ? "ID" : "MaterialLotID"}).text();
     material_ = t_.id_of("material", noun_["MaterialDefinitionID"].text());
-    lot_ = find_lot(t_, number, material_);
+    if (material_.empty() && noun_.parent().name() == "MaterialDefinition")
+      material_ = t_.id_of("material", noun_.parent()["ID"].text());
+    lot_ = find_lots(t_, number, material_);
     if (material_.empty()) material_ = lot_.known.text("material");
     if (material_.empty()) material_ = t_.id_of("material", noun_.parent()["ID"].text());
     for (const auto repeated : noun_.descendants({"MaterialLotID"}))
@@ -262,6 +270,8 @@ class lot_reader {
                                          {"unit", quantity.unit},
                                          {"receipt", receipt}});
     set_given(body, "location", location.empty() ? storage_location_of(noun_) : location);
+    if (const auto own = connectors::number_of_lot(lot_.id, material_); own != lot_.id)
+      body.set("erp_id", own);
     set_given(body, "expires", expires_);
     set_given(body, "supplier", supplier_);
     if (!supplier_lots_.empty()) body.set("supplier_lot", supplier_lots_.front());
@@ -303,14 +313,19 @@ class lot_reader {
   }
 
   void apply_statuses(lot_status wanted) {
-    for (const auto& part : parts_)
-      if (part.status.value == wanted)
-        apply_status(t_, lot_, part.at, part.at["ID"].text(), part.status);
+    for (const auto& part : parts_) {
+      if (part.status.value != wanted) continue;
+      apply_status(t_, lot_, part.at, part.at["ID"].text(), part.status);
+      if (wanted == lot_status::held) hold_lots(t_, part.at, lot_.others, part.status.text);
+    }
   }
 
   void read_results() {
     for (const auto part : elements_)
-      for (const auto test : property_tests(part)) read_test_result(t_, test, lot_.id);
+      for (const auto test : property_tests(part)) {
+        read_test_result(t_, test, lot_.id);
+        if (may_have_failed(test)) hold_lots(t_, part, lot_.others, "failed test");
+      }
   }
 
   void compare_stock() {
@@ -342,7 +357,7 @@ class lot_reader {
 
   translation& t_;
   element noun_;
-  named_lot lot_;
+  meant_lots lot_;
   std::string material_, expires_, supplier_;
   std::vector<std::string> supplier_lots_;
   std::set<std::string> seen_supplier_lots_;
@@ -391,8 +406,11 @@ void read_lot_hold(translation& t, element part, const std::vector<std::string>&
 
 void hold_lots(translation& t, element part, const std::vector<std::string>& lots,
                const std::string& verdict) {
-  for (const auto& lot : lots)
-    apply_status(t, {lot, t.state("batch", lot)}, part, lot, {lot_status::held, verdict});
+  for (const auto& id : lots) {
+    const named_lot lot{id, t.state("batch", id)};
+    apply_status(t, lot, part, connectors::number_of_lot(id, lot.known.text("material")),
+                 {lot_status::held, verdict});
+  }
 }
 
 }  // namespace millrace::documents::b2mml

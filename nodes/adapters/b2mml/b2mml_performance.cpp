@@ -237,6 +237,11 @@ class response_reader {
         break;
     }
     report("report-production", "reverse-production", "report", id, std::move(body));
+    if (const auto own = connectors::number_of_lot(line.lot, line.material);
+        own != line.lot && !message_.deletes)
+      t_.send(System::mes, "batch", line.lot, "set-reference",
+              json_value::make_object({{"erp_id", own}}))
+          .key_suffix = id;
   }
 
   void read_segment_data(element segment, confirmed_quantities& confirmed) {
@@ -304,13 +309,20 @@ class response_reader {
   }
 
   /// Statuses and test results count whatever becomes of the line's quantity.
-  void read_verdicts(const std::vector<element>& lines, const std::string& outer_lot) {
+  void read_verdicts(const std::vector<element>& lines,
+                     const std::vector<std::string>& outer_lots) {
     for (const auto line : lines) {
       // Several lots reject the document, but a verdict holds them all.
       std::vector<std::string> lots;
-      for (const auto named : line.children({"MaterialLotID"}))
-        if (!named.peek().empty()) lots.push_back(named.text());
-      if (lots.empty() && !outer_lot.empty()) lots.push_back(outer_lot);
+      for (const auto named : line.children({"MaterialLotID"})) {
+        if (named.peek().empty()) continue;
+        const auto material = material_of_lot(t_, line, named.text(), state_.text("material"));
+        const auto meant = find_lots(t_, named.text(), material);
+        lots.push_back(meant.id);
+        if (meant.known.is_null() && is_output(use_of(t_, line))) continue;  // this line makes it
+        lots.insert(lots.end(), meant.others.begin(), meant.others.end());
+      }
+      if (lots.empty()) lots = outer_lots;
       const auto lot = lots.empty() ? std::string() : lots.front();
       if (!lot.empty() && !message_.deletes) read_lot_hold(t_, line, lots);
       // Other results in a property are only named: without an inspection they would be parked.
@@ -327,7 +339,7 @@ class response_reader {
       }
       if (lots.size() > 1 && !message_.deletes && std::ranges::any_of(tests, may_have_failed))
         hold_lots(t_, line, {lots.begin() + 1, lots.end()}, "failed test");
-      read_verdicts(line.children({"AssemblyActual"}), lot);
+      read_verdicts(line.children({"AssemblyActual"}), lots);
     }
   }
 
@@ -384,7 +396,7 @@ class response_reader {
       read_line(line, unique(id + '-' + name), context, confirmed);
     }
     confirm(segment, id, context, is_group, std::move(confirmed), reports);
-    read_verdicts(elements, "");
+    read_verdicts(elements, {});
     for (const auto& line : lines)
       if (is_output(line.use) && !line.lot.empty() && !line.quantity.value.is_zero())
         reports.outputs.insert(line.lot);

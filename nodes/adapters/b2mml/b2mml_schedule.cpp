@@ -4,6 +4,7 @@
 #include <set>
 
 #include "nodes/adapters/b2mml/b2mml_lines.hpp"
+#include "nodes/adapters/kit/lot_updates.hpp"
 #include "nodes/adapters/kit/snapshots.hpp"
 
 namespace millrace::documents::b2mml {
@@ -66,7 +67,7 @@ std::vector<std::pair<std::string, decimal>> assigned_lots(translation& t,
   std::vector<std::pair<std::string, decimal>> out;
   measure sum;
   for (std::size_t i = 0; i < lots.size(); ++i) {
-    out.emplace_back(lots[i].text(), t.number(scalar_of(amounts[i])));
+    out.emplace_back(lot_id(t, lots[i].text(), line.material), t.number(scalar_of(amounts[i])));
     add_share(sum, {out.back().second, t.unit(amounts[i]["UnitOfMeasure"])});
   }
   if (!repeats_shares(t, line.quantity, sum, line.at)) out.clear();
@@ -196,7 +197,7 @@ void read_product(translation& t, requested_plan& plan, order_snapshot& order) {
   set_given(order.fields, "material", product.material);
   order.fields.set("quantity", total.value.to_string()).set("unit", total.unit);
   lots.erase("");
-  if (lots.size() == 1) order.fields.set("batch", *lots.begin());
+  if (lots.size() == 1) order.fields.set("batch", lot_id(t, *lots.begin(), product.material));
   if (lots.size() > 1)
     t.leave_unread(std::string(product.at.name()) + "/several lots of the product", true);
   if (!serials.empty()) order.fields.set("serials", std::move(serials));

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "nodes/adapters/b2mml/b2mml_message.hpp"
+#include "nodes/adapters/kit/lot_updates.hpp"
 
 namespace millrace::documents::b2mml {
 namespace {
@@ -139,6 +140,18 @@ bool records_failure(const json_value& inspection, const test_findings& found) {
   return false;
 }
 
+/// A result has no material, so only its inspection can tell lots with one number apart.
+std::string tested_lot(translation& t, element test, bool has_failed) {
+  const auto number = test["TestableObjectID"].text();
+  if (const auto lots = lots_with_number(t, number); lots.size() > 1)
+    for (const auto* name : {"OperationsTestRequirementID", "ID"})
+      if (auto id = t.state("inspection", test[name].text()).text("batch"); lots.contains(id))
+        return id;
+  const auto lot = find_lots(t, number, "");
+  if (has_failed) hold_lots(t, test, lot.others, "failed test");
+  return lot.id;
+}
+
 }  // namespace
 
 std::vector<element> property_tests(element owner) {
@@ -162,9 +175,11 @@ void read_test_result(translation& t, element test, std::string lot) {
   const bool stands_alone = lot.empty();
   test_findings found;
   read_findings(t, test, "", found);
-  if (stands_alone) lot = test["TestableObjectID"].text();
-  if (test["TestableObjectID"].peek() == lot) test["TestableObjectID"].skip();
+  if (stands_alone) lot = tested_lot(t, test, found.failed);
   const auto batch = t.state("batch", lot);
+  const auto object = test["TestableObjectID"];
+  if (is_one_of(object.peek(), {lot, connectors::number_of_lot(lot, batch.text("material"))}))
+    object.skip();
 
   std::vector<std::string> candidates{test["OperationsTestRequirementID"].text(),
                                       test["ID"].text()};

@@ -8,6 +8,7 @@
 
 #include "actors/common/duration.hpp"
 #include "nodes/adapters/b2mml/b2mml_message.hpp"
+#include "nodes/adapters/lot_numbers.hpp"
 
 namespace millrace::documents::b2mml {
 namespace {
@@ -74,7 +75,7 @@ class message_writer {
   /// `disposition` is empty if the message leaves it as it is.
   written_message lot_status(const std::string& disposition, const char* event) {
     auto lot = begin("Sync", "MaterialLot");
-    put(lot, "ID", data_.text("batch"));
+    put(lot, "ID", connectors::number_of_lot(data_.text("batch"), data_.text("material")));
     put(lot, "Description", data_.text("reason"));
     if (!old_) put_site(lot);
     put(lot, "MaterialDefinitionID", data_.text("material"));
@@ -167,11 +168,13 @@ class message_writer {
     const auto line = segment.append_child("MaterialRequirement");
     if (!old_) put(line, "ID", std::to_string(++lines_));
     put(line, "MaterialDefinitionID", need.text("material"));
-    put(line, "MaterialLotID", need.text("batch"));
+    put(line, "MaterialLotID",
+        connectors::number_of_lot(need.text("batch"), need.text("material")));
     json_value::array reserved;
     std::string unit;
     for (const auto& lot : items_of(need, "lots")) {
-      put(line, "MaterialLotID", lot.text("batch"));
+      put(line, "MaterialLotID",
+          connectors::number_of_lot(lot.text("batch"), need.text("material")));
       reserved.emplace_back(lot.text("quantity"));
       unit = lot.text("unit");
     }

@@ -35,13 +35,17 @@ std::string vendor_of(const translation& t, element header) {
 std::string read_batch(translation& t, element header) {
   const auto number = t.required(header, {"BATCH"}).text();
   const auto material = material_of(t, header, "MATERIAL");
-  const auto lot = find_lot(t, number, material);
+  const auto lot = find_lots(t, number, material);
   const bool restricted = is_set(header["E1BPBATCHSTATUS"], "RESTRICTED");
   const bool states_use = is_transferred(header, "E1BPBATCHSTATUS", "RESTRICTED");
   const lot_verdict verdict{
       "idoc/" + sender_of(header).substr(0, 64),
       "Batch " + number + " is " + (restricted ? "restricted" : "unrestricted") + " in the ERP."};
-  if (restricted) hold_lot(t, lot, verdict, "IDOC-" + fingerprint(t.key() + number).substr(0, 16));
+  if (restricted) {
+    const auto hold = "IDOC-" + fingerprint(t.key() + number).substr(0, 16);
+    hold_lot(t, lot, verdict, hold);
+    for (const auto& id : lot.others) hold_lot(t, {id, t.state("batch", id)}, verdict, hold);
+  }
   const auto expires = t.time(attribute_of(header, "EXPIRYDATE"), tables::date_means::end_of_day);
   const auto vendor = vendor_of(t, header);
   auto vendor_batch = attribute_of(header, "VENDRBATCH").text();

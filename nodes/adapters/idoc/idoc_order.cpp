@@ -5,6 +5,7 @@
 #include <set>
 
 #include "nodes/adapters/idoc/idoc_reader.hpp"
+#include "nodes/adapters/kit/lot_updates.hpp"
 #include "nodes/adapters/kit/snapshots.hpp"
 #include "schemas/time_zone.hpp"
 
@@ -97,7 +98,7 @@ void read_components(translation& t, element parent, const std::string& operatio
                                               {"unit", t.unit(t.required(item, {"MEINS"}))},
                                               {"fixed", true}});  // BDMNG is for the whole order
     set_given(component, "operation", operation);
-    set_given(component, "batch", field(item, "CHARG").text());
+    set_given(component, "batch", lot_id(t, field(item, "CHARG").text(), material));
     if (is_set(item, "BACKFLUSH") || is_set(item, "RGEKZ")) component.set("issue", "backflush_erp");
     if (auto others = alternatives_of(t, item); !others.empty())
       component.set("alternatives", std::move(others));
@@ -234,7 +235,7 @@ std::string read_order(translation& t, element header) {
     fields.set("over_delivery_percent", t.number(over).to_string());
   if (const auto under = item.first_of({"UNTTO"}))
     fields.set("under_delivery_percent", t.number(under).to_string());
-  set_given(fields, "batch", field(item, "CHARG").text());
+  set_given(fields, "batch", lot_id(t, field(item, "CHARG").text(), fields.text("material")));
   json_value::array serials;
   for (const auto serial : item.children({"E1AFSER"}))
     if (const auto text = serial["SERNR"].text(); !text.empty()) serials.emplace_back(text);

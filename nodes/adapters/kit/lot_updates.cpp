@@ -5,16 +5,64 @@
 #include "schemas/text.hpp"
 
 namespace millrace::documents {
+namespace {
+
+/// Never fails, because the translation notes an outage.
+class translation_reader final : public connectors::plant_reader {
+ public:
+  explicit translation_reader(translation& t) : t_(t) {}
+
+  result<json_value> state(std::string_view kind, std::string_view id) override {
+    return t_.state(kind, std::string(id));
+  }
+  result<std::vector<std::string>> find(std::string_view kind, std::string_view field,
+                                        std::string_view value) override {
+    return t_.find_all(kind, field, std::string(value));
+  }
+  result<std::string> time_zone() override { return t_.time_zone(); }
+
+ private:
+  translation& t_;
+};
+
+}  // namespace
+
+connectors::lot_materials lots_with_number(translation& t, const std::string& number) {
+  translation_reader plant(t);
+  return *connectors::lots_with_number(plant, number);
+}
+
+std::string lot_id(translation& t, const std::string& number, const std::string& material) {
+  if (number.empty() || material.empty()) return number;
+  translation_reader plant(t);
+  auto id = connectors::lot_of_material(plant, number, material);
+  if (!id) t.wait(id.error().detail);
+  return id ? *std::move(id) : number;
+}
+
+meant_lots find_lots(translation& t, const std::string& number, const std::string& material) {
+  meant_lots lot{{lot_id(t, number, material)}};
+  lot.known = t.state("batch", lot.id);
+  if (!material.empty() && lot.known.text("material") == material) return lot;
+  const auto lots = lots_with_number(t, number);
+  if (lots.empty()) return lot;
+  if (!material.empty() &&
+      !lot.known.has("material")) {  // it comes later, or the material is wrong
+    for (const auto& other : lots) lot.others.push_back(other.first);
+    return lot;
+  }
+  if (!material.empty())
+    t.wait("Lot " + number + " is of material " + lot.known.text("material") + ", and material " +
+           material + " is not known.");
+  if (lots.size() > 1) t.reject(connectors::ask_for_material(number, lots));
+  lot = {{lots.begin()->first, t.state("batch", lots.begin()->first)}};
+  for (const auto& other : lots)
+    if (other.first != lot.id) lot.others.push_back(other.first);
+  return lot;
+}
 
 named_lot find_lot(translation& t, const std::string& number, const std::string& material) {
-  named_lot lot{number, t.state("batch", number)};
-  if (lot.known.is_null() || is_one_of(material, {"", lot.known.text("material")})) return lot;
-  for (const auto& id : t.find_all("batch", "erp_id", number))
-    if (auto alias = t.state("batch", id); alias.text("material") == material)
-      return {id, std::move(alias)};
-  t.reject("Lot " + number + " is of material " + lot.known.text("material") + ", not " + material +
-           '.');
-  return lot;
+  return find_lots(t, number, material);
 }
 
 overtaken_fields order_message(translation& t, const named_lot& lot, const lot_message& message) {

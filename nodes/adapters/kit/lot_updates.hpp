@@ -5,6 +5,7 @@
 #include <string>
 
 #include "nodes/adapters/kit/translation.hpp"
+#include "nodes/adapters/lot_numbers.hpp"
 
 namespace millrace::documents {
 
@@ -13,9 +14,20 @@ struct named_lot {
   json_value known = {};  // null = not received yet
 };
 
-/// The lot with that number. If it is of another material, and no lot of `material` has the number
-/// as its `erp_id`, the document is rejected. The lot is returned even then, so that it can be
-/// held.
+struct meant_lots : named_lot {
+  std::vector<std::string> others = {};  // further lots that the document may mean
+};
+
+/// As `connectors::lots_with_number`.
+[[nodiscard]] connectors::lot_materials lots_with_number(translation& t, const std::string& number);
+/// As `connectors::lot_of_material`; empty for an empty number. For plans, which stop nothing.
+[[nodiscard]] std::string lot_id(translation& t, const std::string& number,
+                                 const std::string& material);
+/// The lot of that material with that number. If the material is missing or not defined, and that
+/// leaves a doubt, the document is kept. The lots are returned even then, so that they can be held.
+[[nodiscard]] meant_lots find_lots(translation& t, const std::string& number,
+                                   const std::string& material);
+/// The first lot of `find_lots`.
 [[nodiscard]] named_lot find_lot(translation& t, const std::string& number,
                                  const std::string& material);
 

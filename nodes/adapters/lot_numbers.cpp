@@ -1,0 +1,91 @@
+// A quarantined lot counts as absent here, so that the command itself gets the refusal.
+#include "nodes/adapters/lot_numbers.hpp"
+
+#include <algorithm>
+#include <set>
+
+#include "nodes/adapters/kit/plant_lot.hpp"
+#include "schemas/text.hpp"
+
+namespace millrace::connectors {
+namespace {
+
+result<json_value> readable_state(plant_reader& plant, const char* kind, const std::string& id) {
+  auto state = is_actor_id(id) ? state_or_null(plant, kind, id) : json_value();
+  if (!state && state.error().code == "actor.quarantined") return json_value();
+  return state;
+}
+
+}  // namespace
+
+result<std::string> lot_of_material(plant_reader& plant, const std::string& number,
+                                    const std::string& material) {
+  const auto first = readable_state(plant, "batch", number);
+  if (!first) return first.error();
+  if (first->text("material") == material) return number;
+  const auto lots = lots_with_number(plant, number);
+  if (!lots) return lots.error();
+  for (const auto& [id, its_material] : *lots)
+    if (its_material == material) return id;
+  if (lots->empty()) return number;
+  const auto defined = readable_state(plant, "material", material);
+  if (!defined) return defined.error();
+  if (defined->is_null()) return number;
+  const auto lot = match_plant_lot(plant, number, material);
+  if (!lot) return lot.error();
+  return lot->id;
+}
+
+result<lot_materials> lots_with_number(plant_reader& plant, const std::string& number) {
+  const auto first = readable_state(plant, "batch", number);
+  if (!first) return first.error();
+  if (!first->has("material")) {
+    const auto sign = number.rfind('@');
+    if (sign == std::string::npos) return lot_materials();
+    auto lots = lots_with_number(plant, number.substr(0, sign));
+    if (lots)
+      std::erase_if(*lots, [&](const auto& one) { return one.second != number.substr(sign + 1); });
+    return lots;
+  }
+  lot_materials out{{number, first->text("material")}};
+  // An import may have removed zeros from the ids.
+  for (const auto& erp_id : std::set{number, first->text("erp_id")}) {
+    if (erp_id.empty()) continue;
+    const auto ids = plant.find("batch", "erp_id", erp_id);
+    if (!ids) return ids.error();
+    for (const auto& id : *ids)
+      if (id.starts_with(number + '@')) out.try_emplace(id, id.substr(id.rfind('@') + 1));
+  }
+  return out;
+}
+
+void narrow_to(lot_materials& lots, const json_value::array& lines) {
+  auto named = lots;
+  std::erase_if(named, [&](const auto& lot) {
+    return std::ranges::none_of(lines, [&](const json_value& line) {
+      const auto* others = line.find("alternatives");
+      return line.text("material") == lot.second ||
+             (others != nullptr && std::ranges::count(others->items(), json_value(lot.second)) > 0);
+    });
+  });
+  if (!named.empty()) lots = std::move(named);
+}
+
+std::string number_of_lot(std::string id, const std::string& material) {
+  while (!material.empty() && id.ends_with('@' + material))
+    id.resize(id.size() - material.size() - 1);
+  return id;
+}
+
+std::string describe_shared(const std::string& number, const lot_materials& lots) {
+  std::string materials;
+  for (const auto& [id, material] : lots) materials += (materials.empty() ? "" : ", ") + material;
+  return "Several materials have a lot " + number + ": " + materials + '.';
+}
+
+std::string ask_for_material(const std::string& number, const lot_materials& lots) {
+  return describe_shared(number, lots) + " Give the material, or write the lot as " + number +
+         "@MATERIAL.";
+}
+
+}  // namespace millrace::connectors

@@ -1,0 +1,32 @@
+// Finds the lot that a sender means by a number. Two materials can share a number, and the later
+// lot then has the id "<number>@<material>" (see `match_plant_lot`).
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "nodes/adapters/connector.hpp"
+
+namespace millrace::connectors {
+
+/// The material of each lot, by the lot's id.
+using lot_materials = std::map<std::string, std::string>;
+
+/// The lot need not exist. A material that is not defined may be a typing error, so it gets the
+/// number itself. Errors are temporary.
+[[nodiscard]] result<std::string> lot_of_material(plant_reader& plant, const std::string& number,
+                                                  const std::string& material);
+/// The lots that a number without a material can mean. "<number>@<material>" means one lot, even if
+/// its id is the number alone. Errors are temporary.
+[[nodiscard]] result<lot_materials> lots_with_number(plant_reader& plant,
+                                                     const std::string& number);
+/// Keeps the lots whose material is that of one of `lines`, if any is.
+void narrow_to(lot_materials& lots, const json_value::array& lines);
+/// The number under which external systems know the lot.
+[[nodiscard]] std::string number_of_lot(std::string id, const std::string& material);
+/// A sentence for the operator.
+[[nodiscard]] std::string describe_shared(const std::string& number, const lot_materials& lots);
+/// The reason for keeping a record that names only the number.
+[[nodiscard]] std::string ask_for_material(const std::string& number, const lot_materials& lots);
+
+}  // namespace millrace::connectors

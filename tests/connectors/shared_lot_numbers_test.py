@@ -1,0 +1,181 @@
+"""Two materials have a lot with the same number. Every reader keeps the lots apart, and none guesses."""
+
+import json
+import unittest
+
+from document_builders import PRODUCT, StockedCase, idoc, line, lot, order_idoc, prop, quantity, response, tag
+from millrace_cluster import eventually
+
+
+def field(name):
+    return {"$from": f"/{name}", "optional": True}
+
+
+def rule(what, kind, actor, command, **body):
+    return {"when": {"/what": what}, "commands": [{"kind": kind, "id": actor, "command": command, "body": body}]}
+
+
+AMOUNT = {"quantity": field("n"), "unit": "KGM"}
+NAMED = {"material": field("item"), "batch": field("lot")}
+REPORT = {"$text": "R{/n}"}
+RULES = [
+    rule("receive", "batch", "{/lot}", "receive", material=field("item"), supplier_lot=field("source"), **AMOUNT),
+    rule("scrap", "batch", "{/lot}", "post-movement", material=field("item"), posting=REPORT, movement="551", **AMOUNT),
+    rule("hold", "batch", "{/lot}", "place-hold", material=field("item"), hold="H", reason="test"),
+    rule("release", "batch", "{/lot}", "release-hold", material=field("item"), hold="H", reason="test"),
+    rule("inspect", "inspection", "I", "create", characteristics=[{"name": "look"}], **NAMED),
+    rule("complain", "nonconformance", "NC", "raise", title="Dents", lots=[NAMED]),
+    rule("consume", "order", "1000042", "report-consumption", report=REPORT, output_batch=field("output"), **NAMED, **AMOUNT),
+    rule("produce", "order", "1000042", "report-production", report=REPORT, batch=field("lot"), quantity=field("n"), unit="EA"),
+    rule("depart", "shipment", "S", "report-departure", report=REPORT, customer="C", lines=[NAMED | AMOUNT]),
+    rule("repack", "batch", "BAG", "made-from", report=REPORT, material="4712", inputs=[NAMED | AMOUNT], **AMOUNT),
+    {"when": {"/what": "delivery"}, "commands": [{"each": "/lines", "kind": "batch", "id": "{@/lot}", "command": "receive", "body": {
+        "material": {"$from": "@/item"}, "quantity": {"$from": "@/n"}, "unit": "KGM"}}]},
+]
+
+
+class SharedCase(StockedCase):
+    """L1 is a lot of 4711 with 500 kg."""
+
+    def setUp(self):
+        super().setUp()
+        self.must("erp", "materials/4712/define", {"revision": "A", "base_unit": "KGM"})
+
+    def held(self):
+        return [name for name in ("L1", "L1@4712") if self.holds(name)]
+
+
+class Mappings(SharedCase):
+    def setUp(self):
+        super().setUp()
+        self.mapping = json.dumps({"mapping": "m", "version": 1, "inbound": {"rules": RULES}})
+        for system in ("erp", "mes", "qms"):
+            self.add_endpoint(system, "file", mapping=self.mapping)
+        self.post("receive", item="4712", n=40, source="S-2")
+
+    def post(self, what, status="committed", system="erp", **values):
+        record = {"what": what} | ({} if "lines" in values else {"lot": "L1"}) | values
+        return self.send(json.dumps(record), status, to=f"endpoints/{system}/records")
+
+    def test_receipts_are_kept_apart_and_found_by_their_numbers(self):
+        self.post("receive", item="0004712", n=2, source="S-2")
+        self.post("receive", item="4711", n=3)
+        self.expect("batches/L1", material="4711", arrived="503")
+        self.expect("batches/L1@4712", material="4712", arrived="42", erp_id="L1")
+        found = self.cluster.get(f"/v1/views/search?q=L1&plant={self.plant}")["items"]
+        self.assertEqual({one["id"] for one in found if one["kind"] == "batch"}, {"L1", "L1@4712"})
+        recall = json.dumps(self.cluster.get(f"/v1/views/recall?plant={self.plant}&supplier_lot=S-2"))
+        self.assertIn('"L1@4712"', recall)
+        self.assertNotIn('"4711"', recall)
+
+    def test_new_lots_in_one_file_and_in_one_record(self):
+        rows = "what,lot,item,n,source\nreceive,N,4712,1,\nreceive,N,4711,2,\nreceive,N,4712,4,\n"
+        self.send(rows, *["committed"] * 3, to="endpoints/erp/records")
+        self.post("delivery", lines=[{"lot": "M", "item": "4712", "n": 5}, {"lot": "M", "item": "4711", "n": 2}])
+        for number in "NM":
+            self.expect(f"batches/{number}", material="4712", arrived="5")
+            self.expect(f"batches/{number}@4711", erp_id=number, arrived="2")
+
+    def test_a_material_chooses_the_lot_in_any_command(self):
+        self.post("scrap", item="0004712", n=1)
+        self.post("depart", item="4712", n=2)
+        self.post("repack", item="4712", n=4)
+        self.wait_for("batches/L1@4712", allocatable="33")
+        self.post("hold", item="4712")
+        self.post("inspect", system="qms", item="4712")
+        self.expect("inspections/I", batch="L1@4712")
+        self.expect("batches/L1", allocatable="500")
+
+    def test_a_number_alone_moves_nothing(self):
+        for what, system in [("scrap", "erp"), ("depart", "erp"), ("repack", "erp"), ("release", "qms"), ("inspect", "qms")]:
+            amount = {"n": 1} if system == "erp" else {}
+            self.assertIn("Several materials have a lot L1: 4711, 4712.", self.post(what, "rejected", system, **amount)["reason"])
+        self.post("scrap", "rejected", item="9999", n=1)
+        self.post("scrap", lot="L1@4711", n=1)
+        self.expect("batches/L1", allocatable="499")
+        self.expect("batches/L1@4712", allocatable="40")
+
+    def test_a_number_alone_holds_every_lot(self):
+        self.assertIn("All of these lots are stopped.", self.post("hold")["reason"])
+        self.assertEqual(self.held(), ["L1", "L1@4712"])
+
+    def test_a_hold_for_a_material_without_that_lot_holds_every_lot(self):
+        self.post("hold", "waiting", item="815")
+        self.assertEqual(self.held(), ["L1", "L1@4712"])
+
+    def test_a_nonconformance_reaches_every_lot(self):
+        self.post("complain", system="qms")
+        eventually("both lots are held", lambda: self.held() == ["L1", "L1@4712"])
+
+    def test_a_planned_shipment_gives_the_material(self):
+        item = {"item": "1", "material": "4712", "quantity": "5", "unit": "KGM"}
+        self.must("erp", "shipments/S/plan", {"customer": "C", "items": [item]})
+        self.post("depart", n=5)
+        self.wait_for("batches/L1@4712", shipped="5")
+
+    def test_an_order_gives_the_material_of_its_output(self):
+        self.release_order()
+        self.post("consume", system="mes", item="4712", n=7, output="L1")
+        self.post("produce", system="mes", n=3)
+        self.expect("batches/L1@815", material="815", arrived="3", erp_id="L1")
+        self.expect("batches/L1@4712", consumed="7")
+        self.expect_hold_to_reach("L1@4712", "L1@815")
+        self.expect("batches/L1", arrived="500", holds=[])
+
+
+class Documents(SharedCase):
+    def setUp(self):
+        super().setUp()
+        self.send(lot("L1", quantity(40), MaterialDefinitionID="4712"))
+
+    def test_a_lot_and_its_status(self):
+        self.expect("batches/L1@4712", arrived="40", erp_id="L1")
+        self.send(lot("L1", MaterialDefinitionID="4712", Status="Blocked"))
+        self.assertEqual(self.held(), ["L1@4712"])
+        self.send(lot("L1", MaterialDefinitionID="4712", Status="Released"))
+        self.assertEqual(self.held(), [])
+
+    def test_a_blocked_receipt_holds_no_other_lot(self):
+        self.send(lot("L1", quantity(2, "EA"), MaterialDefinitionID="815", Status="Blocked"))
+        self.assertEqual((len(self.holds("L1@815")), self.held()), (1, []))
+
+    def test_a_number_alone_is_kept_and_holds_every_lot(self):
+        kept = self.send(tag("MaterialLot", prop("ExpiryDate", "2042-01-31"), ID="L1", Status="Blocked"), "rejected")
+        self.assertIn("Several materials have a lot L1", kept["reason"])
+        self.assertEqual(self.held(), ["L1", "L1@4712"])
+        self.expect("batches/L1", expires="2040-01-31T22:59:59.999999Z")
+
+    def test_a_failed_test_holds_every_lot(self):
+        self.send(tag("TestResult", ID="T", TestableObjectID="L1", EvaluatedCriterionResult="Fail"), "rejected")
+        self.assertEqual(self.held(), ["L1", "L1@4712"])
+
+    def test_a_response_takes_the_material_from_the_line_or_the_order(self):
+        self.release_order()
+        lines = [line("MaterialActual", "Consumed", "4712", quantity(7), MaterialLotID="L1"),
+                 tag("MaterialActual", quantity(9), MaterialLotID="L1", MaterialUse="Consumed"),
+                 tag("MaterialActual", quantity(3, "EA"), MaterialLotID="L1", MaterialUse="Produced")]
+        self.send(response(tag("SegmentResponse", *lines, ID="0010")))
+        self.expect("batches/L1@4712", consumed="7")
+        self.expect("batches/L1", consumed="9", arrived="500")
+        self.expect("batches/L1@815", arrived="3", erp_id="L1")
+        self.expect_hold_to_reach("L1@4712", "L1@815")
+
+    def test_an_assembly(self):
+        self.send(lot("BAG", quantity(5), tag("AssemblyLot", quantity(5), ID="L1", MaterialDefinitionID="4712")))
+        self.expect_hold_to_reach("L1@4712", "BAG")
+
+    def test_idocs(self):
+        def restricted(material):
+            return idoc(tag("E1BATMAS", tag("E1BPBATCHSTATUS", RESTRICTED="X"), MATERIAL=material, BATCH="L1"))
+
+        self.send(restricted("4712"))
+        self.assertEqual(self.held(), ["L1@4712"])
+        self.send(restricted(PRODUCT), "waiting")
+        self.assertEqual(self.held(), ["L1", "L1@4712"])
+        self.send(order_idoc(7, tag("E1AFPOL", CHARG="L1"), statuses=(), CHARG="L1").replace("4711", "4712"))
+        order = self.expect("orders/7", batch="L1@815")
+        self.assertEqual(order["components"][0]["batch"], "L1@4712")
+
+
+if __name__ == "__main__":
+    unittest.main()
