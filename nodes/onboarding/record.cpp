@@ -104,6 +104,25 @@ result<std::string> translated(const plan& p, const data_file& file, tables::dec
   return wrong("cannot be read");
 }
 
+std::vector<field> fields_of_facts() {
+  return {{"what", form::code, true},
+          {"report", form::id, true},
+          {"order", form::id, false, "order"},
+          {"operation", form::id},
+          {"material", form::id, false, "material"},
+          {"batch", form::id, false, "batch"},
+          {"quantity", form::decimal},
+          {"scrap", form::decimal},
+          {"unit", form::unit},
+          {"final", form::truth},
+          {"type", form::code, false, "hold_type"},
+          {"reason"},
+          {"occurred_at", form::time},
+          {"person"},
+          {"location", form::label},
+          {"output_batch", form::id, false, "batch"}};
+}
+
 }  // namespace
 
 std::vector<field> fields_of(std::string_view content) {
@@ -159,23 +178,7 @@ std::vector<field> fields_of(std::string_view content) {
             {"occurred_at", form::time},
             {"person"},
             of_material};
-  if (content == "facts")
-    return {{"what", form::code, true},
-            {"report", form::id, true},
-            {"order", form::id, false, "order"},
-            {"operation", form::id},
-            {"material", form::id, false, "material"},
-            {"batch", form::id, false, "batch"},
-            {"quantity", form::decimal},
-            {"scrap", form::decimal},
-            {"unit", form::unit},
-            {"final", form::truth},
-            {"type", form::code, false, "hold_type"},
-            {"reason"},
-            {"occurred_at", form::time},
-            {"person"},
-            {"location", form::label},
-            {"output_batch", form::id, false, "batch"}};
+  if (content == "facts") return fields_of_facts();
   return {{"order", form::id, true, "order"},
           material,
           {"revision"},
