@@ -33,7 +33,7 @@ constexpr std::array placements{placement{"kind", "state"},       placement{"col
                                 placement{"priority", "command"}, placement{"signed", "command"},
                                 placement{"creates", "command"},  placement{"internal", "command"},
                                 placement{"event", "event"},      placement{"delivery", "delivery"},
-                                placement{"row", "row"}};
+                                placement{"row", "row"},          placement{"early", "command"}};
 constexpr std::size_t field_name_max = 60;
 constexpr std::size_t fields_max = 256;
 

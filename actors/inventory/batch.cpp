@@ -357,7 +357,7 @@ decision<batch::schema> batch::on_continue(const schema::state& state, const con
   if (c.task == batches::resend_totals_task) batches::resend_totals(s, c.cursor);
   if (c.task == task::escapes) batches::continue_escapes(s, c.cursor);
   if (c.task == task::judge_links) batches::continue_judged_links(s, order, report, number);
-  if (c.task == batches::unpack_task) batches::unpack_used_stock(s, c.cursor);
+  if (c.task == batches::update_units_task) batches::update_handling_units(s, c.cursor);
   if (c.task == task::link) batches::continue_link(s, c.cursor);
   if (c.task == task::end_waiting) batches::end_waiting(s, c.cursor);
   if (c.task == task::future_holds) batches::reach_operation(s, std::string(c.cursor));

@@ -5,6 +5,7 @@
 
 #include "actors/common/written_off_inputs.hpp"
 #include "actors/inventory/facts/facts.hpp"
+#include "actors/inventory/packing/packing.hpp"
 #include "actors/inventory/portions/portions.hpp"
 #include "actors/inventory/units.hpp"
 
@@ -229,9 +230,12 @@ void announced(lot::StateT& state, const lot::AnnouncedT& e, timestamp at) {
 void inspection_started(lot::StateT& state, const lot::InspectionStartedT& e) {
   const auto known = std::ranges::find(state.lots, e.inspection, &lot::LotT::inspection);
   if (e.entry && known != state.lots.end()) {  // more of its stock has arrived
-    known->scope->quantity += e.scope->quantity;
-    known->scope->elsewhere -= std::min(known->scope->elsewhere, e.scope->quantity);
-    return;
+    if (known->open) {
+      known->scope->quantity += e.scope->quantity;
+      known->scope->elsewhere -= std::min(known->scope->elsewhere, e.scope->quantity);
+      return;
+    }
+    state.lots.erase(known);
   }
   auto one = e.entry ? *e.entry : lot::LotT();
   one.inspection = e.inspection;
@@ -472,7 +476,7 @@ bool evolve_state(lot::StateT& state, const lot::EventUnion& event, timestamp at
       evolve_quality(state, event, at);
       break;
     case Event::PackingChanged:
-      state.packed = event.AsPackingChanged()->packed;
+      evolve_packing(state, *event.AsPackingChanged());
       break;
     case Event::NONE:
     case Event::PartsNotified:

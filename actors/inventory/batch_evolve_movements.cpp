@@ -121,8 +121,8 @@ bool taken_in(lot::StateT& state, const lot::TakenInT& e, timestamp at) {
     state.transferred_from = awaited_name(e.plant, e.batch);
     if (e.plant.empty()) state.transferred_from.clear();
     if (e.concession) state.concession = std::make_unique<lot::ConcessionT>(*e.concession);
-    state.restricted = e.restricted;
-    if (e.restricted) state.restricted_via = {awaited_name(e.plant, e.batch)};
+    state.restricted = !e.restrictions.empty();
+    state.restricted_via = e.restrictions;
   }
   state.awaiting.insert(state.awaiting.end(), e.awaiting.begin(), e.awaiting.end());
   state.arrived += e.quantity;

@@ -147,9 +147,8 @@ void follow_expiry(step& s, const lot::FollowQualityT& c, bool only_source) {
   const auto is_earlier_than = [&](timestamp date) { return !date.given() || c.expires < date; };
   const bool extends = c.expired_before.given() && c.expires > c.expired_before;
   // A date that the part has got on its own, or from other stock, is never extended.
-  if (extends ? !only_source || s.next.expires != c.expired_before
-              : !is_earlier_than(s.next.expires))
-    return;
+  const bool shares_date = only_source && s.next.expires == c.expired_before;
+  if (!is_earlier_than(s.next.expires) && !(extends && shares_date)) return;
   auto notice = notice_of(s, c.change, &c);
   notice.expired_before = s.next.expires;
   change_expiry(s, c.expires, {}, c.reason);

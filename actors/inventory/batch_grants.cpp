@@ -21,6 +21,15 @@ constexpr std::size_t allocations_max = 5'000;
 constexpr std::size_t named_units_max = 4000;  // over all allocations, below feature level 3
 constexpr std::size_t allocated_serial_bytes_max = 1'000'000;
 
+std::vector<lot::AllocationT> pieces_of(const lot::StateT& state, std::string_view shipment,
+                                        std::string_view item) {
+  std::vector<lot::AllocationT> out;
+  std::ranges::copy_if(state.allocations, std::back_inserter(out), [&](const auto& one) {
+    return one.shipment == shipment && one.item == item;
+  });
+  return out;
+}
+
 /// An event about that allocation.
 template <class EventT>
 EventT about(const lot::AllocationT& one) {
@@ -66,25 +75,27 @@ made ship_before_hold(step& s, const lot::ShipT& c, const lot::AllocationT& allo
   left.item = c.item;
   left.customer = c.customer;
   left.location = allocation.location;
+  left.pieces = pieces_of(s.next, c.shipment, c.item);
+  if (left.pieces.size() == 1 && allocation.handling_unit.empty()) left.pieces.clear();
   left.occurred_at = c.occurred_at;
   record_departure(s, left, allocation.quantity);
   return s.done();
 }
 
-/// The lines of each of the item's allocations. Allocated stock may have been moved, to a loading
-/// bay for example.
+/// The lines of each of the item's allocations. Loose stock may have been moved, to a loading bay
+/// for example.
 std::optional<std::vector<lot::StockLineT>> take_allocated(step& s, const lot::ShipT& c) {
   auto rest = without_excluded_stock(s.next, {{}, c.customer, s.ctx.now()});
-  std::vector<const lot::AllocationT*> all;
-  for (const auto& one : s.next.allocations)
-    if (one.shipment == c.shipment && one.item == c.item) all.push_back(&one);
-  std::ranges::stable_partition(all, [](const auto* one) { return !one->location.empty(); });
+  auto all = pieces_of(s.next, c.shipment, c.item);
+  std::ranges::stable_partition(all, [](const auto& one) { return !one.location.empty(); });
   std::vector<lot::StockLineT> out;
-  for (const auto* one : all) {
-    const auto place =
-        packed_location(s, one->packed_in).value_or(location_for(s, one->location, one->serials));
-    auto taken = take_unused(s, rest, lot::StockType::unrestricted, place, one->quantity);
-    if (!taken) taken = take_unused(s, rest, lot::StockType::unrestricted, {}, one->quantity);
+  for (const auto& one : all) {
+    const auto place = location_for(s, location_of(s, one), one.serials);
+    auto taken = take_unused(s, rest, lot::StockType::unrestricted, place, one.quantity);
+    const bool is_excluded = !taken && !s.next.portions.empty() &&
+                             take(s.next, lot::StockType::unrestricted, place, one.quantity);
+    if (!taken && !is_excluded && one.packed_in.empty())
+      taken = take_unused(s, rest, lot::StockType::unrestricted, {}, one.quantity);
     if (!taken || !add(rest, *taken, -1)) return std::nullopt;
     for (const auto& line : *taken) deposit(out, line);
   }
@@ -96,8 +107,7 @@ std::optional<std::vector<lot::StockLineT>> take_allocated(step& s, const lot::S
 std::optional<lot::AllocationT> allocation_of(const lot::StateT& state, std::string_view shipment,
                                               std::string_view item) {
   std::optional<lot::AllocationT> out;
-  for (const auto& one : state.allocations) {
-    if (one.shipment != shipment || one.item != item) continue;
+  for (const auto& one : pieces_of(state, shipment, item)) {
     if (!out) {
       out = one;
       continue;
@@ -201,10 +211,8 @@ made deallocate(step& s, const lot::DeallocateT& c) {
   event.shipment = c.shipment;
   event.item = c.item;
   event.addition = c.addition;
-  for (const auto& one : s.next.allocations)
-    if (one.shipment == c.shipment && one.item == c.item &&
-        (c.addition == 0 || one.addition == c.addition))
-      event.quantity += one.quantity;
+  for (const auto& one : pieces_of(s.next, c.shipment, c.item))
+    if (c.addition == 0 || one.addition == c.addition) event.quantity += one.quantity;
   if (event.quantity.is_positive()) s.emit(std::move(event));  // else revoked or given back before
   return s.done();
 }
@@ -236,13 +244,17 @@ made ship(step& s, const lot::ShipT& c) {
   }
   if (!picked) return made::refuse(lot::Refusal::not_picked, "Nothing has been picked.");
   auto taken = take_allocated(s, c);
+  if (!taken && !s.next.portions.empty())
+    return made::refuse(lot::Refusal::concession,
+                        "A concession does not allow this use of the stock at the allocated "
+                        "location. Deallocate it, and allocate other stock.");
   if (!taken) return made::refuse(lot::Refusal::short_stock, "The stock is no longer there.");
   auto event = about<lot::ShippedT>(*found);
   event.customer = c.customer;
   event.erp_id = s.next.erp_id;
   event.serials = found->serials;
   event.other_units = !event.serials.empty() && count_of(event.serials) < event.quantity;
-  name_handling_units(s, event);
+  for (const auto& piece : pieces_of(s.next, c.shipment, c.item)) name_handling_units(piece, event);
   event.taken = std::move(*taken);
   event.accounted = accounted;
   event.movement = number_of_use(s);

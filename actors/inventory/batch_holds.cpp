@@ -33,9 +33,10 @@ std::size_t holds_in_force(const lot::StateT& state) {
 
 /// Whether a hold covers the very units, handling units or location that the allocation names.
 bool is_held(step& s, const lot::AllocationT& one) {
+  const auto location = location_of(s, one);
   return held_unit(s, one.serials) || unit_at_held_place(s, s.next, one.serials) ||
          held_handling_unit(s, one.packed_in) ||
-         (!one.location.empty() && !held_whole(s.next) && held_at(s.next, one.location));
+         (!location.empty() && !held_whole(s.next) && held_at(s.next, location));
 }
 
 /// The hold brought no news: the process only gets its token back.

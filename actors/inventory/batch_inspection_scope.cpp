@@ -30,6 +30,7 @@ void scope_decided(lot::StateT& state, const lot::UsageDecidedT& e) {
     if (one.inspection == e.passed_to) scope.quantity += e.passed;
     if (one.inspection != e.inspection) continue;
     scope.quantity -= e.passed;
+    if (e.decision == lot::Decision::accept) scope.elsewhere = {};
     for (const auto& moved : e.moves) {
       (moved.from == lot::StockType::blocked ? scope.blocked : scope.quantity) -= moved.quantity;
       if (moved.to == lot::StockType::blocked) scope.blocked += moved.quantity;
@@ -94,6 +95,9 @@ void evolve_moved_scopes(lot::StateT& state, const lot::EventUnion& event) {
   if (const auto* e = event.AsSendingRefused()) scope_returned(state, e->inspection_stock);
   if (const auto* e = event.AsMovementReversed(); e && e->from_part)
     scope_returned(state, inspection_stock_in(e->put));
+  if (const auto* e = event.AsTakenIn();
+      e && e->comes_back && e->stock == lot::StockType::quality_inspection)
+    state.uninspected_parts -= std::min(state.uninspected_parts, e->quantity);
   if (const auto* e = event.AsInspectionStarted(); e && e->entry)
     state.uninspected_parts -= std::min(state.uninspected_parts, e->scope->elsewhere);
   if (const auto* e = event.AsProduced(); e && !e->inspection.empty())

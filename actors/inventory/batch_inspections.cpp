@@ -209,8 +209,11 @@ void hold_kept_units(step& s, const lot::DecideUsageT& c, lot::HoldEntryT kept) 
 }
 
 /// An inspection that shares the stock of earlier ones decides on all of it.
-decided_stock covered_by(step& s, const lot::LotT& inspected, std::vector<lot::StockLineT> pool) {
+decided_stock covered_by(step& s, const lot::LotT& inspected, std::vector<lot::StockLineT> pool,
+                         const lot::FollowQualityT* followed) {
   decided_stock out{std::move(pool), retested_by(s.next, inspected)};
+  if (followed)
+    for (const auto& id : followed->retested) out.retested.push_back(as_seen_here(s, id));
   if (out.lines.empty() && inspected.scope && inspected.scope->shared)
     for (const auto& line : s.next.stock)
       if (line.type == lot::StockType::quality_inspection) out.lines.push_back(line);
@@ -220,9 +223,27 @@ decided_stock covered_by(step& s, const lot::LotT& inspected, std::vector<lot::S
     });
   };
   out.has_portion = std::ranges::any_of(portions_of(s.next), is_retested);
-  out.whole_lot = out.lines.empty() && in_parts(inspected).is_zero() && !out.has_portion;
-  out.takes_output = inspected.in_process;
+  const bool has_stock_in_parts =
+      in_parts(inspected).is_positive() && !inspected.scope->left_before;
+  out.whole_lot = out.lines.empty() && !has_stock_in_parts && !out.has_portion;
+  out.takes_output = inspected.in_process || (out.whole_lot && !s.next.order.empty());
   return out;
+}
+
+/// No decision on the lot's source overrules the lot's own inspection.
+bool has_own_rejection(step& s) {
+  return std::ranges::any_of(s.next.lots, [&](const lot::LotT& one) {
+    const auto* hold = one.via.empty() ? find_hold(s, one.inspection) : nullptr;
+    return hold && is_rejection(*hold) && is_active(*hold);
+  });
+}
+
+void settle_quality(step& s, const lot::LotT& inspected, lot::Quality settled,
+                    lot::UsageDecidedT& event) {
+  if (in_force(s.ctx, feature::quality_portions)) event.settled = settled;
+  event.quality = event.decision == lot::Decision::reject
+                      ? settled
+                      : quality_without(s.next, inspected.inspection, settled);
 }
 
 /// `followed`: the notice by which the decision has reached this part; else nullptr.
@@ -230,7 +251,7 @@ made apply_decision(step& s, const lot::LotT inspected, const lot::DecideUsageT&
                     const lot::FollowQualityT* followed) {
   auto notice = notice_of(s, lot::QualityChange::usage_decided, followed);
   const auto pool = stock_to_decide(with_unmade_stock_last(s), inspected, c.decision);
-  auto covered = covered_by(s, inspected, pool);
+  auto covered = covered_by(s, inspected, pool, followed);
   if (followed && covered.whole_lot && !followed->reaches_stock) {
     close_inspection(s, inspected, std::move(notice));
     return s.done();
@@ -242,9 +263,11 @@ made apply_decision(step& s, const lot::LotT inspected, const lot::DecideUsageT&
   const bool own_stock = rejects && rejects_own_stock(s.next, inspected, pool);
   event.inspection = c.inspection;
   event.decision = c.decision;
-  const bool stays = own_stock && is_released(s.next);
-  event.settled = stays ? s.next.quality : quality_after({}, {}, c.decision);
-  event.quality = stays ? s.next.quality : quality_after(s.next, inspected, c.decision);
+  auto settled = quality_after({}, {}, c.decision);
+  if (own_stock && is_released(s.next)) settled = s.next.quality;
+  if (followed && inspected.quality_before == lot::Quality::rejected && has_own_rejection(s))
+    settled = lot::Quality::rejected;
+  settle_quality(s, inspected, settled, event);
   event.code = notice.code = c.code;
   event.reason = notice.reason = c.reason;
   event.by = notice.by = c.decided_by;
@@ -253,6 +276,8 @@ made apply_decision(step& s, const lot::LotT inspected, const lot::DecideUsageT&
     covered.allowance = in_lot_unit(s, followed->allowance, c.concession->unit);
   notice.decision = c.decision;
   notice.inspection = for_parts(s, inspected);
+  if (!followed)
+    for (const auto& id : covered.retested) notice.retested.push_back(with_plant(s, id));
   // A retest of a rejected lot is about all that the rejection has reached.
   notice.reaches_stock =
       followed  ? followed->reaches_stock
@@ -338,18 +363,12 @@ made follow_end(step& s, const lot::FollowQualityT& c) {
 }
 
 std::optional<made> release_rejected_lot(step& s, lot::FollowQualityT notice) {
-  const auto is_own = [&](const lot::LotT& one) {
-    const auto* hold = one.via.empty() ? find_hold(s, one.inspection) : nullptr;
-    return hold && is_rejection(*hold) && is_active(*hold);
-  };
   const bool follows = notice.origin != awaited_name(s.ctx.plant(), s.ctx.id());
-  if (s.next.quality != lot::Quality::rejected ||
-      (follows && std::ranges::any_of(s.next.lots, is_own)))
+  if (s.next.quality != lot::Quality::rejected || (follows && has_own_rejection(s)))
     return std::nullopt;
   lot::UsageDecidedT event;
   event.decision = notice.concession ? lot::Decision::conditional : lot::Decision::accept;
-  event.settled = quality_after({}, {}, event.decision);
-  event.quality = quality_after(s.next, {}, event.decision);
+  settle_quality(s, {}, quality_after({}, {}, event.decision), event);
   event.reason = notice.reason;
   event.by = notice.by;
   if (auto no = add_concession(s, notice.concession.get(), event)) return no;

@@ -62,7 +62,7 @@ void describe_quality(const step& s, const sending& c, lot::TakeInT& ask) {
   if (s.before.portions.empty() && s.before.concession)
     ask.concession = std::make_unique<lot::ConcessionT>(*s.before.concession);
   ask.portions = portions_sent(s, c.serials);
-  ask.restricted = makes_part(s, c) && s.next.restricted != s.next.restriction_due;
+  if (makes_part(s, c)) ask.restrictions = restrictions_sent(s);
   for (const auto& one : s.next.transits.back().inspections)
     ask.inspections.push_back(*for_parts(s, one));
 }

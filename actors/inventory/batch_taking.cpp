@@ -27,6 +27,10 @@ bool is_own_remainder(step& s, const std::string& other) {
   });
 }
 
+bool comes_back(step& s, const lot::TakeInT& c) {
+  return s.next.material == c.material && (c.root == root_of(s) || is_own_remainder(s, c.batch));
+}
+
 /// Whether stock has gone into a product, another lot or a shipment since then. A history that is
 /// too long to read in one decision counts as such.
 bool has_passed_stock_on(step& s, timestamp since) {
@@ -66,7 +70,7 @@ std::optional<made> refusal_of_return(const step& s, const lot::TakeInT& c) {
 /// from a lot that was split off.
 std::optional<made> refusal_of(step& s, const lot::TakeInT& c, const std::string& from) {
   const bool returns = s.next.material == c.material && c.root == root_of(s);
-  if (c.restricted && !s.next.material.empty() && !s.next.restricted &&
+  if (!c.restrictions.empty() && !s.next.material.empty() && !s.next.restricted &&
       (c.merges || !plant_seen(s.ctx).empty()))
     return made::refuse(lot::Refusal::restricted_stock,
                         "The stock is restricted, and the receiving lot is not.");
@@ -93,8 +97,12 @@ std::optional<made> refusal_of(step& s, const lot::TakeInT& c, const std::string
     return made::refuse(lot::Refusal::expired, "It expired at " + s.next.expires.to_string() + '.');
   if (!s.next.transits.empty())
     return made::refuse(lot::Refusal::in_transit, "Stock of the lot is in transit to another lot.");
-  if (!returns && !is_own_remainder(s, c.batch) && has_live_output(s))
+  if (!comes_back(s, c) && has_live_output(s))
     return made::refuse(lot::Refusal::has_outputs, "The lot has gone into others already.");
+  if (would_free_untested(s, c))
+    return made::refuse(lot::Refusal::quality_mismatch,
+                        "The stock is under an inspection, and the receiving lot has inspection "
+                        "stock that is under none. Decide the inspection first.");
   return std::nullopt;
 }
 
@@ -125,8 +133,9 @@ made take_in(step& s, const lot::TakeInT& c) {
   event.quantity = *quantity;
   event.unit = known->base_unit;
   event.location = c.location;
-  event.restricted = c.restricted && s.next.material.empty();
-  event.stock = event.restricted && c.stock == lot::StockType::unrestricted
+  if (s.next.material.empty()) event.restrictions = c.restrictions;
+  event.comes_back = in_force(s.ctx, feature::quality_portions) && comes_back(s, c);
+  event.stock = !event.restrictions.empty() && c.stock == lot::StockType::unrestricted
                     ? lot::StockType::restricted
                     : usable_type(s.next, c.stock);
   event.portions = portions_with(s, c, stock_line_of(c.location, event.stock, *quantity));
@@ -143,6 +152,7 @@ made take_in(step& s, const lot::TakeInT& c) {
   event.awaiting.push_back(awaited_name(plant, c.batch));
   if (c.concession) event.concession = std::make_unique<lot::ConcessionT>(*c.concession);
   s.emit(std::move(event));
+  take_restrictions(s, c);
   take_inspections(s, c, awaited_name(plant, c.batch), *quantity);
   expect_early_uses(s);
   note_serials(s, c.serials);

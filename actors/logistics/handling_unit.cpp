@@ -3,6 +3,7 @@
 #include "actors/logistics/handling_unit.hpp"
 
 #include <algorithm>
+#include <set>
 
 #include "actors/common/acted_before.hpp"
 #include "actors/common/draft.hpp"
@@ -73,6 +74,13 @@ hu::TaskT& add_task(std::vector<hu::TaskT>& tasks, const std::string& location) 
   return task;
 }
 
+/// Each task is checked on its own, so two for one lot could pass and then fail together.
+std::optional<made> repeated_lot(const std::vector<hu::LineT>& lines) {
+  for (std::set<std::string_view> seen; const auto& line : lines)
+    if (!seen.insert(line.batch).second) return invalid("Lot " + line.batch + " has two lines.");
+  return std::nullopt;
+}
+
 template <class Command>
 std::vector<hu::TaskT> tasks_of(const step& s, const Command& c, const std::string& location) {
   std::vector<hu::TaskT> out;
@@ -122,7 +130,22 @@ std::optional<made> why_not_changed(step& s) {
       for (const auto& allocation : known->allocations)
         if (allocation.handling_unit == id)
           return made::refuse(Refusal::loaded, std::string(id) + " is loaded on shipment " +
-                                                   allocation.shipment + ". Deallocate it first.");
+                                                   allocation.shipment + ". Unload it first.");
+  return std::nullopt;
+}
+
+/// A hold would not cover what is packed later.
+std::optional<made> why_held(step& s) {
+  for (const auto& [content, ids] : contents_of(s.ctx, s.ctx.id(), s.next).stock) {
+    const auto* known = s.ctx.look_up_state<lot::schema>(content.batch);
+    for (const auto& hold : known ? known->holds : std::vector<lot::HoldEntryT>()) {
+      if (!hold.own_stock_only) continue;
+      const auto row =
+          s.ctx.look_up_row<lot::schema, lot::PackedRowT>(content.batch, "packed", ids[0]);
+      if (row && std::ranges::count(row->holds, hold.hold) != 0)
+        return made::refuse_with("batch.held", "Its stock is held by " + hold.hold + '.');
+    }
+  }
   return std::nullopt;
 }
 
@@ -167,7 +190,9 @@ made pack(step& s, const hu::PACKT& c) {
                                               ". To use its number again, unpack it first.");
   if (s.next.contents.size() + c.lines.size() + c.handling_units.size() > contents_max)
     return made::refuse(Refusal::too_many, "A handling unit has at most 2,000 contents.");
+  if (auto no = repeated_lot(c.lines)) return std::move(*no);
   if (auto no = why_not_nested(s, c.handling_units)) return std::move(*no);
+  if (auto no = why_held(s)) return std::move(*no);
   if (auto no = why_not_changed(s)) return std::move(*no);
   const auto location = packing_location(s, c);
   if (s.next.status == hu::Status::packed && location != s.next.location)
@@ -177,6 +202,7 @@ made pack(step& s, const hu::PACKT& c) {
 }
 
 made unpack(step& s, hu::UnpackT c) {
+  if (auto no = repeated_lot(c.lines)) return std::move(*no);
   if (auto no = why_not_changed(s)) return std::move(*no);
   if (c.lines.empty() && c.handling_units.empty())
     for (const auto& one : s.next.contents) {

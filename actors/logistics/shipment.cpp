@@ -61,7 +61,9 @@ made allocate(step& s, const goods::AllocateT& c) {
   // Without another location or serial numbers, the request may be a repeat.
   const auto* known = find_allocation(s.next, c.item, c.batch);
   const bool is_other_stock =
-      known && ((!c.location.empty() && c.location != known->location) || !c.serials.empty());
+      known && (!c.serials.empty() || (!c.location.empty() && c.location != known->location &&
+                                       std::ranges::count(known->pieces, c.location,
+                                                          &goods::AddedStockT::location) == 0));
   if (known && !(is_other_stock && in_force(s.ctx, feature::handling_units)))
     return made::refuse(Refusal::allocated_already,
                         "Batch " + c.batch + " is allocated to item " + c.item +
@@ -100,11 +102,11 @@ made allocate(step& s, const goods::AllocateT& c) {
   return std::move(s.d.wait());
 }
 
-made load_if_open(step& s, const goods::LoadT& c) {
+made change_load(step& s, const goods::CommandUnion& c) {
   if (!in_force(s.ctx, feature::handling_units)) return needs_handling_units();
   if (auto no = ended(s.next)) return std::move(*no);
   if (is_busy(s.next)) return made::refuse(Refusal::busy, "An operation waits for its batches.");
-  return load(s, c);
+  return c.AsLoad() ? load(s, *c.AsLoad()) : unload(s, *c.AsUnload());
 }
 
 made deallocate(step& s, const goods::DeallocateT& c) {
@@ -134,6 +136,7 @@ made deallocate(step& s, const goods::DeallocateT& c) {
 template <class Ask>
 made operate(step& s, AllocationStatus from, AllocationStatus what, const std::string& name,
              goods::OperationStartedT event, Ask ask) {
+  if (auto no = why_not_whole(s)) return std::move(*no);
   event.what = what;
   event.command = s.ctx.command_id();
   ask.shipment = s.ctx.id();
@@ -434,7 +437,8 @@ decision<shipment::schema> shipment::decide(const schema::state& state,
     case Command::Allocate:
       return shipments::allocate(s, *command.AsAllocate());
     case Command::Load:
-      return shipments::load_if_open(s, *command.AsLoad());
+    case Command::Unload:
+      return shipments::change_load(s, command);
     case Command::Deallocate:
       return shipments::deallocate(s, *command.AsDeallocate());
     case Command::Pick:

@@ -1,6 +1,8 @@
 // Stock that joins a shipment as a whole or not at all: a handling unit, or more of a lot that an
 // item has already. An item keeps one allocation for each lot, and the lot knows its pieces.
 #include <algorithm>
+#include <map>
+#include <set>
 
 #include "actors/logistics/handling_unit_state.hpp"
 #include "actors/logistics/shipment_parts.hpp"
@@ -51,6 +53,7 @@ void add_stock(goods::AdditionT& addition, const std::string& batch, const lot::
   one.quantity = quantity;
   one.location = ask.location;
   one.serials = ask.serials;
+  one.handling_unit = ask.handling_unit;
 }
 
 /// The first item of the material that has room for all of it, with the quantity in its unit.
@@ -66,7 +69,76 @@ std::optional<std::pair<std::string, decimal>> item_with_room(
   return std::nullopt;
 }
 
+/// The allocated pieces of that handling unit or, without one, of any.
+std::vector<goods::AddedStockT> pieces_on(const goods::StateT& state, std::string_view id) {
+  std::vector<goods::AddedStockT> out;
+  for (const auto& item : state.items)
+    for (const auto& part : item.allocations)
+      std::ranges::copy_if(part.pieces, std::back_inserter(out), [&](const auto& one) {
+        return id.empty() ? !one.handling_unit.empty() : one.handling_unit == id;
+      });
+  return out;
+}
+
+std::vector<handling_units::packed_stock> stock_in(step& s, const std::string& id) {
+  const auto* unit =
+      is_actor_id(id) ? s.ctx.look_up_state<handling_units::hu::schema>(id) : nullptr;
+  if (unit == nullptr) return {};
+  return handling_units::contents_of(s.ctx, id, *unit).stock;
+}
+
+void take_back(step& s, const goods::AddedStockT& piece, std::uint64_t request) {
+  lot::DeallocateT back;
+  back.shipment = s.ctx.id();
+  back.item = piece.item;
+  back.addition = request;
+  s.d.tell<lot::schema>(piece.batch, back);
+}
+
+/// Whether the report, or an earlier one, has that handling unit or one around it.
+bool is_reported(step& s, const goods::ReportDepartureT& c, std::size_t position) {
+  std::set<std::string> seen;
+  for (auto id = c.handling_units[position]; is_actor_id(id) && seen.insert(id).second;) {
+    const auto listed = std::ranges::find(c.handling_units, id) - c.handling_units.begin();
+    if ((listed != std::ssize(c.handling_units) && std::cmp_not_equal(listed, position)) ||
+        std::ranges::any_of(s.next.departures, [&](const auto& one) {
+          return one.handling_unit == id && stands(one);
+        }))
+      return true;
+    const auto* unit = s.ctx.look_up_state<handling_units::hu::schema>(id);
+    id = unit ? unit->parent : std::string();
+  }
+  return false;
+}
+
 }  // namespace
+
+made unload(step& s, const goods::UnloadT& c) {
+  goods::UnloadedT event;
+  event.handling_unit = c.handling_unit;
+  event.stock = pieces_on(s.next, c.handling_unit);
+  if (event.stock.empty())
+    return made::refuse(Refusal::allocation_unknown, c.handling_unit + " is not loaded.");
+  for (const auto& piece : event.stock) {
+    if (!can_grow(s.next, piece.item, piece.batch))
+      return made::refuse(Refusal::busy, "Its allocation waits for its batch, or has left.");
+    take_back(s, piece, piece.request);
+  }
+  s.emit(std::move(event));
+  return s.done();
+}
+
+std::optional<made> why_not_whole(step& s) {
+  std::map<std::string, std::set<std::string>> lots;  // by handling unit
+  for (const auto& piece : pieces_on(s.next, {})) lots[piece.handling_unit].insert(piece.batch);
+  for (const auto& [id, allocated] : lots)
+    for (const auto& one : stock_in(s, id))
+      if (one.content.shipment.empty() && !allocated.contains(one.content.batch))
+        return made::refuse(Refusal::not_allocated,
+                            "Handling unit " + id + " also has lot " + one.content.batch +
+                                ", which is not allocated. Load it again, or unload it.");
+  return std::nullopt;
+}
 
 made load(step& s, const goods::LoadT& c) {
   const auto* unit = s.ctx.look_up_state<handling_units::hu::schema>(c.handling_unit);
@@ -74,11 +146,13 @@ made load(step& s, const goods::LoadT& c) {
   if (!unit->parent.empty())
     return unavailable(c.handling_unit, " is packed in " + unit->parent + ". Load that.");
   goods::AdditionT addition;
-  addition.handling_unit = c.handling_unit;
+  const auto loaded = pieces_on(s.next, c.handling_unit);
   std::vector<lot::AllocateT> asks;
   for (auto& [content, ids] : handling_units::contents_of(s.ctx, c.handling_unit, *unit).stock) {
     if (!content.shipment.empty())
       return unavailable(c.handling_unit, " has left with shipment " + content.shipment + '.');
+    // A hold may have revoked only one of its lots.
+    if (std::ranges::count(loaded, content.batch, &goods::AddedStockT::batch) != 0) continue;
     const auto item = item_with_room(s, addition, content);
     if (!item)
       return made::refuse(Refusal::over_allocated,
@@ -96,7 +170,8 @@ made load(step& s, const goods::LoadT& c) {
     ask.packed_in = std::move(ids);
     add_stock(addition, content.batch, ask, item->second);
   }
-  if (asks.empty()) return unavailable(c.handling_unit, " is empty.");
+  if (asks.empty())
+    return unavailable(c.handling_unit, loaded.empty() ? " is empty." : " is loaded already.");
   return request_addition(s, std::move(addition), std::move(asks));
 }
 
@@ -119,17 +194,11 @@ made addition_answered(step& s, const requests::request& asked, const answer& a)
   const auto addition = *s.next.addition;
   if (addition.waiting != 0) return s.done();
   goods::AdditionEndedT ended;
-  ended.handling_unit = addition.handling_unit;
   if (addition.code.empty()) ended.stock = addition.stock;
+  for (auto& one : ended.stock) one.request = addition.request;
   s.emit(std::move(ended));
   if (addition.code.empty()) return std::move(s.d.settle(addition.command));
-  lot::DeallocateT back;
-  back.shipment = s.ctx.id();
-  back.addition = addition.request;
-  for (const auto& one : addition.stock) {
-    back.item = one.item;
-    s.d.tell<lot::schema>(one.batch, back);
-  }
+  for (const auto& one : addition.stock) take_back(s, one, addition.request);
   return std::move(s.d.settle_refused(addition.command, addition.code, addition.detail));
 }
 
@@ -147,14 +216,17 @@ void fail_addition(step& s, const goods::RevokeAllocationT& c, const std::string
 }
 
 std::optional<made> list_departed_units(step& s, goods::ReportDepartureT& c) {
-  for (const auto& id : c.handling_units) {
-    const auto* unit =
-        is_actor_id(id) ? s.ctx.look_up_state<handling_units::hu::schema>(id) : nullptr;
-    const auto lines = c.lines.size();
-    for (const auto& one : unit ? handling_units::contents_of(s.ctx, id, *unit).stock
-                                : std::vector<handling_units::packed_stock>()) {
-      const auto& content = one.content;
-      if (!content.shipment.empty() && content.shipment != s.ctx.id())
+  for (std::size_t i = 0; i < c.handling_units.size(); ++i) {
+    const auto& id = c.handling_units[i];
+    if (is_reported(s, c, i)) continue;
+    const auto stock = stock_in(s, id);
+    if (stock.empty())
+      return unavailable(id,
+                         " is unknown or empty, so the lots that have left are not known. Send "
+                         "report-departure with `lines`.");
+    for (const auto& [content, packed_in] : stock) {
+      if (content.shipment == s.ctx.id()) continue;
+      if (!content.shipment.empty())
         return unavailable(id, " has left with shipment " + content.shipment + '.');
       auto& line = c.lines.emplace_back();
       line.batch = content.batch;
@@ -164,19 +236,30 @@ std::optional<made> list_departed_units(step& s, goods::ReportDepartureT& c) {
       line.serials = content.serials;
       line.handling_unit = id;
     }
-    if (c.lines.size() == lines)
-      return unavailable(id,
-                         " is unknown or empty, so the lots that have left are not known. Send "
-                         "report-departure with `lines`.");
   }
-  return std::nullopt;
+  return c.lines.empty() && !c.handling_units.empty() ? std::optional(made()) : std::nullopt;
 }
 
-std::vector<std::string> units_with(step& s, const std::string& id, const std::string& batch) {
-  std::vector<std::string> out;
-  if (const auto* unit = id.empty() ? nullptr : s.ctx.look_up_state<handling_units::hu::schema>(id))
-    for (const auto& one : handling_units::contents_of(s.ctx, id, *unit).stock)
-      if (one.content.batch == batch) std::ranges::copy(one.packed_in, std::back_inserter(out));
+std::vector<lot::AllocationT> departed_pieces(step& s, const goods::DepartureT& gone,
+                                              const goods::AllocationT* part) {
+  std::vector<goods::AddedStockT> pieces;
+  if (!gone.handling_unit.empty()) {
+    pieces.emplace_back().handling_unit = gone.handling_unit;
+    pieces.back().quantity = gone.quantity;
+    pieces.back().location = gone.location;
+  } else if (part && part->quantity == gone.quantity && part->unit == gone.unit) {
+    pieces = part->pieces;
+  }
+  std::vector<lot::AllocationT> out;
+  for (const auto& piece : pieces) {
+    auto& one = out.emplace_back();
+    one.quantity = piece.quantity;
+    one.location = piece.location;
+    one.handling_unit = piece.handling_unit;
+    for (const auto& there : stock_in(s, piece.handling_unit))
+      if (there.content.batch == gone.batch)
+        std::ranges::copy(there.packed_in, std::back_inserter(one.packed_in));
+  }
   return out;
 }
 

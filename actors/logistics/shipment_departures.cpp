@@ -188,9 +188,12 @@ void note_echo(step& s, const goods::ReportDepartureT& c, std::uint32_t position
 void depart(step& s, goods::DepartureReportedT event) {
   auto& gone = *event.departure;
   const auto* part = allocation_for(s.next, gone.item, gone.batch);
-  if (part && gone.location.empty()) gone.location = part->location;
+  if (part && gone.location.empty() && part->pieces.empty()) gone.location = part->location;
   if (part && event.serials.empty() && part->quantity == gone.of_item)
     event.serials = allocated_units(s, gone.item, gone.batch);
+  if (part && !part->pieces.empty() &&
+      std::ssize(event.serials) > part->quantity.micros() / 1'000'000)
+    event.serials.clear();  // some have been unloaded
   const auto* open = find_allocation(s.next, gone.item, gone.batch);
   const bool allocated = open && open->status != AllocationStatus::shipped;
   lot::DepartT ask;
@@ -204,8 +207,7 @@ void depart(step& s, goods::DepartureReportedT event) {
   ask.location = gone.location;
   ask.serials = event.serials;
   ask.stock = event.stock;
-  ask.handling_unit = event.handling_unit;
-  ask.packed_in = units_with(s, event.handling_unit, gone.batch);
+  ask.pieces = departed_pieces(s, gone, part);
   ask.occurred_at = gone.occurred_at;
   const auto batch = gone.batch;
   const auto position = std::to_string(s.next.departures.size());
@@ -291,7 +293,7 @@ made record(step& s, const goods::ReportDepartureT& c) {
     event.material = line.material;
     event.serials = line.serials;
     event.stock = line.stock;
-    event.handling_unit = line.handling_unit;
+    gone.handling_unit = line.handling_unit;
     event.carrier = c.carrier;
     event.document = c.document;
     depart(s, std::move(event));

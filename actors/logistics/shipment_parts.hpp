@@ -69,17 +69,21 @@ void settle_departures(step& s, hash128 command);
 
 // shipment_additions.cpp
 [[nodiscard]] made load(step& s, const goods::LoadT& c);
+[[nodiscard]] made unload(step& s, const goods::UnloadT& c);
+/// The rejection if a loaded handling unit has stock that is not allocated, such as a held lot.
+[[nodiscard]] std::optional<made> why_not_whole(step& s);
 [[nodiscard]] made allocate_more(step& s, const std::string& batch, lot::AllocateT ask);
 [[nodiscard]] made addition_answered(step& s, const requests::request& asked, const answer& a);
 /// A revocation takes all of an item's allocations at that lot, perhaps the one that is being
 /// added.
 void fail_addition(step& s, const goods::RevokeAllocationT& c, const std::string& code,
                    const std::string& detail);
-/// Adds a line for the stock in each of the report's handling units; the rejection, or nullopt.
+/// Adds a line for the stock in each of the report's handling units; the response if it is
+/// rejected or known, else nullopt.
 [[nodiscard]] std::optional<made> list_departed_units(step& s, goods::ReportDepartureT& c);
-/// The handling units in `id`, itself included, that have stock of the lot.
-[[nodiscard]] std::vector<std::string> units_with(step& s, const std::string& id,
-                                                  const std::string& batch);
+/// The handling units and places of goods that have left. `part`: the allocation that they use up.
+[[nodiscard]] std::vector<lot::AllocationT> departed_pieces(step& s, const goods::DepartureT& gone,
+                                                            const goods::AllocationT* part);
 
 // shipment_reversals.cpp
 [[nodiscard]] made reverse(step& s, const goods::ReverseT& c);

@@ -248,9 +248,25 @@ void add_allocated(goods::StateT& state, const goods::AddedStockT& added, timest
     part->at = at;
     part->location = added.location;
   }
+  if (part->pieces.empty() && part->quantity.is_positive()) {
+    auto& first = part->pieces.emplace_back();
+    first.quantity = part->quantity;
+    first.location = part->location;
+  }
+  part->pieces.emplace_back(added).serials.clear();
   if (part->location != added.location) part->location.clear();
   part->quantity += added.quantity;
   part->status = AllocationStatus::allocated;
+}
+
+void unloaded(goods::StateT& state, const goods::UnloadedT& e) {
+  const auto is_on_it = [&](const auto& piece) { return piece.handling_unit == e.handling_unit; };
+  for (const auto& one : e.stock) {
+    auto* part = allocation(state, one.item, one.batch);
+    part->quantity -= one.quantity;
+    std::erase_if(part->pieces, is_on_it);
+    if (part->quantity.is_zero()) drop(state, one.item, one.batch);
+  }
 }
 
 void apply_addition(goods::StateT& state, const goods::EventUnion& event, timestamp at) {
@@ -263,6 +279,7 @@ void apply_addition(goods::StateT& state, const goods::EventUnion& event, timest
     for (const auto& one : e->stock) add_allocated(state, one, at);
     state.addition.reset();
   }
+  if (const auto* e = event.AsUnloaded()) unloaded(state, *e);
 }
 
 void apply_departure(goods::StateT& state, const goods::EventUnion& event) {
@@ -399,6 +416,7 @@ void apply(goods::StateT& state, const goods::EventUnion& event, timestamp at) {
     case goods::Event::AdditionRequested:
     case goods::Event::AdditionAnswered:
     case goods::Event::AdditionEnded:
+    case goods::Event::Unloaded:
       apply_addition(state, event, at);
       break;
     case goods::Event::Cancelled:

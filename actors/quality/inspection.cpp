@@ -62,8 +62,10 @@ made create(const lots::StateT& state, const lots::CreateT& c, context& ctx) {
   start.retest_of = c.retest_of;
   if (c.quantity) start.quantity = std::make_unique<decimal>(*c.quantity);
   start.unit = c.unit;
-  start.plan = c.plan;
-  start.own_characteristics = !c.characteristics.empty();
+  if (in_force(ctx, feature::quality_portions)) {
+    start.plan = c.plan;
+    start.own_characteristics = !c.characteristics.empty();
+  }
   d.ask<lot::schema>(c.batch, start, ask_start, Lane::release);
   return std::move(d.wait());
 }

@@ -11,6 +11,7 @@
 #include "cluster/cell/record_writer.hpp"
 #include "cluster/journal/entry.hpp"
 #include "cluster/state/window.hpp"
+#include "schemas/plan.hpp"
 
 namespace millrace {
 
@@ -485,7 +486,7 @@ bool cell::run::absent(const asked& a, decided& out) const {
   if (!std::holds_alternative<command_input>(a.in)) return true;  // late: there is nobody to care
   const auto& model = c_.kind_->model();
   const auto* command = model.command(a.command);
-  if (!command || command->creates) return false;
+  if (!command || command->creates || has_attribute(*command->object, "early")) return false;
   out.outcome = command->fact ? engine::Outcome::parked : engine::Outcome::refused;
   out.code = command->fact ? model.name + ".unknown" : "actor.unknown";
   out.detail = "There is no " + c_.local_;

@@ -77,6 +77,27 @@ class Packing(Case):
         self.s.consume("R2", "X", 39)
         becomes(lambda: (self.s.standing("X"), self.s.unit("SOLO")["status"]), ({}, "empty"))
 
+    def test_a_doubt_moves_with_its_pallet(self):
+        self.s.scrap("X", 70)
+        self.s.do("PAL", "move", to_location="B")
+        self.assertEqual(self.s.standing("X")["CASE"], ("B", ["PAL"], False))
+
+    def test_pallets_go_along_when_their_whole_line_is_moved(self):
+        self.s.send("wms", "batches/X/transfer-stock", {"from_location": "A", "to_location": "B"} | amount(100))
+        self.assertEqual(self.s.standing("X"), {"CASE": ("B", ["PAL"], True), "SOLO": ("B", [], True)})
+        becomes(lambda: self.s.unit("SOLO")["location"], "B")
+
+    def test_a_rejected_pallet_does_not_ship_in_place_of_free_stock(self):
+        self.s.untested("X", 20, location="A")
+        for unit in "Q1", "Q2":
+            self.assertEqual(self.s.do(unit, "pack", lines=[{"batch": "X", "stock": "quality_inspection"} | amount(10)]), "ok")
+        self.assertEqual(self.s.do("Q3", "pack", lines=[{"batch": "X", "stock": "quality_inspection"} | amount(1)]), "batch.short_stock")
+        self.s.inspect("I", "X")
+        self.s.decide("I", "accept", quantities=[{"stock": "blocked"} | amount(10)])
+        shipment = self.s.plan(C=20)
+        self.assertEqual([self.s.load(shipment, "Q1"), self.s.do("Q1", "move", to_location="CAGE")], ["batch.not_released", "ok"])
+        self.assertEqual([self.s.load(shipment, unit) for unit in ("Q1", "Q2")], ["batch.not_released", "ok"])
+
     def test_a_unit_is_in_one_case_and_leaves_it_when_it_is_used(self):
         self.s.receive("Z", 3, "U", serials=["U1", "U2", "U3"], location="A")
         self.assertEqual([self.s.pack("BOX", Z=["U1", "U2"]), self.s.pack("BOX2", Z=["U2"])], ["ok", "batch.not_packed"])
@@ -136,6 +157,37 @@ class Holding(Case):
         self.assertEqual(moves, ["command.not_owner", "ok"])
         self.assertEqual([self.s.ship("X", 1, location="CAGE"), self.s.ship("X", 61), self.s.ship("X", 60)], ["batch.held"] * 2 + ["ok"])
 
+    def test_a_pallet_with_two_holds_moves_under_neither_and_takes_no_more(self):
+        self.hold("SOLO")
+        self.s.do("SOLO", "place-hold", hold="W", type="logistics", reason="test")
+        self.s.receive("Z", 1, location="A")
+        self.assertEqual([self.s.do("SOLO", "move", to_location="B", hold="W"), self.s.pack("SOLO", Z=1)], ["batch.held"] * 2)
+
+    def test_a_pallet_is_empty_once_its_hold_has_scrapped_it(self):
+        self.hold("SOLO")
+        self.s.send("qms", "batches/X/post-movement", {"posting": "S", "movement": "551", "hold": "H"} | amount(30))
+        self.assertEqual(self.s.standing("X"), {"CASE": ("A", ["PAL"], True)})
+
+    def test_a_loaded_pallet_is_held_where_it_stands_now(self):
+        shipment = self.s.plan(C=30)
+        self.assertEqual([self.s.load(shipment, "SOLO"), self.s.do("SOLO", "move", to_location="DOCK")], ["ok", "ok"])
+        self.s.send("qms", "batches/X/place-hold", {"hold": "H", "reason": "test", "location": "DOCK"})
+        becomes(lambda: self.s.state(shipment)["stopped"], ["H"])
+        self.s.send("wms", f"{shipment}/ship", {"fact": True})
+        becomes(lambda: self.s.state("holds/H")["status"], "enforced_with_escapes")
+        self.assertEqual((self.s.stock("X"), self.s.unit("SOLO")["status"]), ({("A", "unrestricted"): 70}, "shipped"))
+
+    def test_a_mixed_pallet_does_not_ship_without_its_held_lot(self):
+        shipment = self.s.plan(C=10, D=20)
+        self.s.load(shipment, "PAL")
+        self.s.hold("Y")
+        becomes(lambda: self.s.state(shipment)["stopped"], ["H"])
+        self.assertEqual(self.s.outcome("wms", f"{shipment}/pick", {"as_allocated": True}), "shipment.not_allocated")
+        self.s.free("Y")
+        self.assertEqual(self.s.load(shipment, "PAL"), "ok")
+        self.s.send("wms", f"{shipment}/unload", {"handling_unit": "PAL"})
+        becomes(lambda: [self.s.lot(lot)["allocations"] for lot in "XY"], [[], []])
+
     def test_a_held_pallet_that_has_left_is_an_escape(self):
         self.hold("SOLO")
         self.s.send("wms", "shipments/S/report-departure", {"report": "R", "customer": "K", "handling_units": ["SOLO"]})
@@ -164,13 +216,15 @@ class Shipping(Case):
         shipment = self.s.plan(C=100, D=20)
         self.assertEqual(self.s.load(shipment, "PAL"), "batch.held")
         becomes(lambda: self.s.lot("X")["allocations"], [])
-        self.assertEqual([self.s.load(one, "SOLO") for one in (shipment, shipment, self.s.plan(C=30))], ["ok"] + ["batch.not_packed"] * 2)
+        self.assertEqual([self.s.load(one, "SOLO") for one in (shipment, shipment, self.s.plan(C=30))], ["ok", "shipment.handling_unit_unavailable", "batch.not_packed"])
 
     def test_a_departure_by_number_is_booked_once_for_two_senders(self):
         report = {"report": "R", "customer": "K", "handling_units": ["PAL"]}
-        self.s.send("wms", "shipments/S/report-departure", report)
+        self.s.send("wms", "shipments/S/plan", {"customer": "K", "items": [{"item": "1", "material": "C"} | amount(60)]})
+        self.s.send("wms", "shipments/S/report-departure", report | {"handling_units": ["CASE", "PAL", "PAL"]})
         becomes(lambda: self.s.unit("PAL")["status"], "shipped")
-        self.s.send("erp", "shipments/S/report-departure", report | {"report": "R2"})
+        for system in "erp", "wms":
+            self.s.send(system, "shipments/S/report-departure", report | {"report": system})
         self.assertEqual(self.s.outcome("wms", "shipments/T/report-departure", report), "shipment.handling_unit_unavailable")
         self.assertEqual(self.shipped("X"), [("10", ["PAL"])])
         shown = run("recall", "--lot", f"{self.s.plant}/X", "--url", cluster.url).stdout
@@ -178,11 +232,11 @@ class Shipping(Case):
 
     def test_one_item_takes_a_lot_from_two_locations(self):
         self.s.receive("X", 10, location="B")
-        shipment = self.s.plan(C=30)
-        places = [("A", 20), ("A", 5), ("B", 10)]
+        shipment = self.s.plan(C=40)
+        places = [("A", 20), ("A", 5), ("B", 10), ("B", 10)]
         outcomes = [self.s.outcome("wms", f"{shipment}/allocate", {"item": "C", "batch": "X", "location": at} | amount(n)) for at, n in places]
-        self.assertEqual(outcomes, ["ok", "shipment.allocated_already", "ok"])
-        self.s.dispatch(shipment)
+        self.assertEqual(outcomes, ["ok", "shipment.allocated_already"] * 2)
+        self.s.send("wms", f"{shipment}/ship", {"fact": True})
         self.assertEqual(self.s.stock("X"), {("A", "unrestricted"): 80})
 
 

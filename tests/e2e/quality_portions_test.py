@@ -219,6 +219,179 @@ class Parts(Case):
         self.assertEqual([self.s.ship("P", 1, serials=[unit]) for unit in "BC"], ["batch.held", "ok"])
 
 
+class NothingEscapes(Case):
+    """Whatever way stock takes, it keeps its limits, and no other decision frees it."""
+
+    def move(self, command, lot, posting, quantity, **fields):
+        return self.s.outcome("wms", f"batches/{lot}/{command}", {"posting": posting} | amount(quantity) | fields)
+
+    def reverse(self, lot, posting):
+        self.s.send("wms", f"batches/{lot}/reverse-movement", {"posting": posting, "reason": "test"})
+
+    def restrict(self, lot, restricted):
+        self.s.send("qms", f"batches/{lot}/set-restriction", {"restricted": restricted, "reason": "test"})
+
+    def are_restricted(self, **wanted):
+        becomes(lambda: {lot: self.s.lot(lot)["restricted"] for lot in wanted}, wanted)
+
+    def are_for_k1(self, *lots, at=None):
+        at = at or self.s
+        for lot in lots:
+            becomes(lambda lot=lot: at.lot(lot)["quality"], "conditionally_released")
+            self.assertEqual([at.ship(lot, 1, customer) for customer in ("K2", "K1")], ["batch.concession", "ok"])
+
+    def test_a_conditional_retest_limits_the_lot_and_its_part(self):
+        self.s.untested("X", 100)
+        self.s.inspect("I", "X")
+        self.s.split("X", "P", 50, stock=QI)
+        self.s.decide("I", "accept")
+        self.s.concede("R", "X", retest_of="I", customer="K1")
+        self.are_for_k1("X", "P")
+
+    def test_an_audit_limits_the_lot_whose_part_had_its_own_inspection(self):
+        self.s.untested("X", 100)
+        self.s.split("X", "P", 50, stock=QI)
+        self.s.accept("IP", "P")
+        self.s.accept("IX", "X", **amount(50))
+        self.s.concede("A", "X", customer="K1")
+        self.are_for_k1("X", "P")
+
+    def test_stock_that_is_merged_back_is_inspected_once(self):
+        self.s.untested("X", 100)
+        self.s.split("X", "P", 50, stock=QI)
+        self.assertEqual(self.move("merge", "P", "M", 50, batch="X", stock=QI), "ok")
+        self.s.inspect("I", "X")
+        self.assertEqual(self.s.state("inspections/I")["quantity"], "100")
+
+    def test_stock_that_comes_back_or_is_found_joins_a_concession_on_the_whole_lot(self):
+        self.s.receive("X", 100)
+        self.move("post-movement", "X", "SCRAP", 30, movement="551")
+        self.s.concede("A", "X", customer="K1")
+        self.reverse("X", "SCRAP")
+        self.s.send("erp", "batches/X/adjust-stock", {"reason": "count", "document": "D"} | amount(5))
+        self.are_for_k1("X")
+        self.assertEqual(self.s.ship("X", 104, "K1"), "ok")
+
+    def test_later_output_joins_a_concession_on_the_whole_lot(self):
+        self.s.release(10, batch="F")
+        self.s.produce("F", 1)
+        self.s.concede("I", "F", customer="K1")
+        self.s.send("mes", "orders/O/report-production", {"report": "2", "batch": "F"} | amount(9))
+        becomes(lambda: self.s.stock("F"), {("", "unrestricted"): 10})
+        self.are_for_k1("F")
+
+    def test_a_second_transfer_is_under_the_open_inspection_again(self):
+        other = QualityShop(cluster)
+        self.s.receive("X", 100)
+        self.s.inspect("A", "X")
+        self.move("transfer-plant", "X", "T1", 10, plant=other.plant)
+        other.has_arrived("X")
+        self.reverse("X", "T1")
+        self.s.transfer("X", other, 10)
+        self.assertEqual(other.lot("X")["quality"], "under_test")
+        self.s.decide("A", "conditional", concession={"concession": "C", "customer": "K1"})
+        self.are_for_k1("X", at=other)
+
+    def test_stock_under_inspection_is_not_merged_with_untested_stock(self):
+        self.s.untested("A", 50, location="LA")
+        self.s.untested("B", 50, location="LB")
+        self.s.inspect("I", "A")
+        self.assertEqual(self.move("merge", "A", "M", 50, batch="B", stock=QI), "batch.quality_mismatch")
+
+    def test_free_units_do_not_widen_the_quantity_of_a_concession(self):
+        self.s.untested("X", 3, material="U", serials=["A", "B", "C"])
+        self.s.concede("I", "X", **amount(1))
+        self.s.untested("X", 2, material="U", serials=["D", "E"])
+        self.s.accept("J", "X")
+        self.assertEqual([self.s.ship("X", 2, serials=list(units)) for units in ("AB", "AD")], ["batch.concession", "ok"])
+
+    def test_free_stock_elsewhere_does_not_widen_it_either(self):
+        self.s.untested("X", 100, location="A")
+        self.s.concede("I", "X", **amount(20))
+        self.s.untested("X", 100, location="B")
+        self.s.accept("J", "X")
+        wanted = {"item": "C", "batch": "X", "location": "A"} | amount(20)
+        outcomes = [self.s.outcome("wms", f"{self.s.plan(C=20)}/allocate", wanted) for _ in range(2)]
+        self.assertEqual(outcomes, ["ok", "batch.concession"])
+
+    def test_picked_stock_that_is_conceded_later_does_not_leave_in_the_name_of_free_stock(self):
+        self.s.receive("X", 10, location="A")
+        shipment = self.s.plan("K2", C=10)
+        self.s.send("wms", f"{shipment}/allocate", {"item": "C", "batch": "X", "location": "A"} | amount(10))
+        self.s.send("wms", f"{shipment}/pick")
+        self.s.concede("I", "X", customer="K1")
+        self.s.untested("X", 10, location="B")
+        self.s.accept("J", "X")
+        self.assertNotEqual(self.s.outcome("wms", f"{shipment}/ship"), "ok")
+        self.assertEqual(self.s.lot("X")["shipped"], "0")
+
+    def test_a_mixed_part_is_restricted_until_every_source_is_free(self):
+        self.s.receive("X", 100)
+        self.s.receive("Y", 10)
+        self.s.split("X", "P", 50)
+        self.s.split("X", "Q", 10)
+        for lot in "XY":
+            self.restrict(lot, True)
+        self.are_restricted(P=True, Q=True)
+        self.assertEqual(self.move("merge", "Y", "M", 5, batch="P", stock="restricted"), "ok")
+        self.restrict("X", False)
+        becomes(lambda: self.s.lot("P")["restricted_via"], [f"{self.s.plant}/Y"])
+        self.are_restricted(P=True, Q=False)
+        self.restrict("Y", False)
+        self.are_restricted(P=False)
+
+    def test_a_restriction_ends_in_parts_that_took_stock_from_each_other(self):
+        self.s.receive("X", 100)
+        self.s.split("X", "A", 50)
+        self.s.split("A", "B", 20)
+        self.assertEqual(self.move("merge", "B", "M", 10, batch="A"), "ok")
+        for restricted in True, False:
+            self.restrict("X", restricted)
+            self.are_restricted(A=restricted, B=restricted)
+
+    def test_a_date_that_is_later_for_the_lot_and_earlier_for_its_part_reaches_the_part(self):
+        self.s.receive("X", 100, expires="2130-01-01T00:00:00Z")
+        self.s.split("X", "P", 50)
+        self.s.receive("X", 10, expires="2127-01-01T00:00:00Z")
+        self.s.send("qms", "batches/X/set-expiry", {"expires": "2128-01-01T00:00:00Z", "reason": "test"})
+        becomes(lambda: self.s.lot("P")["expires"][:4], "2128")
+
+    def test_the_rejection_of_another_delivery_does_not_take_the_limits_along(self):
+        self.s.untested("X", 50)
+        self.s.inspect("I1", "X")
+        self.s.inspect("I2", "X")
+        self.s.decide("I1", "conditional", concession={"concession": "C", "customer": "K1"})
+        self.s.untested("X", 50)
+        self.s.inspect("I3", "X")
+        self.s.decide("I3", "reject")
+        self.s.decide("I2", "accept")
+        self.s.free("X", "I3")
+        self.are_for_k1("X")
+
+    def test_an_audit_of_the_lot_does_not_overrule_the_rejection_of_a_part(self):
+        self.s.receive("X", 100)
+        self.s.split("X", "P", 50)
+        self.s.inspect("J", "P")
+        self.s.decide("J", "reject")
+        self.s.accept("A", "X")
+        becomes(lambda: [one["open"] for one in self.s.lot("P")["lots"]], [False, False])
+        self.assertEqual(self.s.lot("P")["quality"], "rejected")
+
+    def test_a_retest_ends_the_limits_of_a_regraded_lot_and_of_a_late_part(self):
+        self.s.untested("X", 100)
+        self.s.concede("I", "X", customer="K1")
+        self.s.send("erp", "batches/X/regrade", {"posting": "G", "batch": "G", "material": "D"} | amount(10))
+        self.s.has_arrived("G")
+        self.are_for_k1("G")
+        self.s.inspect("R1", "X", retest_of="I")
+        self.s.send("qms", "inspections/R1/cancel", {"reason": "test"})
+        self.s.split("X", "P", 10)
+        self.s.accept("R2", "X", retest_of="R1")
+        self.s.accept("G1", "G")
+        self.s.accept("G2", "G", retest_of="G1")
+        becomes(lambda: [self.s.lot(lot)["quality"] for lot in "XPG"], ["released"] * 3)
+
+
 class CoveredStockOnly(Case):
     def setUp(self):
         super().setUp()
@@ -243,15 +416,14 @@ class CoveredStockOnly(Case):
 
     def test_the_review_board_scraps_the_rejected_stock_and_no_other(self):
         self.s.decide("I2", "reject")
+        signed = {"signature": {"meaning": "approved", "reason": "test"}}
         steps = {
             "raise": {"title": "test", "lots": [{"batch": "X"} | amount(30)]},
             "begin-review": {},
-            "dispose": {"reason": "test", "holds": ["I2"], "lines": [{"disposition": "scrap", "batch": "X"} | amount(30)]},
+            "dispose": signed | {"reason": "test", "holds": ["I2"], "lines": [{"disposition": "scrap", "batch": "X"} | amount(30)]},
         }
         for command, body in steps.items():
             eventually(command, lambda: self.s.outcome("qms", f"nonconformances/N/{command}", body) == "ok")
-        for role in "quality", "engineering":
-            self.s.outcome("qms", "nonconformances/N/approve-disposition", {"role": role, "person": role})
         self.s.send("qms", "nonconformances/N/execute")
         becomes(lambda: (self.s.stock("X"), self.s.lot("X")["allocatable"]), ({("", "unrestricted"): 30, ("", QI): 30}, "30"))
 

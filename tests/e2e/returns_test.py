@@ -66,6 +66,8 @@ class ExchangedParts(unittest.TestCase):
         self.s.send("mes", "orders/O/return-consumption", {"report": "B", "consumption": "R", "serials": ["C2"]} | amount(1))
         self.build_in("NEW", "O", ["C3"], ["S2"])
         self.is_exchanged()
+        self.build_in("AGAIN", "O", ["C2"], ["S1"])
+        becomes(lambda: (self.parts("S2"), self.parts("S1")), ((["C3"], ["C2"]), (["C1", "C2"], [])))
 
     def test_by_a_repair_that_receives_the_part_back(self):
         self.repair()

@@ -53,19 +53,36 @@ void report_escape(step& s, const lot::HoldEntryT& hold, const lot::ShippedRowT&
   tell_extend(s, hold, std::move(extend));
 }
 
+/// Each piece is taken where it stood. Stock that the customer may not have is taken last.
+departed_lines lines_that_left(step& s, const lot::DepartT& c, decimal quantity) {
+  const auto type = place_of(s, c.serials).type.value_or(c.stock);
+  const auto location = location_for(s, c.location, c.serials);
+  const recipient to{{}, c.customer, c.occurred_at.given() ? c.occurred_at : s.ctx.now()};
+  std::optional<lot::StateT> allowed;
+  if (!s.next.portions.empty() && c.pieces.empty() && usable_by(s.next, to, location) >= quantity)
+    allowed = without_excluded_stock(s.next, to);
+  stock_picture picture(allowed ? *allowed : s.next);
+  departed_lines out;
+  const auto take_at = [&](std::string_view place, lot::StockType first, decimal wanted) {
+    wanted = std::min(wanted, quantity - quantity_in(out));
+    for (const auto& line : picture.choose({claim_kind::departure, wanted, first, place}))
+      deposit(out, line);
+  };
+  for (const auto& piece : c.pieces)
+    if (const auto place = location_of(s, piece); !place.empty())
+      take_at(place, piece.packed_in.empty() ? type : packed_in(s, piece.packed_in.front()).type,
+              in_lot_unit(s, piece.quantity, c.unit).value_or(decimal()));
+  take_at(c.pieces.size() > 1 ? std::string() : location, type, quantity);
+  return out;
+}
+
 lot::ShippedT issue_of(step& s, const lot::DepartT& c, decimal quantity) {
   lot::ShippedT event;
   event.shipment = c.shipment;
   event.item = c.item;
   event.report = c.report;
   event.customer = c.customer;
-  const auto location = location_for(s, c.location, c.serials);
-  const claim gone{claim_kind::departure, quantity, place_of(s, c.serials).type.value_or(c.stock),
-                   location};
-  event.taken = stock_picture(s.next).choose(gone);
-  const recipient to{{}, c.customer, c.occurred_at.given() ? c.occurred_at : s.ctx.now()};
-  if (!s.next.portions.empty() && usable_by(s.next, to, location) >= quantity)
-    event.taken = stock_picture(without_excluded_stock(s.next, to)).choose(gone);
+  event.taken = lines_that_left(s, c, quantity);
   event.quantity = quantity_in(event.taken);
   event.erp_id = s.next.erp_id;
   event.occurred_at = c.occurred_at;
@@ -158,13 +175,10 @@ void record_departure(step& s, const lot::DepartT& c, decimal quantity) {
   event.departed = quantity;
   if (event.quantity == quantity) event.movement = number_of_use(s);
   event.serials = c.serials;
-  event.packed_in = c.packed_in;
-  if (!c.handling_unit.empty()) event.handling_units = {c.handling_unit};
-  if (const auto allocated = allocation_of(s.next, c.shipment, c.item)) {
-    if (c.serials.empty() && count_of(allocated->serials) == quantity)
-      event.serials = allocated->serials;
-    if (c.handling_unit.empty() && allocated->quantity == quantity) name_handling_units(s, event);
-  }
+  for (const auto& piece : c.pieces) name_handling_units(piece, event);
+  if (const auto allocated = allocation_of(s.next, c.shipment, c.item);
+      allocated && c.serials.empty() && count_of(allocated->serials) == quantity)
+    event.serials = allocated->serials;
   const auto is_there = [&](const auto& unit) { return is_in_stock(s, unit); };
   event.other_units =
       s.next.places_units && !event.serials.empty() &&

@@ -14,7 +14,7 @@ namespace millrace::actors::batches {
 
 namespace {
 
-using packed_rows = std::vector<lot::PackedRowT>;
+using packed_units = std::vector<packed_unit>;
 
 obstacle not_packed(std::string why) { return {lot::Refusal::not_packed, std::move(why)}; }
 
@@ -25,43 +25,53 @@ std::optional<obstacle> allocated_handling_unit(const step& s, const std::string
   return std::nullopt;
 }
 
-/// The stock lines of the rows. A usage decision may have changed their type since they were
-/// packed.
-std::vector<lot::StockLineT> lines_of(const lot::StateT& state, const packed_rows& rows) {
+/// The stock lines of the handling units. After a usage decision on a part of a line, they may be
+/// of several types.
+std::vector<lot::StockLineT> lines_of(const lot::StateT& state, const packed_units& units) {
   auto stock = state.stock;
   std::vector<lot::StockLineT> out;
-  for (const auto& row : rows)
-    for (const auto& line : withdraw(stock, stock_line_of(row.location, row.stock, row.quantity)))
+  for (const auto& [row, type, unsure] : units)
+    for (const auto& line : withdraw(stock, stock_line_of(row.location, type, row.quantity)))
       deposit(out, line);
   return out;
 }
 
 /// Reads the rows, or says why one of the handling units has no stock of the lot in the plant.
 std::optional<obstacle> read_packed(step& s, const std::vector<std::string>& ids,
-                                    packed_rows& rows) {
+                                    packed_units& units) {
   for (const auto& id : ids) {
-    rows.push_back(packed_in(s, id));
-    if (rows.back().quantity.is_zero()) return not_packed(id + " has no stock of this lot.");
-    if (!rows.back().shipment.empty())
-      return not_packed(id + " has left with shipment " + rows.back().shipment + '.');
+    const auto& row = units.emplace_back(packed_in(s, id)).row;
+    if (row.quantity.is_zero()) return not_packed(id + " has no stock of this lot.");
+    if (!row.shipment.empty())
+      return not_packed(id + " has left with shipment " + row.shipment + '.');
   }
   return std::nullopt;
 }
 
-decimal quantity_packed(const packed_rows& rows) {
+decimal quantity_packed(const packed_units& units) {
   decimal sum;
-  for (const auto& row : rows) sum += row.quantity;
+  for (const auto& unit : units) sum += unit.row.quantity;
   return sum;
 }
 
-serials units_packed(const packed_rows& rows) {
+serials serials_packed(const packed_units& units) {
   serials out;
-  for (const auto& row : rows) out.insert(out.end(), row.serials.begin(), row.serials.end());
+  for (const auto& unit : units) std::ranges::copy(unit.row.serials, std::back_inserter(out));
   return out;
 }
 
+/// A hold other than `except` that was placed on the handling unit and is still open.
+std::optional<obstacle> other_hold_on(step& s, const lot::PackedRowT& row,
+                                      std::string_view except) {
+  for (const auto& hold : row.holds)
+    if (const auto* open = find_hold(s, hold); open && is_active(*open) && hold != except)
+      return obstacle{lot::Refusal::held, row.handling_unit + " is held by " + hold + '.'};
+  return std::nullopt;
+}
+
 /// Sets the row's location and type from the request, or from where the lot's only stock is.
-std::optional<obstacle> place_new_row(step& s, const lot::HandleUnitsT& c, lot::PackedRowT& row) {
+std::optional<obstacle> place_new_row(step& s, const lot::HandleUnitsT& c, packed_unit& unit) {
+  auto& row = unit.row;
   const auto place = place_of(s, c.serials);
   std::set<std::string> locations;
   for (const auto& line : s.next.stock) locations.insert(line.location);
@@ -71,13 +81,15 @@ std::optional<obstacle> place_new_row(step& s, const lot::HandleUnitsT& c, lot::
   row.location = !c.location.empty() ? c.location
                  : locations.empty() ? std::string()
                                      : place.location.value_or(*locations.begin());
-  const auto wanted = place.type.value_or(c.stock);
-  auto stock = s.next.stock;
-  const auto there = withdraw(stock, stock_line_of(row.location, wanted, decimal::from_micros(1)));
-  row.stock = there.empty() ? wanted : there.front().type;
-  if (row.stock == wanted || c.stock == lot::StockType::unrestricted) return std::nullopt;
-  return obstacle{lot::Refusal::short_stock,
-                  std::string("The lot has no ") + EnumNameStockType(wanted) + " stock there."};
+  unit.type = place.type.value_or(c.stock);
+  if (unit.type != lot::StockType::unrestricted) return std::nullopt;
+  // Without a named type it is the first that has loose stock.
+  for (const auto type : lot::EnumValuesStockType())
+    if (quantity_at(s.next.stock, row.location, type) > packed_at(s.next, row.location, type)) {
+      unit.type = type;
+      break;
+    }
+  return std::nullopt;
 }
 
 std::optional<obstacle> why_units_not_packed(step& s, const serials& units,
@@ -99,19 +111,19 @@ std::optional<obstacle> why_units_not_packed(step& s, const serials& units,
   return std::nullopt;
 }
 
-std::optional<obstacle> pack(step& s, const lot::HandleUnitsT& c, lot::PackedRowT& row,
+std::optional<obstacle> pack(step& s, const lot::HandleUnitsT& c, packed_unit& unit,
                              decimal quantity) {
+  auto& row = unit.row;
   if (!row.shipment.empty()) return not_packed(row.handling_unit + " has left.");
   if (row.quantity.is_zero())
-    if (auto why = place_new_row(s, c, row)) return why;
+    if (auto why = place_new_row(s, c, unit)) return why;
   if (auto why = why_units_not_packed(s, c.serials, row)) return why;
-  auto stock = s.next.stock;
-  const auto packed = packed_at(s.next, row.location);
-  const auto there =
-      quantity_in(withdraw(stock, stock_line_of(row.location, row.stock, packed + quantity)));
+  const auto there = quantity_at(s.next.stock, row.location, unit.type);
+  const auto packed = packed_at(s.next, row.location, unit.type);
   if (there < packed + quantity)
     return obstacle{lot::Refusal::short_stock,
-                    "The lot has " + text_of(there, s.next) +
+                    "The lot has " + text_of(there, s.next) + " of " +
+                        EnumNameStockType(unit.type) + " stock" +
                         (row.location.empty() ? "" : " at " + row.location) + ", and " +
                         text_of(packed, s.next) + " are packed already."};
   row.quantity += quantity;
@@ -134,7 +146,8 @@ std::optional<obstacle> unpack(step& s, const lot::HandleUnitsT& c, lot::PackedR
 }
 
 made change_contents(step& s, const lot::HandleUnitsT& c) {
-  auto row = packed_in(s, c.handling_units.front());
+  auto unit = packed_in(s, c.handling_units.front());
+  auto& row = unit.row;
   const auto quantity = c.quantity          ? in_lot_unit(s, *c.quantity, c.unit)
                         : c.serials.empty() ? std::optional<decimal>(row.quantity)
                                             : count_of(c.serials);
@@ -148,11 +161,11 @@ made change_contents(step& s, const lot::HandleUnitsT& c) {
     const auto* open = find_hold(s, hold);
     return open && kept_by(*open).is_positive();
   };
-  if (!why && (packs || std::ranges::any_of(row.holds, keeps_stock)))
-    why = held_handling_unit(s, c.handling_units);
-  if (!why) why = packs ? pack(s, c, row, *quantity) : unpack(s, c, row, *quantity);
+  if (!why && row.shipment.empty() && (packs || std::ranges::any_of(row.holds, keeps_stock)))
+    why = other_hold_on(s, row, {});
+  if (!why) why = packs ? pack(s, c, unit, *quantity) : unpack(s, c, row, *quantity);
   if (why) return refusal(*why);
-  change_packing(s, {std::move(row)});
+  change_packing(s, {std::move(unit)});
   return s.done();
 }
 
@@ -194,14 +207,13 @@ std::string moving_hold(step& s, const lot::HandleUnitsT& c, const lot::PackedRo
   return covers ? open->hold : std::string();
 }
 
-made move_units(step& s, const lot::HandleUnitsT& c, packed_rows rows) {
-  std::erase_if(rows, [&](const auto& row) { return row.location == c.location; });
-  std::map<std::string, packed_rows> by_hold;
-  for (const auto& row : rows) {
-    const auto hold = moving_hold(s, c, row);
-    if (hold.empty())
-      if (const auto why = held_handling_unit(s, {row.handling_unit})) return refusal(*why);
-    by_hold[hold].push_back(row);
+made move_units(step& s, const lot::HandleUnitsT& c, packed_units units) {
+  std::erase_if(units, [&](const auto& one) { return one.row.location == c.location; });
+  std::map<std::string, packed_units> by_hold;
+  for (const auto& unit : units) {
+    const auto hold = moving_hold(s, c, unit.row);
+    if (const auto why = other_hold_on(s, unit.row, hold)) return refusal(*why);
+    by_hold[hold].push_back(unit);
   }
   for (const auto& [hold, group] : by_hold) {
     const auto lines = lines_of(s.next, group);
@@ -209,46 +221,43 @@ made move_units(step& s, const lot::HandleUnitsT& c, packed_rows rows) {
       return made::refuse(lot::Refusal::short_stock, "The lot has only " +
                                                          text_of(quantity_in(lines), s.next) +
                                                          " there. Unpack what has been used.");
-    auto units = units_packed(group);
-    if (lines.size() > 1 || count_of(units) != quantity_in(lines)) units.clear();
+    auto named = serials_packed(group);
+    if (lines.size() > 1 || count_of(named) != quantity_in(lines)) named.clear();
     for (const auto& line : lines) {
-      auto out = move_line(s, c, line, units, hold);
+      auto out = move_line(s, c, line, named, hold);
       if (out.outcome == engine::Outcome::refused) return out;
       s.d = std::move(out);
     }
   }
-  for (auto& row : rows) {
-    row.stock = lines_of(s.before, {row}).front().type;
-    row.location = c.location;
-  }
-  change_packing(s, std::move(rows));
+  for (auto& unit : units) unit.row.location = c.location;
+  change_packing(s, std::move(units));
   return s.done();
 }
 
-made hold_units(step& s, lot::HoldEntryT entry, packed_rows rows) {
+made hold_units(step& s, lot::HoldEntryT entry, packed_units units) {
   const auto* open = find_hold(s, entry.hold);
   if (open && is_active(*open) && !is_part(*open)) return s.done();
   if (open ? !open->own_stock_only || !is_active(*open) || open->type != entry.type
            : s.ctx.has_row("holds", entry.hold))
     return made::refuse(lot::Refusal::hold_exists,
                         "Hold " + entry.hold + " has been used on this lot. Take a new id.");
-  std::erase_if(rows, [&](const auto& row) { return std::ranges::count(row.holds, entry.hold); });
-  if (rows.empty()) return s.done();
-  const auto quantity = quantity_packed(rows) + (open ? kept_by(*open) : decimal());
+  const auto id = entry.hold;
+  std::erase_if(units, [&](const auto& one) { return std::ranges::count(one.row.holds, id); });
+  if (units.empty()) return s.done();
+  const bool extends = open != nullptr;
+  const auto quantity = quantity_packed(units) + (open ? kept_by(*open) : decimal());
   if (open) entry = *open;
   entry.own_stock_only = true;
-  for (const auto& line : lines_of(s.next, rows)) deposit(entry.places, line);
-  add_serials(entry.serials, units_packed(rows));
+  for (const auto& line : lines_of(s.next, units)) deposit(entry.places, line);
+  add_serials(entry.serials, serials_packed(units));
   if (count_of(entry.serials) < quantity)
     add_serials(entry.moved_units, std::exchange(entry.serials, {}));
   entry.quantity = entry.serials.empty() ? std::make_unique<decimal>(quantity) : nullptr;
-  const auto id = entry.hold;
-  const bool extends = open != nullptr;
-  for (auto& row : rows) {
-    std::erase_if(row.holds, [&s](const auto& one) { return find_hold(s, one) == nullptr; });
-    row.holds.push_back(id);
+  for (auto& unit : units) {
+    std::erase_if(unit.row.holds, [&s](const auto& one) { return find_hold(s, one) == nullptr; });
+    unit.row.holds.push_back(id);
   }
-  change_packing(s, std::move(rows));
+  change_packing(s, std::move(units));
   if (!extends) {
     raise_hold(s, std::move(entry));
     return s.done();
@@ -263,7 +272,7 @@ made hold_units(step& s, lot::HoldEntryT entry, packed_rows rows) {
 made handle(step& s, const lot::HandleUnitsT& c) {
   if (c.handling == lot::Handling::pack || c.handling == lot::Handling::unpack)
     return change_contents(s, c);
-  packed_rows rows;
+  packed_units rows;
   if (const auto why = read_packed(s, c.handling_units, rows)) return refusal(*why);
   return c.handling == lot::Handling::move ? move_units(s, c, std::move(rows))
                                            : hold_units(s, *c.hold, std::move(rows));
@@ -281,7 +290,7 @@ made handle_units(step& s, const lot::HandleUnitsT& c) {
 std::optional<obstacle> why_not_loaded(step& s, const std::vector<std::string>& ids,
                                        decimal quantity) {
   if (ids.empty()) return std::nullopt;
-  packed_rows rows;
+  packed_units rows;
   if (auto why = read_packed(s, ids, rows)) return why;
   if (auto why = held_handling_unit(s, ids)) return why;
   for (const auto& id : ids)
@@ -297,9 +306,7 @@ std::optional<obstacle> why_not_loaded(step& s, const std::vector<std::string>& 
 std::optional<obstacle> held_handling_unit(step& s, const std::vector<std::string>& ids) {
   if (!any_hold(s.next)) return std::nullopt;
   for (const auto& id : ids)
-    for (const auto& hold : packed_in(s, id).holds)
-      if (const auto* open = find_hold(s, hold); open && is_active(*open))
-        return obstacle{lot::Refusal::held, id + " is held by " + hold + '.'};
+    if (auto why = other_hold_on(s, packed_in(s, id).row, {})) return why;
   return std::nullopt;
 }
 

@@ -1,9 +1,8 @@
-// The lot's record of what is packed. A report that names no handling unit is taken to use loose
-// stock. If there is too little, the lot cannot know which handling unit was opened, and says so.
+// The lot's record of what is packed: a row for each handling unit, and in the state the groups
+// that say where those stand. A change of a stock line then costs the same for any number of
+// pallets.
 #include <algorithm>
-#include <map>
 
-#include "actors/common/paging.hpp"
 #include "actors/inventory/packing/packing.hpp"
 #include "actors/inventory/units.hpp"
 #include "schemas/logistics/handling_unit_kind.hpp"
@@ -11,21 +10,6 @@
 namespace millrace::actors::batches {
 
 namespace {
-
-decimal stock_exactly_at(const lot::StateT& state, std::string_view location) {
-  decimal sum;
-  for (const auto& line : state.stock)
-    if (line.location == location) sum += line.quantity;
-  return sum;
-}
-
-void count_packed(std::vector<lot::PackedStockT>& all, const lot::PackedRowT& row, bool adds) {
-  if (!row.shipment.empty()) return;
-  auto place = std::ranges::find(all, row.location, &lot::PackedStockT::location);
-  if (place == all.end()) place = all.emplace(all.end());
-  place->location = row.location;
-  place->quantity += adds ? decimal(row.quantity) : -row.quantity;
-}
 
 void tell_content(step& s, const lot::PackedRowT& row) {
   millrace::handling_unit::NoteContentT note;
@@ -42,80 +26,96 @@ void tell_content(step& s, const lot::PackedRowT& row) {
   s.d.tell<millrace::handling_unit::schema>(row.handling_unit, note, Lane::hold);
 }
 
-/// Marks the handling units as gone with that shipment or, with `back`, as in the plant again.
-void mark_shipped(step& s, const std::vector<std::string>& ids, const std::string& shipment,
-                  bool back) {
-  std::vector<lot::PackedRowT> rows;
-  for (const auto& id : ids) {
-    auto row = packed_in(s, id);
-    if (row.quantity.is_zero() || row.shipment != (back ? shipment : "")) continue;
-    row.shipment = back ? "" : shipment;
-    rows.push_back(std::move(row));
-  }
-  change_packing(s, std::move(rows));
+/// The event's copy of the first group that fits, or nullptr.
+template <class Fits>
+lot::PackedStockT* changed_group(const step& s, lot::PackingChangedT& event, Fits fits) {
+  if (const auto one = std::ranges::find_if(event.groups, fits); one != event.groups.end())
+    return &*one;
+  const auto one = std::ranges::find_if(s.next.packed, fits);
+  return one == s.next.packed.end() ? nullptr : &event.groups.emplace_back(*one);
 }
 
-/// Units that have left by name are no longer in a handling unit that is still here.
-void unpack_units(step& s, const serials& units) {
-  std::map<std::string, lot::PackedRowT> rows;
-  for (const auto& unit : units) {
-    const auto known = s.rows.row<lot::SerialRowT>("serials", unit);
-    if (!known || known->packed_in.empty()) continue;
-    auto& row = rows.try_emplace(known->packed_in, packed_in(s, known->packed_in)).first->second;
-    if (row.shipment.empty() && std::erase(row.serials, unit) != 0)
-      row.quantity -= decimal::from_units(1);
+void join_group(const step& s, lot::PackingChangedT& event, packed_unit& unit) {
+  auto& row = unit.row;
+  const auto hold = row.holds.empty() ? std::string() : row.holds.back();
+  auto* group = changed_group(s, event, [&](const lot::PackedStockT& one) {
+    return one.line->location == row.location && one.line->type == unit.type && !one.gone &&
+           one.unsure == unit.unsure && one.hold == hold;
+  });
+  if (group == nullptr) {
+    std::uint64_t last = 0;
+    for (const auto* all : {&s.next.packed, &std::as_const(event).groups})
+      for (const auto& one : *all) last = std::max(last, one.group);
+    group = &event.groups.emplace_back();
+    group->group = last + 1;
+    group->line = std::make_unique<lot::StockLineT>(stock_line_of(row.location, unit.type, {}));
+    group->unsure = unit.unsure;
+    group->hold = hold;
   }
-  std::vector<lot::PackedRowT> changed;
-  for (auto& [id, row] : rows)
-    if (row.shipment.empty()) changed.push_back(std::move(row));
-  change_packing(s, std::move(changed));
-}
-
-void follow_event(step& s, const lot::EventUnion& event) {
-  if (const auto* e = event.AsShipmentReversed())
-    if (const auto row = s.ctx.row<lot::ShippedRowT>("shipped", number_key(e->number)))
-      mark_shipped(s, row->packed_in, e->shipment, true);
-  if (const auto* e = event.AsShipped()) {
-    mark_shipped(s, e->packed_in, e->shipment, false);
-    unpack_units(s, e->serials);
-  }
-  if (const auto* e = event.AsConsumed()) unpack_units(s, e->serials);
-  if (const auto* e = event.AsStockSent()) unpack_units(s, e->transit->serials);
-  if (const auto* e = event.AsStockAdjusted(); e && e->quantity.is_negative())
-    unpack_units(s, e->serials);
-  if (const auto* e = event.AsMovementPosted(); e && e->put.empty()) unpack_units(s, e->serials);
+  const bool is_alone = group->line->quantity.is_zero();
+  group->only = is_alone ? row.handling_unit : std::string();
+  group->line->quantity += row.quantity;
+  row.group = group->group;
 }
 
 }  // namespace
 
-lot::PackedRowT packed_in(step& s, const std::string& handling_unit) {
-  auto row = s.rows.row<lot::PackedRowT>("packed", handling_unit).value_or(lot::PackedRowT());
-  row.handling_unit = handling_unit;
-  return row;
-}
-
-decimal packed_at(const lot::StateT& state, std::string_view location) {
-  const auto place = std::ranges::find(state.packed, location, &lot::PackedStockT::location);
-  return place == state.packed.end() ? decimal() : decimal(place->quantity);
-}
-
-std::optional<std::string> packed_location(step& s, const std::vector<std::string>& ids) {
-  return ids.empty() ? std::nullopt : std::optional(packed_in(s, ids.front()).location);
-}
-
-void change_packing(step& s, std::vector<lot::PackedRowT> rows) {
-  if (rows.empty()) return;
-  lot::PackingChangedT event;
-  event.packed = s.next.packed;
-  for (const auto& row : rows) {
-    count_packed(event.packed, packed_in(s, row.handling_unit), false);
-    count_packed(event.packed, row, true);
-    tell_content(s, row);
+packed_unit packed_in(step& s, const std::string& handling_unit) {
+  packed_unit out{s.rows.row<lot::PackedRowT>("packed", handling_unit).value_or(lot::PackedRowT())};
+  const auto group = std::ranges::find(s.next.packed, out.row.group, &lot::PackedStockT::group);
+  if (group != s.next.packed.end() && group->gone) {
+    out.row = {};
+  } else if (group != s.next.packed.end()) {
+    out.row.location = group->line->location;
+    out.type = group->line->type;
+    out.unsure = group->unsure;
   }
-  std::erase_if(event.packed, [](const auto& one) { return one.quantity.is_zero(); });
-  event.rows = std::move(rows);
+  out.row.handling_unit = handling_unit;
+  return out;
+}
+
+decimal packed_at(const lot::StateT& state, std::string_view location,
+                  std::optional<lot::StockType> type) {
+  decimal sum;
+  for (const auto& one : state.packed)
+    if (!one.gone && one.line->location == location &&
+        one.line->type == type.value_or(one.line->type))
+      sum += one.line->quantity;
+  return sum;
+}
+
+std::string location_of(step& s, const lot::AllocationT& one) {
+  if (one.packed_in.empty()) return one.location;
+  const auto row = packed_in(s, one.packed_in.front()).row;
+  return row.quantity.is_positive() ? row.location : one.location;
+}
+
+void change_packing(step& s, std::vector<packed_unit> units) {
+  if (units.empty()) return;
+  lot::PackingChangedT event;
+  for (auto& unit : units) {
+    if (const auto before = s.rows.row<lot::PackedRowT>("packed", unit.row.handling_unit))
+      if (auto* group =
+              changed_group(s, event, [&](const auto& one) { return one.group == before->group; }))
+        group->line->quantity -= before->quantity;
+    unit.row.group = 0;
+    if (unit.row.quantity.is_positive() && unit.row.shipment.empty()) join_group(s, event, unit);
+    tell_content(s, unit.row);
+    event.rows.push_back(std::move(unit.row));
+  }
   put_packing(event, s.rows);
   s.emit(std::move(event));
+}
+
+void evolve_packing(lot::StateT& state, const lot::PackingChangedT& e) {
+  for (const auto& group : e.groups) {
+    const auto known = std::ranges::find(state.packed, group.group, &lot::PackedStockT::group);
+    if (known == state.packed.end())
+      state.packed.push_back(group);
+    else
+      *known = group;
+  }
+  std::erase_if(state.packed, [](const auto& one) { return one.line->quantity.is_zero(); });
 }
 
 void put_packing(const lot::PackingChangedT& e, evolution& evo) {
@@ -136,41 +136,9 @@ void put_packing(const lot::PackingChangedT& e, evolution& evo) {
   }
 }
 
-void name_handling_units(const step& s, lot::ShippedT& event) {
-  for (const auto& one : s.next.allocations) {
-    if (one.shipment != event.shipment || one.item != event.item || one.handling_unit.empty())
-      continue;
-    add_serials(event.handling_units, {one.handling_unit});
-    event.packed_in.insert(event.packed_in.end(), one.packed_in.begin(), one.packed_in.end());
-  }
-}
-
-void follow_packed_stock(step& s) {
-  const auto is_reversal = [](const auto& event) { return event.AsShipmentReversed() != nullptr; };
-  if (s.next.packed.empty() && std::ranges::none_of(s.d.events, is_reversal)) return;
-  for (const auto& event : std::vector(s.d.events)) follow_event(s, event);
-  lot::PackingChangedT event;
-  event.packed = s.next.packed;
-  bool changed = false, emptied = false;
-  for (auto& place : event.packed) {
-    const auto there = stock_exactly_at(s.next, place.location);
-    emptied |= there.is_zero() && stock_exactly_at(s.before, place.location).is_positive();
-    if (there < place.quantity) changed |= !std::exchange(place.unsure, true);
-  }
-  if (changed) s.emit(std::move(event));
-  if (emptied) s.d.continue_with(unpack_task, {}, Lane::hold);
-}
-
-void unpack_used_stock(step& s, std::string_view cursor) {
-  std::vector<lot::PackedRowT> emptied;
-  for (auto& [id, row] :
-       next_rows<lot::PackedRowT>(s.d, s.ctx, unpack_task, "packed", {}, cursor, Lane::hold).rows) {
-    if (!row.shipment.empty() || stock_exactly_at(s.next, row.location).is_positive()) continue;
-    row.quantity = {};
-    row.serials.clear();
-    emptied.push_back(std::move(row));
-  }
-  change_packing(s, std::move(emptied));
+void name_handling_units(const lot::AllocationT& piece, lot::ShippedT& event) {
+  if (!piece.handling_unit.empty()) add_serials(event.handling_units, {piece.handling_unit});
+  add_serials(event.packed_in, piece.packed_in);
 }
 
 }  // namespace millrace::actors::batches

@@ -16,21 +16,32 @@ namespace millrace::actors::batches {
                                                          const std::vector<std::string>& ids);
 
 // ---- packed_stock ----
-/// As this decision has left it. Without a quantity if the handling unit has none of the lot.
-[[nodiscard]] lot::PackedRowT packed_in(step& s, const std::string& handling_unit);
-[[nodiscard]] decimal packed_at(const lot::StateT& state, std::string_view location);
-/// Where the first of those handling units stands.
-[[nodiscard]] std::optional<std::string> packed_location(step& s,
-                                                         const std::vector<std::string>& ids);
+/// The stock of this lot that is directly in one handling unit.
+struct packed_unit {
+  lot::PackedRowT row;  // without a quantity if there is none
+  lot::StockType type = lot::StockType::unrestricted;
+  bool unsure = false;
+};
+/// As this decision has left it, with the location of its group.
+[[nodiscard]] packed_unit packed_in(step& s, const std::string& handling_unit);
+/// Of all types, unless one is given.
+[[nodiscard]] decimal packed_at(const lot::StateT& state, std::string_view location,
+                                std::optional<lot::StockType> type = {});
+/// Where an allocation's stock stands: with its handling units, if it has any.
+[[nodiscard]] std::string location_of(step& s, const lot::AllocationT& one);
 /// Emits the rows, and tells their handling units.
-void change_packing(step& s, std::vector<lot::PackedRowT> rows);
+void change_packing(step& s, std::vector<packed_unit> units);
+void evolve_packing(lot::StateT& state, const lot::PackingChangedT& e);
 void put_packing(const lot::PackingChangedT& e, evolution& evo);
-/// Fills in the handling units of the event's allocations.
-void name_handling_units(const step& s, lot::ShippedT& event);
-/// Call at the end of a decision: handling units follow the stock that has left or come back.
+/// Adds the handling units of stock that leaves to the event.
+void name_handling_units(const lot::AllocationT& piece, lot::ShippedT& event);
+
+// ---- following ----
+/// Call at the end of a decision: handling units follow the stock that has moved, left or come
+/// back.
 void follow_packed_stock(step& s);
-/// Empties the handling units at locations at which the lot has no stock any more.
-void unpack_used_stock(step& s, std::string_view cursor);
-inline constexpr std::string_view unpack_task = "unpack";
+/// Tells the handling units whose group has moved or is gone.
+void update_handling_units(step& s, std::string_view cursor);
+inline constexpr std::string_view update_units_task = "update_handling_units";
 
 }  // namespace millrace::actors::batches

@@ -35,6 +35,20 @@ std::string why_limited(const lot::StateT& state, const lot::PortionT& portion, 
   return {};
 }
 
+/// How many of the portion's units the use names, and other shipments have been promised.
+decimal units_claimed(const lot::StateT& state, const lot::PortionT& portion, const use& wanted) {
+  const serial_set own(portion.serials.begin(), portion.serials.end());
+  serial_set claimed;
+  const auto claim = [&](std::span<const std::string> units) {
+    for (const auto& unit : units)
+      if (own.contains(unit)) claimed.insert(unit);
+  };
+  claim(wanted.serials);
+  if (wanted.what == purpose::allocate)
+    for (const auto& one : state.allocations) claim(one.serials);
+  return decimal::from_units(std::ssize(claimed));
+}
+
 bool has_limit_of(const lot::LimitT& limit, const std::vector<std::string>& retested) {
   return !retested.empty() &&
          (limit.inspection.empty() || std::ranges::count(retested, limit.inspection) != 0);
@@ -73,6 +87,7 @@ lot::PortionT join_covered(step& s, std::vector<lot::PortionT>& all, const decid
     out.takes_output |= one.takes_output;
     return true;
   });
+  if (what.whole_lot) out.left = s.next.shipped + s.next.consumed + s.next.issued;
   for (auto line : what.lines) {
     line.quantity -= quantity_at(out.places, line.location, line.type);
     deposit(out.places, line);
@@ -84,10 +99,16 @@ lot::PortionT join_covered(step& s, std::vector<lot::PortionT>& all, const decid
   return out;
 }
 
-/// The stock of a line cannot be told apart, so a decision is taken to move the portions' first.
-void apply_moves(std::vector<lot::PortionT>& all, const std::vector<lot::StockMoveT>& moves) {
-  for (const auto& move : moves) {
+/// The stock of a line cannot be told apart, so a decision is taken to free the portions' first. It
+/// blocks theirs last, unless it has just conceded that stock.
+void apply_moves(lot::UsageDecidedT& event, std::vector<lot::StockLineT> outside) {
+  auto& all = event.portions;
+  for (const auto& one : all)
+    for (const auto& place : one.places) withdraw(outside, place);
+  for (const auto& move : event.moves) {
     decimal rest = move.quantity;
+    if (move.to == lot::StockType::blocked && !event.concession)
+      rest -= std::min(rest, quantity_at(outside, move.location, move.from));
     for (auto one = all.rbegin(); one != all.rend(); ++one) {
       const auto part = std::min(rest, quantity_at(one->places, move.location, move.from));
       withdraw(one->places, stock_line_of(move.location, move.from, part));
@@ -121,7 +142,8 @@ std::optional<obstacle> why_not_conceded(step& s, const lot::StateT& state, cons
       wanted.partial ? usable.is_positive() : usable >= wanted.quantity - wanted.from_own_hold;
   for (const auto& portion : portions_of(state)) {
     std::string why;
-    if (!wanted.serials.empty() && may_contain(portion, wanted)) why = why_excluded(portion, to);
+    if (!wanted.serials.empty() && may_contain(portion, wanted))
+      why = why_limited(state, portion, to, units_claimed(state, portion, wanted));
     // A report that is late may have taken stock that the books have issued since.
     const bool in_reach = has_stock_at(portion, wanted.location) ||
                           (wanted.what == purpose::consume && portion.left.is_positive());
@@ -177,7 +199,7 @@ decimal decide_portions(step& s, decided_stock what, lot::UsageDecidedT& event) 
     }
   }
   std::erase_if(all, [](const auto& one) { return one.limits.empty(); });
-  apply_moves(all, event.moves);
+  if (!all.empty()) apply_moves(event, s.next.stock);
   return spare;
 }
 
@@ -193,7 +215,8 @@ std::vector<lot::PortionT> portions_sent(const step& s, const std::vector<std::s
     for (const auto& unit : units)
       if (std::ranges::count(whole.serials, unit) != 0) part.serials.push_back(unit);
     for (auto& limit : part.limits) {
-      limit.inspection = with_plant(s, limit.inspection);
+      // A regraded lot is no part, so a retest of its own ends the limit.
+      limit.inspection = s.next.transits.back().is_part ? with_plant(s, limit.inspection) : "";
       const auto& most = limit.concession->quantity;
       limit.used = most ? *most - within_allowance(whole, quantity) : decimal();
     }

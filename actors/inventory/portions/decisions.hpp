@@ -1,5 +1,6 @@
 // Quality's decisions on a portion of a lot's stock, and how they reach the lot's parts: the lots
 // that took its stock by a split, merge or plant transfer. Internal to the batch kind.
+// `only_source` says that a part has no other stock than that of the lot that tells it.
 #pragma once
 
 #include "actors/inventory/portions/portions.hpp"
@@ -37,7 +38,11 @@ decimal decide_portions(step& s, decided_stock what, lot::UsageDecidedT& event);
                                                        const lot::StockLineT& arriving);
 
 // ---- restrictions ----
-void follow_restriction(step& s, const std::string& via, const lot::FollowQualityT& c);
+/// The lots whose restriction this one is under, also itself, as its parts name them.
+[[nodiscard]] std::vector<std::string> restrictions_sent(const step& s);
+/// Call after TakenIn.
+void take_restrictions(step& s, const lot::TakeInT& c);
+void follow_restriction(step& s, const lot::FollowQualityT& c, bool only_source);
 /// Call at the end of a decision.
 void apply_due_restriction(step& s);
 
@@ -56,7 +61,6 @@ void tell_parts(step& s, lot::FollowQualityT notice);
 void leave_source(step& s, const lot::GivenBackT& e);
 [[nodiscard]] made follow_quality(step& s, const lot::FollowQualityT& c);
 
-/// Here and below, `only_source` says that the part has no other stock than the sender's.
 void follow_expiry(step& s, const lot::FollowQualityT& c, bool only_source);
 [[nodiscard]] made follow_end(step& s, const lot::FollowQualityT& c);
 /// Makes a rejected lot and its parts usable; the rejection, or nullopt.
@@ -83,6 +87,8 @@ void close_inspection(step& s, lot::LotT inspected, lot::FollowQualityT notice);
 /// The open inspections, each with its share of the stock that is about to leave.
 [[nodiscard]] std::vector<lot::LotT> inspections_sent(step& s,
                                                       std::vector<lot::StockLineT> leaving);
+/// An inspection covers the oldest inspection stock, which here would not be the stock it tested.
+[[nodiscard]] bool would_free_untested(const step& s, const lot::TakeInT& c);
 /// Call after TakenIn.
 void take_inspections(step& s, const lot::TakeInT& c, const std::string& via, decimal arrived);
 /// The open inspection that output joins which would be of that stock type, or nullptr.

@@ -35,9 +35,11 @@ void begin_inspection(step& s, lot::LotT entry, bool with_parts, lot::FollowQual
   const auto is_elsewhere = [](const lot::LotT& one) {
     return one.open && one.scope && one.scope->elsewhere.is_positive();
   };
-  if (entry.scope && with_parts)
+  if (entry.scope && with_parts) {
     entry.scope->elsewhere =
         retested && retested->scope ? retested->scope->elsewhere : s.next.uninspected_parts;
+    entry.scope->left_before = entry.scope->elsewhere.is_positive();
+  }
   const bool shares = entry.scope && entry.scope->quantity.is_zero() &&
                       std::ranges::any_of(s.next.lots, is_elsewhere);
   notice.reaches_stock =
@@ -199,13 +201,21 @@ std::vector<lot::LotT> inspections_sent(step& s, std::vector<lot::StockLineT> le
   return out;
 }
 
+bool would_free_untested(const step& s, const lot::TakeInT& c) {
+  const auto has_share = [](const auto& sent) { return sent.scope->quantity.is_positive(); };
+  return std::ranges::any_of(c.inspections, has_share) &&
+         scope_for(s.next, {}, nullptr).quantity.is_positive();
+}
+
 void take_inspections(step& s, const lot::TakeInT& c, const std::string& via, decimal arrived) {
   for (const auto& sent : c.inspections) {
     auto entry = entry_from(s, sent, via);
     for (auto* share : {&entry.scope->quantity, &entry.scope->blocked})
       *share = decimal::proportion(*share, arrived, c.quantity).value_or(*share);
     const auto* known = find_inspection(s.next, entry.inspection);
-    if (!known || (known->open && entry.scope->quantity.is_positive())) s.emit(start_of(s, entry));
+    // The sender has it open, and so will tell this lot of its end, also for a second time.
+    if (!known || (known->open ? entry.scope->quantity.is_positive() : !known->via.empty()))
+      s.emit(start_of(s, entry));
   }
 }
 

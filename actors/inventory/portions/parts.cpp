@@ -100,7 +100,9 @@ void leave_source(step& s, const lot::GivenBackT& e) {
   for (const auto& one : std::vector(s.next.lots))
     if (one.open && one.via == via) close_inspection(s, one, notice);
   notice.change = lot::QualityChange::restriction;
-  follow_restriction(s, via, notice);
+  notice.restrictions = restrictions_sent(s);
+  std::erase(notice.restrictions, notice.origin);
+  follow_restriction(s, notice, s.next.arrived.is_zero());
 }
 
 made follow_quality(step& s, const lot::FollowQualityT& c) {
@@ -119,7 +121,7 @@ made follow_quality(step& s, const lot::FollowQualityT& c) {
       follow_expiry(s, c, only_source);
       break;
     case lot::QualityChange::restriction:
-      follow_restriction(s, awaited_name(plant, sender), c);
+      follow_restriction(s, c, only_source);
       break;
     case lot::QualityChange::inspection_started:
       follow_start(s, awaited_name(plant, sender), c, only_source);

@@ -107,7 +107,12 @@ decimal grantable_to(const lot::StateT& state, const recipient& to, std::string_
   for (const auto& one : state.reservations)
     rest.grant(portions, {.order = one.order}, one.quantity);
   if (state.more_reservations) rest.outside -= state.more_reservations->quantity;
-  return std::min({free, rest.open_to(portions, to), usable_by(state, to, location)});
+  const auto in_lot = std::min({free, rest.open_to(portions, to), usable_by(state, to)});
+  if (location.empty()) return in_lot;
+  usable_stock there(portions, unrestricted_in(state.stock, location), location);
+  for (const auto& one : state.allocations)
+    if (one.location == location) there.grant(portions, {.customer = one.customer}, one.quantity);
+  return std::min(in_lot, there.open_to(portions, to));
 }
 
 decimal within_portions(const lot::StateT& state, decimal free) {

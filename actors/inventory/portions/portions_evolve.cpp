@@ -1,8 +1,9 @@
 // How portions follow the stock. Three rules serve all events:
 //   1. Named units, and a use that a portion allows, come out of that portion.
 //   2. Anything else takes free stock first. What a line then lacks has moved on with the event.
-//   3. Stock that comes back to the lot may be a portion's, and joins it.
+//   3. Stock that comes back to the lot, or that a count finds, may be a portion's, and joins it.
 #include <algorithm>
+#include <map>
 
 #include "actors/inventory/portions/portions.hpp"
 #include "actors/inventory/units.hpp"
@@ -19,6 +20,8 @@ struct portion_effect {
   std::span<const std::string> units = {};
   bool counts = false;  // against the quantities of the concessions
   bool returns = false;
+  bool finds = false;
+  bool is_output = false;
 };
 
 portion_effect effect_of(const lot::EventUnion& event, timestamp at) {
@@ -31,18 +34,22 @@ portion_effect effect_of(const lot::EventUnion& event, timestamp at) {
   if (const auto* e = event.AsMovementPosted()) return {.units = e->serials};
   if (const auto* e = event.AsMovementReversed())
     return {.units = e->serials, .counts = e->from_part, .returns = e->taken.empty()};
-  if (const auto* e = event.AsStockAdjusted()) return {.units = e->serials, .returns = true};
-  if (const auto* e = event.AsReceived()) return {.returns = e->customer_return};
+  if (const auto* e = event.AsStockAdjusted())
+    return {.units = e->serials, .returns = true, .finds = true};
+  if (const auto* e = event.AsReceived()) return {.returns = e->customer_return, .is_output = true};
   const bool reverses =
       event.AsConsumptionReversed() || event.AsShipmentReversed() || event.AsSendingRefused();
-  return {.counts = reverses, .returns = reverses};
+  return {.counts = reverses, .returns = reverses, .is_output = event.AsProduced() != nullptr};
 }
 
 /// The part of `from` that `less` does not have.
 line_list surplus_of(const line_list& from, const line_list& less) {
+  std::map<std::pair<std::string_view, lot::StockType>, decimal> known;
+  for (const auto& line : less) known[{line.location, line.type}] += line.quantity;
   line_list out;
   for (auto line : from) {
-    line.quantity -= quantity_at(less, line.location, line.type);
+    if (const auto same = known.find({line.location, line.type}); same != known.end())
+      line.quantity -= same->second;
     if (line.quantity.is_positive()) out.push_back(std::move(line));
   }
   return out;
@@ -84,21 +91,43 @@ decimal join_portion(lot::PortionT& portion, line_list& gained, decimal quantity
   return quantity_in(joined);
 }
 
-void follow_stock(lot::StateT& state, const line_list& before, const portion_effect& what,
-                  bool is_output) {
+/// Takes from the portion what `stayed` no longer has in the lines that have lost stock.
+void fit_to_stock(lot::PortionT& portion, line_list& stayed) {
+  for (auto& place : portion.places)
+    for (auto& line : stayed) {
+      if (line.type != place.type || line.location != place.location) continue;
+      place.quantity = std::min(place.quantity, line.quantity);
+      line.quantity -= place.quantity;
+    }
+  std::erase_if(portion.places, [](const auto& line) { return line.quantity.is_zero(); });
+}
+
+/// What a count finds is free only in a line that had nothing but free stock.
+void join_found(lot::PortionT& portion, line_list& gained, const line_list& before) {
+  if (portion.places.empty()) return;
+  std::erase_if(gained, [&](const auto& line) {
+    const bool joins = quantity_at(portion.places, line.location, line.type).is_positive() ||
+                       quantity_at(before, line.location, line.type).is_zero();
+    if (joins) deposit(portion.places, line);
+    return joins;
+  });
+}
+
+void follow_stock(lot::StateT& state, const line_list& before, const portion_effect& what) {
   auto lost = surplus_of(before, state.stock), gained = surplus_of(state.stock, before);
-  auto stayed = surplus_of(before, lost);
+  auto stayed = lost;
+  for (auto& line : stayed) line.quantity = quantity_at(state.stock, line.location, line.type);
   for (auto& portion : state.portions) {
     const auto had = quantity_in(portion.places);
     take_common(portion.places, lost, own_share(portion, what));
-    auto places = std::exchange(portion.places, {});
-    portion.places = take_common(places, stayed, had);
+    fit_to_stock(portion, stayed);
     auto missing = had - quantity_in(portion.places);
     missing -= join_portion(portion, gained, missing);
     const auto back = what.returns ? join_portion(portion, gained, portion.left) : decimal();
     portion.left += missing - back;
     if (what.counts) count_use(portion, missing - back);
-    if (is_output && portion.takes_output) join_portion(portion, gained, quantity_in(gained));
+    if (what.finds) join_found(portion, gained, before);
+    if (what.is_output && portion.takes_output) join_portion(portion, gained, quantity_in(gained));
   }
 }
 
@@ -141,7 +170,7 @@ void evolve_portions(lot::StateT& state, const line_list& stock_before,
   else if (const auto* taken = event.AsTakenIn(); taken && !taken->portions.empty())
     state.portions = taken->portions;
   else if (!state.portions.empty())
-    follow_stock(state, stock_before, effect_of(event, at), event.AsProduced() != nullptr);
+    follow_stock(state, stock_before, effect_of(event, at));
   if (state.portions.empty()) return;
   if (event.AsConcessionEnded())
     for (auto& portion : state.portions)

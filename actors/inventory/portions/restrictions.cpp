@@ -46,13 +46,21 @@ void restrict_for(step& s, std::vector<std::string> sources, const std::string& 
   if (wanted) revoke_grants(s, "restricted use");
 }
 
-void change_restriction(step& s, std::vector<std::string> sources, lot::FollowQualityT notice) {
-  if (sources == sources_of_restriction(s.next)) return;
-  const bool before = is_to_be_restricted(s.next);
+std::string own_name(const step& s) { return awaited_name(s.ctx.plant(), s.ctx.id()); }
+
+/// Begins or ends the restrictions that the notice names, and passes on those that have changed.
+void change_restrictions(step& s, lot::FollowQualityT notice) {
+  auto sources = sources_of_restriction(s.next);
+  std::erase_if(notice.restrictions, [&](const std::string& name) {
+    const auto source = name == own_name(s) ? std::string() : name;
+    if (!notice.restricted) return std::erase(sources, source) == 0;
+    if (std::ranges::count(sources, source) != 0) return true;
+    sources.push_back(source);
+    return false;
+  });
+  if (notice.restrictions.empty()) return;
   restrict_for(s, std::move(sources), notice.reason, notice.by);
-  notice.restricted = is_to_be_restricted(s.next);
-  if (notice.restricted != before && (!notice.restricted || is_batch_managed(s)))
-    tell_parts(s, std::move(notice));
+  if (!notice.restricted || is_batch_managed(s)) tell_parts(s, std::move(notice));
 }
 
 }  // namespace
@@ -63,19 +71,36 @@ made set_restriction(step& s, const lot::SetRestrictionT& c) {
     if (!s.next.transits.empty())
       return made::refuse(lot::Refusal::in_transit, "Stock of the lot is in transit.");
   }
-  auto sources = c.restricted ? sources_of_restriction(s.next) : std::vector<std::string>();
-  if (c.restricted && std::ranges::count(sources, "") == 0) sources.emplace_back();
   auto notice = notice_of(s, lot::QualityChange::restriction);
   notice.reason = c.reason;
-  change_restriction(s, std::move(sources), std::move(notice));
+  notice.restricted = c.restricted;
+  notice.restrictions = c.restricted ? std::vector{own_name(s)} : restrictions_sent(s);
+  change_restrictions(s, std::move(notice));
   return s.done();
 }
 
-void follow_restriction(step& s, const std::string& via, const lot::FollowQualityT& c) {
-  auto sources = sources_of_restriction(s.next);
-  if (!c.restricted) std::erase(sources, via);
-  if (c.restricted && std::ranges::count(sources, via) == 0) sources.push_back(via);
-  change_restriction(s, std::move(sources), notice_of(s, c.change, &c));
+std::vector<std::string> restrictions_sent(const step& s) {
+  auto out = sources_of_restriction(s.next);
+  std::ranges::replace(out, std::string(), own_name(s));
+  return out;
+}
+
+void take_restrictions(step& s, const lot::TakeInT& c) {
+  auto notice = notice_of(s, lot::QualityChange::restriction);
+  notice.reason = "Restricted stock has arrived from lot " + c.batch + '.';
+  notice.restricted = true;
+  notice.restrictions = c.restrictions;
+  std::erase(notice.restrictions, own_name(s));
+  change_restrictions(s, std::move(notice));
+}
+
+void follow_restriction(step& s, const lot::FollowQualityT& c, bool only_source) {
+  auto notice = notice_of(s, c.change, &c);
+  // A lot that lifts another lot's restriction speaks only for its own stock.
+  std::erase_if(notice.restrictions, [&](const std::string& name) {
+    return name == own_name(s) || (!c.restricted && name != c.origin && !only_source);
+  });
+  change_restrictions(s, std::move(notice));
 }
 
 void apply_due_restriction(step& s) {

@@ -25,10 +25,11 @@ void traced_whereabouts::read(read_group& reads) {
     if (one.second.empty()) continue;
     reads.rows(where, "packed", {}, [this, &reads, &found, &one](const row_view& r) {
       auto row = unpack_table<batch::PackedRowT>(r.row);
-      if (!row.shipment.empty()) return;
-      const auto place =
-          std::ranges::find(one.second, row.location, &batch::PackedStockT::location);
-      found.in_plant.push_back({std::move(row), place == one.second.end() || !place->unsure});
+      const auto group = std::ranges::find(one.second, row.group, &batch::PackedStockT::group);
+      const bool is_known = group != one.second.end();  // else it was packed after the lot was read
+      if (!row.shipment.empty() || (is_known && group->gone)) return;
+      if (is_known) row.location = group->line->location;
+      found.in_plant.push_back({std::move(row), !is_known || !group->unsure});
       read_outer(reads, one.first.plant, r.key);
     });
   }

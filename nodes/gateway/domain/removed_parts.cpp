@@ -2,8 +2,12 @@
 // since.
 #include "nodes/gateway/domain/removed_parts.hpp"
 
+#include <algorithm>
+
 #include "actors/common/row_keys.hpp"
 #include "schemas/masterdata/material_generated.h"
+#include "schemas/production/order_generated.h"
+#include "schemas/text.hpp"
 
 namespace millrace::gateway {
 namespace {
@@ -20,6 +24,12 @@ void read_part(read_group& reads, actors::genealogy_edge& edge, const std::strin
               if (unpack_table<batch::SerialRowT>(r.row).order != edge.order)
                 mark_if_posted(reads, edge, "it has come back to its lot");
             });
+  reads.row({edge.from_plant, "order", edge.order}, "consumptions", edge.report,
+            [&edge](const row_view& r) {
+              const auto issue = unpack_table<order::ConsumptionRowT>(r.row).movement;
+              if (issue && std::ranges::count(issue->returned_serials, edge.from_serial) != 0)
+                edge.removed_because = "it has come back to its lot";
+            });
   reads.row({edge.from_plant, "material", material}, "serials", edge.from_serial,
             [&reads, &edge](const row_view& r) {
               const auto owner = unpack_table<material::SerialRowT>(r.row).batch;
@@ -30,11 +40,16 @@ void read_part(read_group& reads, actors::genealogy_edge& edge, const std::strin
 }  // namespace
 
 void set_removed_parts_aside(read_group& reads, actors::genealogy_result& inputs) {
-  for (auto& edge : inputs.edges)  // a repair consumes a unit and produces it again
-    if (!edge.from_serial.empty() && !edge.order.empty() && edge.from_serial != edge.to_serial &&
-        edge.from_node != actors::genealogy_edge::nowhere &&
-        !inputs.nodes[edge.from_node].material.empty())
-      read_part(reads, edge, inputs.nodes[edge.from_node].material);
+  const auto material_of = [&inputs](std::size_t node) {
+    return node == actors::genealogy_edge::nowhere ? std::string() : inputs.nodes[node].material;
+  };
+  for (auto& edge : inputs.edges) {
+    const auto part = material_of(edge.from_node);
+    // A repair consumes units and produces them again.
+    if (!edge.from_serial.empty() && is_actor_id(edge.order) && !edge.report.empty() &&
+        !part.empty() && part != material_of(edge.to_node))
+      read_part(reads, edge, part);
+  }
   reads.after([&inputs] {
     std::erase_if(inputs.edges, [&](const actors::genealogy_edge& edge) {
       if (!edge.removed_because.empty() && edge.to_node == 0) inputs.removed.push_back(edge);

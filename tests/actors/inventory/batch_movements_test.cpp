@@ -544,15 +544,17 @@ BOOST_AUTO_TEST_CASE(a_sending_taken_back_asks_the_other_lot) {
   g.when(reverse(), System::wms).then_nothing();
 }
 
-BOOST_AUTO_TEST_CASE(held_inspected_and_restricted_stock_goes_nowhere) {
+BOOST_AUTO_TEST_CASE(held_stock_goes_nowhere_and_untested_stock_only_to_a_part) {
   stocked().when(hold(), System::mes).when(split(), System::wms).then_refused("batch.held");
   auto stock = split();
   stock.stock = quality_inspection;
+  stocked(lot::Into::quality_inspection).when(stock, System::wms).then_pending();
   stocked(lot::Into::quality_inspection)
+      .rule("feature_level", "4")
       .when(stock, System::wms)
       .then_refused("batch.inspection_stock");
   stock.stock = restricted;
-  stocked(lot::Into::restricted).when(stock, System::wms).then_refused("batch.restricted_stock");
+  stocked(lot::Into::restricted).when(stock, System::wms).then_pending();
   stock.stock = unrestricted;
   stock.batch = "HSG-1";
   stocked().when(stock, System::wms).then_refused("batch.same_stock");
@@ -844,8 +846,9 @@ BOOST_AUTO_TEST_CASE(a_concession_for_an_order_and_a_quantity_ends_with_it) {
   reverse_one.report = "G-1";
   g.when_from("order/1", reverse_one);
   BOOST_CHECK_EQUAL(g.state().allocatable.to_string(), "20");
-  // Its quantity is counted here: another lot could not know of it.
-  g.when(split(10), System::wms).then_refused("batch.concession");
+  // A part takes its share of the quantity along.
+  g.when(split(10), System::wms).then_pending();
+  BOOST_CHECK_EQUAL(g.state().allocatable.to_string(), "10");
 }
 
 BOOST_AUTO_TEST_CASE(a_concession_that_is_over_puts_the_lot_back_into_quarantine) {

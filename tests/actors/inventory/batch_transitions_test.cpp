@@ -241,6 +241,16 @@ BOOST_AUTO_TEST_CASE(every_quality_by_every_command) {
        cells("= = = = released retest = =")},
       {Command::Reindex, by_order(ReindexT()), cells("=")},
       {Command::ListOrders, by_order(fill<ListOrdersT>()), cells("=")},
+      {Command::FollowQuality, by_lot(FollowQualityT()), cells("=")},
+      {Command::HandleUnits, by_lot(fill_with<HandleUnitsT>([](auto& c) {
+         c.handling = Handling::unpack;
+         c.handling_units = {"PAL-1"};
+       })),
+       cells("=")},
+      {Command::CorrectLocation, by_order(fill_with<CorrectLocationT>([](auto& c) {
+         c.booked = std::make_unique<StockLineT>();
+       })),
+       cells("=")},
       {Command::SetExpiry, by_qms(fill_with<SetExpiryT>([](auto& c) {
          c.expires = *timestamp::parse("2999-01-01T00:00:00Z");
        })),

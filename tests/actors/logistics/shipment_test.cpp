@@ -301,6 +301,9 @@ BOOST_AUTO_TEST_CASE(every_command_in_every_life) {
   departure.lines[0].unit = "EA";
   goods::ReverseT reverse;
   reverse.reason = "wrong truck";
+  goods::LoadT load;
+  goods::UnloadT unload;
+  load.handling_unit = unload.handling_unit = "PAL-1";
   goods::NoteIssueT issue;
   issue.batch = "B-1";
   issue.issued = std::make_unique<lot::ShippedT>();
@@ -330,6 +333,14 @@ BOOST_AUTO_TEST_CASE(every_command_in_every_life) {
             {Command::Reverse,
              wms(reverse),
              {"-not_shipped", "-not_shipped", "-not_shipped", "?shipped", "-not_shipped"}},
+            {Command::Load,
+             wms(load),
+             {"-handling_unit_unavailable", "-handling_unit_unavailable",
+              "-handling_unit_unavailable", "-shipped", "-cancelled"}},
+            {Command::Unload,
+             wms(unload),
+             {"-allocation_unknown", "-allocation_unknown", "-allocation_unknown", "-shipped",
+              "-cancelled"}},
             {Command::NoteIssue,
              [&](subject& g) { g.when_from("batch/B-1", issue); },
              {"planned", "allocated", "picked", "shipped", "cancelled"}}};

@@ -435,7 +435,7 @@ BOOST_AUTO_TEST_CASE(a_part_of_an_issue_is_returned_and_stays_linked) {
   BOOST_CHECK_EQUAL(f.inputs(), "A");
   BOOST_CHECK_EQUAL(f.post("orders/O/return-consumption", System::mes, part("R-2", 31)).code,
                     "order.report_differs");
-  BOOST_CHECK_EQUAL(f.post("orders/O/return-consumption", System::mes, part("R-3", 320)).code,
+  BOOST_CHECK_EQUAL(f.post("orders/O/return-consumption", System::mes, part("R-3", 321)).code,
                     "order.return_too_large");
   f.report("report-consumption", order_floor::consumption("G", "A", 400));
   f.report("reverse-consumption", R"({"report":"G"})");

@@ -91,6 +91,8 @@ BOOST_AUTO_TEST_CASE(creating_asks_the_batch_and_waits) {
   lot::StartInspectionT start;
   start.inspection = "IL-2";
   start.retest_of = "IL-1";
+  start.plan = create("IL-1").plan;
+  start.own_characteristics = !create("IL-1").characteristics.empty();
   given<inspection_kind>()
       .id("IL-2")
       .when(create("IL-1"), System::qms)

@@ -115,12 +115,13 @@ async def hold_pallet(h, c):
             h.suspicion.cover(hold, lot, Scope(pieces=set(pieces)))
 
 
-async def load_and_ship(h, pallet, lots, name, customer):
+async def load_and_ship(h, pallet, lots, name, customer, reloads):
     materials = collections.Counter(piece.lot.material for piece in pallet.contents())
     items = [{"item": material, "material": material} | each(quantity) for material, quantity in materials.items()]
     due = all(map(h.is_calm, lots))
     await h.must("wms", pallet.plant, f"shipments/{name}/plan", {"customer": customer, "items": items})
-    for command, body in ("load", {"handling_unit": pallet.name}), ("pick", {"as_allocated": True}), ("ship", {}):
+    load, unload = (("load", {"handling_unit": pallet.name}), ("unload", {"handling_unit": pallet.name}))
+    for command, body in [load, unload] * reloads + [load, ("pick", {"as_allocated": True}), ("ship", {})]:
         if not await h.ask("wms", pallet.plant, f"shipments/{name}/{command}", body, due):
             await h.ask("wms", pallet.plant, f"shipments/{name}/cancel")
             return
@@ -140,7 +141,7 @@ async def ship_pallet(h, c):
     pallet, lots = await choose_pallet(h, c)
     name, customer, how = c.new("shipment", "D"), c.variant("customer", *CUSTOMERS), c.variant("as", "load", "load", "number", "lines")
     if how == "load":
-        return await load_and_ship(h, pallet, lots, name, customer)
+        return await load_and_ship(h, pallet, lots, name, customer, c.variant("reloads", 0, 0, 1))
     require(all(piece.line.stock == FREE for piece in pallet.contents()) and (how == "number" or not pallet.inner))
     lines = [line_of(h, lot, pieces) | {"location": pallet.location, "handling_unit": pallet.name} for lot, pieces in lots.items()]
     body = {"report": "gone", "customer": customer} | ({"handling_units": [pallet.name]} if how == "number" else {"lines": lines})
