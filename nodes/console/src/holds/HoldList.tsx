@@ -5,7 +5,7 @@ import { Card, Page } from "../ui/layout";
 import { Notice } from "../ui/states";
 import { Paged, Table } from "../ui/Table";
 import { Time } from "../ui/values";
-import { HoldStatus, holdHref } from "./wholeHold";
+import { HoldStatus, holdHref, scopeOf } from "./wholeHold";
 
 const PROBLEMS: Schemas["HoldProblem"][] = [
   "not_enforced",
@@ -48,7 +48,7 @@ export function HoldList() {
                       <a class="id" href={holdHref(one)}>
                         {one.hold}
                       </a>
-                      {one.supplier_lot && <div class="muted">Supplier lot {one.supplier_lot}</div>}
+                      {scopeOf(one) && <div class="muted">{scopeOf(one)}</div>}
                     </>
                   ),
                   Plants: ({ plants }) => plants.join(", "),

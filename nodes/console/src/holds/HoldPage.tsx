@@ -146,6 +146,8 @@ function HoldFacts(hold: WholeHold) {
       items={{
         Type: `${label(hold.type)} (only the ${label(hold.authority)} may release it)`,
         "Supplier lot": hold.supplier_lot && `${hold.supplier_lot}${hold.supplier ? ` from ${hold.supplier}` : ""}`,
+        Material: hold.material,
+        Location: hold.location,
         "Later receipts":
           hold.containments.length > 0 &&
           hold.containments.map((one) => (

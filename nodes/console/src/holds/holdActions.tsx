@@ -6,14 +6,12 @@ import type { Form } from "../forms/FormDialog";
 import { REASON } from "../forms/schema";
 import { count } from "../lib/format";
 import { Notice } from "../ui/states";
-import type { WholeHold } from "./wholeHold";
+import { type WholeHold, scopeOf } from "./wholeHold";
 
 type Preview = Get<"/v1/views/holds/{id}/release-preview">;
 
-const stepName = ({ plant, batch, supplier_lot }: Preview["steps"][number]) =>
-  batch
-    ? `Lot ${batch} in ${plant}`
-    : `Supplier lot ${supplier_lot} in ${plant === "enterprise" ? "all plants" : plant}`;
+const stepName = ({ plant, batch, ...scope }: Preview["steps"][number]) =>
+  batch ? `Lot ${batch} in ${plant}` : `${scopeOf(scope)} in ${plant === "enterprise" ? "all plants" : plant}`;
 
 function ReleasePreview({ steps, held, other_holds, recall, complete, incomplete }: Preview) {
   return (
@@ -29,7 +27,7 @@ function ReleasePreview({ steps, held, other_holds, recall, complete, incomplete
       {complete && held.length > 0 && (
         <p>
           The hold ends on {held.map(({ plant, lots }) => `${count(lots, "lot")} in ${plant}`).join(" and ")}.
-          {steps.some(({ supplier_lot }) => supplier_lot) && " Later receipts are free."}
+          {steps.some(({ batch }) => !batch) && " Later receipts are free."}
         </p>
       )}
       {other_holds.length > 0 && (

@@ -27,3 +27,13 @@ export function HoldStatus({ status, problems, not_notified }: HoldSummary) {
     </span>
   );
 }
+
+/** What a hold covers besides its lots; empty for a hold that was placed on lots. */
+export const scopeOf = (hold: { supplier_lot?: string; material?: string; location?: string }) =>
+  [
+    hold.supplier_lot && `Supplier lot ${hold.supplier_lot}`,
+    hold.material && `Material ${hold.material}`,
+    hold.location && `Location ${hold.location}`,
+  ]
+    .filter(Boolean)
+    .join(", ");

@@ -115,6 +115,42 @@ function PossibleTables({ impact, pageSize }: { impact: Impact; pageSize: number
   );
 }
 
+function WhereaboutsTables({ impact, pageSize }: { impact: Impact; pageSize: number }) {
+  const amount = ({ quantity, unit }: { quantity: string; unit?: string }) => `${quantity} ${unit ?? ""}`;
+  return (
+    <>
+      {impact.returns.length > 0 && (
+        <Card title="Returned by customers">
+          <Table
+            rows={impact.returns}
+            pageSize={pageSize}
+            columns={{ Customer: (row) => row.customer, Lot: lotLink, Quantity: amount }}
+          />
+        </Card>
+      )}
+      {impact.packed.length > 0 && (
+        <Card title="Pallets and cases in the plants">
+          <Table
+            rows={impact.packed}
+            pageSize={pageSize}
+            columns={{
+              "Handling unit": (row) => (
+                <>
+                  {[row.handling_unit, ...row.packed_in].join(" in ")}{" "}
+                  {!row.certain && <Badge tone="warn">May have been opened</Badge>}
+                </>
+              ),
+              Location: (row) => [row.plant, row.location].filter(Boolean).join(", "),
+              Lot: lotLink,
+              Quantity: amount,
+            }}
+          />
+        </Card>
+      )}
+    </>
+  );
+}
+
 export function ImpactTables({ impact, pageSize }: { impact: Impact; pageSize: number }) {
   return (
     <>
@@ -128,11 +164,13 @@ export function ImpactTables({ impact, pageSize }: { impact: Impact; pageSize: n
             Shipped: (row) => (
               <>
                 <Time at={row.at} plant={row.plant} /> {!row.certain && <Badge tone="warn">Units not recorded</Badge>}
+                {row.handling_units && <div class="muted">on {row.handling_units.join(", ")}</div>}
               </>
             ),
           }}
         />
       </Card>
+      <WhereaboutsTables impact={impact} pageSize={pageSize} />
       <PossibleTables impact={impact} pageSize={pageSize} />
       {impact.allocated.length > 0 && (
         <Card title="Shipments that a hold stops">

@@ -19,6 +19,7 @@ const COLUMNS = [
   "note",
   "location",
   ...Object.keys(QUANTITIES),
+  "handling_units",
 ];
 
 /**
@@ -38,6 +39,13 @@ export function downloadCsv(name: string, impact: Impact) {
     ...impact.parked.map((note) => ({ record: "exception", note })),
     ...impact.notNotified.map((note) => ({ record: "not_notified", note })),
     ...impact.shipped.map((row) => ({ record: "shipped", ...row, note: row.certain ? "" : "units not recorded" })),
+    ...impact.returns.map((row) => ({ record: "customer_return", ...row })),
+    ...impact.packed.map((row) => ({
+      record: "packed",
+      ...row,
+      handling_units: [row.handling_unit, ...row.packed_in],
+      note: row.certain ? "" : "may have been opened",
+    })),
     ...impact.possiblyShipped.map((row) => ({ record: "possibly_shipped", ...row })),
     ...impact.possibleLots.map((row) => ({ record: "possible_lot", ...row })),
     ...impact.allocated.map((row) => ({ record: "allocated", ...row })),

@@ -53,6 +53,8 @@ function withoutRepeats(traces: Trace[]) {
       ...page,
       batches: page.batches.filter(isNew),
       shipments: page.shipments.filter(isNew),
+      handling_units: page.handling_units.filter(isNew),
+      returns: page.returns.filter(isNew),
       allocations: page.allocations.filter(isNew),
       orders: page.orders.filter(isNew),
     }));
@@ -95,6 +97,8 @@ function impactOf(traces: Trace[], otherGaps: string[] = [], skipped: { plant: s
     links: pages.flatMap((page) => page.edges),
     orders: pages.flatMap((page) => page.orders),
     shipped,
+    packed: pages.flatMap((page) => page.handling_units).map(withGoods),
+    returns: pages.flatMap((page) => page.returns).map(withGoods),
     allocated,
     possibleLots,
     possiblyShipped,
