@@ -158,6 +158,21 @@ def unit_holds_of_a_lot(run: Run, size: int) -> None:
     run.expect("batches/L", "allocatable", 1)
 
 
+def pallets_of_a_lot(run: Run, size: int) -> None:
+    """Each pallet is packed, moved and shipped. The cost is per pallet."""
+    pallets = names("PAL", size)
+    run.receive(["L"], 10 * size + 10, location="A")
+    with run.measured(size):
+        run.send("wms", ((f"handling_unit/{pallet}", "pack", {"lines": [{"batch": "L"} | each(10)], "location": "A"}) for pallet in pallets))
+        run.send("wms", ((f"handling_unit/{pallet}", "move", {"to_location": "B"}) for pallet in pallets))
+        standing = run.cluster.get("/v1/views/recall?plant=p&batch=L")["handling_units"]
+        left = {"report": "R", "customer": "K"}
+        run.send("wms", ((f"shipment/{pallet}", "report-departure", left | {"handling_units": [pallet]}) for pallet in pallets))
+    assert len(standing) == size, f"the recall lists {len(standing)} of {size} pallets"
+    run.expect(f"handling-units/{pallets[-1]}", "status", "shipped")
+    run.expect("batches/L", "allocatable", 10)
+
+
 def parked_facts_of_an_actor(run: Run, size: int) -> None:
     run.send("erp", [("order/O", "create", {"material": "P"} | each(size))])
     facts = ({"confirmation": name, "operation": "10", "yield": "1", "unit": "EA"} for name in names("C", size))
@@ -183,6 +198,7 @@ CASES: dict[Callable[[Run, int], None], int] = {
     orders_of_a_lot: 10_000,
     results_of_an_inspection: 50_000,
     unit_holds_of_a_lot: 5_000,
+    pallets_of_a_lot: 10_000,
     parked_facts_of_an_actor: 10_000,
     lots_of_a_recall: 100_000,
 }
