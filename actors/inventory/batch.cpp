@@ -252,12 +252,24 @@ std::optional<made> too_many_locations(const step& s) {
       "A lot has at most 10,000 stock lines (location and stock type). Use another lot.");
 }
 
+/// A new lot with the id "<number>@<its material>" shares that number with a lot of another
+/// material. The ERP knows it by the number alone.
+void note_shared_number(step& s) {
+  if (!s.before.material.empty() || s.next.material.empty() || !s.next.erp_id.empty()) return;
+  const auto suffix = '@' + s.next.material;
+  lot::ReferenceSetT event;
+  event.erp_id = s.ctx.id();
+  while (event.erp_id.ends_with(suffix)) event.erp_id.resize(event.erp_id.size() - suffix.size());
+  if (event.erp_id != s.ctx.id()) s.emit(std::move(event));
+}
+
 /// Stock may have become available: whoever waits for this material looks
 /// again.
 made finished(step& s, const lot::StateT& before, made out,
               const lot::CommandUnion* command = nullptr, const answer* response = nullptr) {
   if (!out.events.empty()) {
     s.d = std::move(out);
+    note_shared_number(s);
     apply_due_restriction(s);
     follow_in_erp(s, command, response);
     advance_expiry(s);

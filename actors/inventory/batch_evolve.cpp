@@ -412,9 +412,18 @@ void note_last_left(lot::StateT& state, const lot::EventUnion& event, timestamp 
   if (left > state.last_left) state.last_left = left;
 }
 
-/// False when the event contradicts the state.
 using lot::Event;
 
+/// The events that change no stock, and so cannot contradict it.
+void evolve_standing(lot::StateT& state, const lot::EventUnion& event, timestamp at) {
+  evolve_grants(state, event, at);
+  evolve_links(state, event);
+  evolve_holds(state, event, at);
+  evolve_quality(state, event, at);
+  if (const auto* e = event.AsPackingChanged()) evolve_packing(state, *e);
+}
+
+/// False when the event contradicts the state.
 bool evolve_state(lot::StateT& state, const lot::EventUnion& event, timestamp at) {
   switch (event.type) {
     case Event::Received:
@@ -451,32 +460,24 @@ bool evolve_state(lot::StateT& state, const lot::EventUnion& event, timestamp at
     case Event::Deallocated:
     case Event::AllocationRevoked:
     case Event::Picked:
-      evolve_grants(state, event, at);
-      break;
     case Event::OutputLinked:
     case Event::InputLinked:
     case Event::InputUnlinked:
     case Event::InputsAwaited:
     case Event::Reindexed:
-      evolve_links(state, event);
-      break;
     case Event::HoldPlaced:
     case Event::HoldCleared:
     case Event::HoldInherited:
     case Event::HoldReleased:
     case Event::HoldLifted:
-      evolve_holds(state, event, at);
-      break;
     case Event::InspectionStarted:
     case Event::InspectionCancelled:
     case Event::ConcessionEnded:
     case Event::Expired:
     case Event::ExpiryChanged:
     case Event::Announced:
-      evolve_quality(state, event, at);
-      break;
     case Event::PackingChanged:
-      evolve_packing(state, *event.AsPackingChanged());
+      evolve_standing(state, event, at);
       break;
     case Event::NONE:
     case Event::PartsNotified:

@@ -229,24 +229,28 @@ void put_recognised(evolution& evo, const lot::RecognisedT& e) {
   evo.put_row("movements", key, *row);
 }
 
+void put_stock_rows(const lot::StateT& state, const lot::EventUnion& event, evolution& evo) {
+  if (const auto* e = event.AsReceived()) put_received(state, evo, *e);
+  if (const auto* e = event.AsProduced()) put_produced(state, evo, *e);
+  if (const auto* e = event.AsRecognised()) put_recognised(evo, *e);
+  if (const auto* e = event.AsProductionReversed()) put_production_reversed(evo, *e);
+  if (const auto* e = event.AsConsumed()) put_consumed(state, evo, *e);
+  if (const auto* e = event.AsConsumptionReversed()) put_consumption_reversed(evo, *e);
+  if (const auto* e = event.AsShipped()) put_shipped(state, evo, *e);
+}
+
 }  // namespace
 
 void put_rows(const lot::StateT& state, const lot::EventUnion& event, evolution& evo) {
   switch (event.type) {
     case lot::Event::Received:
-      return put_received(state, evo, *event.AsReceived());
     case lot::Event::Produced:
-      return put_produced(state, evo, *event.AsProduced());
     case lot::Event::Recognised:
-      return put_recognised(evo, *event.AsRecognised());
     case lot::Event::ProductionReversed:
-      return put_production_reversed(evo, *event.AsProductionReversed());
     case lot::Event::Consumed:
-      return put_consumed(state, evo, *event.AsConsumed());
     case lot::Event::ConsumptionReversed:
-      return put_consumption_reversed(evo, *event.AsConsumptionReversed());
     case lot::Event::Shipped:
-      return put_shipped(state, evo, *event.AsShipped());
+      return put_stock_rows(state, event, evo);
     case lot::Event::OutputLinked:
     case lot::Event::InputLinked:
     case lot::Event::OutputUnlinked:

@@ -397,14 +397,12 @@ void apply(goods::StateT& state, const goods::EventUnion& event, timestamp at) {
       operation_refused(state, *event.AsOperationRefused());
       break;
     case goods::Event::Picked:
+    case goods::Event::OperationFailed:
       state.operation.reset();
       break;
     case goods::Event::Shipped:
       state.operation.reset();
       state.shipped_at = event.AsShipped()->at;
-      break;
-    case goods::Event::OperationFailed:
-      state.operation.reset();
       break;
     case goods::Event::DepartureReported:
     case goods::Event::DepartureAnswered:

@@ -298,7 +298,7 @@ class record_mapper {
     if (const auto* given = node.find("body")) body = render_body(scope_, c, *given, item);
     if (!failure_) failure_ = body.failure;
     c.body = std::exchange(body.values, {});
-    auto following = lots_.identify(c, item);
+    lots_.identify(c, item);
     for (const auto& [name, into] :
          {std::pair{"duplicate_on", &c.duplicate_on}, std::pair{"wait_on", &c.wait_on},
           std::pair{"fall_back_on", &c.fall_back_on}})
@@ -310,7 +310,6 @@ class record_mapper {
     has_verdict_[item] = had_verdict || (!c.is_stop && states_verdict(c));
     if (!is_too_large_) {
       out.push_back(std::move(c));
-      std::ranges::move(following, std::back_inserter(out));
       return;
     }
     for (auto& stop : connectors::stops_in({&c, 1})) {

@@ -141,8 +141,8 @@ void lot_finder::identify_lines(input_command& c, const std::string& list) {
   c.body.set(list, std::move(lines));
 }
 
-lot_finder::command_list lot_finder::identify(input_command& c, const json_value* item) {
-  if (is_one_of(c.kind, {"hold", "material"})) return {};
+void lot_finder::identify(input_command& c, const json_value* item) {
+  if (is_one_of(c.kind, {"hold", "material"})) return;
   item_ = item;
   if (c.kind == "batch") identify_actor(c);
   for (const auto* list : {"lines", "inputs", "lots", "components"}) identify_lines(c, list);
@@ -153,19 +153,13 @@ lot_finder::command_list lot_finder::identify(input_command& c, const json_value
     c.body.set("output_batch", of_output(output, c));
   const auto number = c.body.text("batch");
   // The other lot of these commands is a new one, or in another plant.
-  if (number.empty() || is_one_of(c.command, {"split", "transfer-plant"})) return {};
+  if (number.empty() || is_one_of(c.command, {"split", "transfer-plant"})) return;
   if (c.command == "merge") material = scope_.state("batch", c.id).text("material");
   const auto id = !material.empty()                           ? of_material(number, material)
                   : is_one_of(c.kind, {"order", "batch_run"}) ? of_output(number, c)
                                                               : of_number(number, c, c.body);
   c.body.set("batch", id);
-  if (!is_one_of(c.command, {"report-production", "regrade"})) return {};
-  note_arrival(id, number, material);
-  if (material.empty() && id.find('@') != std::string::npos)
-    material = scope_.state(c.kind, c.id).text("material");
-  const auto own = connectors::number_of_lot(id, material);
-  if (own == id) return {};
-  return {{"batch", id, "set-reference", json_value::make_object({{"erp_id", own}})}};
+  if (is_one_of(c.command, {"report-production", "regrade"})) note_arrival(id, number, material);
 }
 
 std::vector<std::string> lot_finder::lots_to_stop(const std::string& number,

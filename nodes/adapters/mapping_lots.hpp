@@ -14,8 +14,8 @@ class lot_finder {
   explicit lot_finder(record_scope& scope) : scope_(scope) {}
 
   /// Call it for each command in order, with its list item. Removes a `material` that only says
-  /// which lot is meant. Returns the commands that must follow this one.
-  [[nodiscard]] command_list identify(connectors::input_command& command, const json_value* item);
+  /// which lot is meant.
+  void identify(connectors::input_command& command, const json_value* item);
   /// The lots to stop for a number; `material` may be empty.
   [[nodiscard]] std::vector<std::string> lots_to_stop(const std::string& number,
                                                       const std::string& material);

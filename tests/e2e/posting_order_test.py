@@ -210,6 +210,11 @@ class OneNode(Postings):
         first = self.erp.data(self.site.plant, "production.goods_movement")[0]["movement"]
         self.assertEqual((first["stock"], first["location"]), ("quality_inspection", "LINE"))
 
+    def test_the_first_posting_of_a_lot_with_a_shared_number_has_the_number_alone(self):
+        self.site.produce("F@P", 10, stock="unrestricted")
+        self.site.drain("F@P")
+        self.assertEqual(self.erp.data(self.site.plant, "production.goods_movement")[0]["movement"]["batch_erp_id"], "F")
+
     def test_a_restart_keeps_the_order(self):
         self.site.pause()
         lots = self.site.produce_and_ship(3)

@@ -237,11 +237,6 @@ class response_reader {
         break;
     }
     report("report-production", "reverse-production", "report", id, std::move(body));
-    if (const auto own = connectors::number_of_lot(line.lot, line.material);
-        own != line.lot && !message_.deletes)
-      t_.send(System::mes, "batch", line.lot, "set-reference",
-              json_value::make_object({{"erp_id", own}}))
-          .key_suffix = id;
   }
 
   void read_segment_data(element segment, confirmed_quantities& confirmed) {

@@ -1,0 +1,85 @@
+// layer: actors
+// What a handling unit and the EPCIS history reject. The end-to-end tests cover what they accept.
+#define BOOST_TEST_MODULE handling_unit
+#include <boost/test/unit_test.hpp>
+
+#include "tests/support/floor_double.hpp"
+
+namespace {
+
+using namespace millrace;
+
+/// PAL has 10 of lot X at location A.
+struct warehouse : testing::floor_double {
+  warehouse() {
+    BOOST_TEST(code_of("materials/M/define", R"({"revision":"A","base_unit":"EA"})") == "");
+    for (const std::string location : {"A", "B"})
+      BOOST_TEST(code_of("batches/X/receive",
+                         R"({"material":"M","quantity":"50","unit":"EA","location":")" + location +
+                             "\"}") == "");
+    BOOST_TEST(code_of("handling-units/PAL/pack", ten_at("A")) == "");
+  }
+  static std::string ten_at(const std::string& location) {
+    return R"({"lines":[{"batch":"X","quantity":"10","unit":"EA"}],"location":")" + location +
+           "\"}";
+  }
+  std::string code_of(const std::string& path, const std::string& body = "{}") {
+    return post(path, System::erp, body).code;
+  }
+};
+
+/// A JSON list of `count` entries, each with its own number between `before` and `after`.
+std::string numbered(const std::string& before, int first, int count, const std::string& after) {
+  std::string out = "[";
+  for (int n = first; n < first + count; ++n)
+    out.append(before).append(std::to_string(n)).append(after).append(",");
+  out.back() = ']';
+  return out;
+}
+
+}  // namespace
+
+BOOST_FIXTURE_TEST_CASE(one_command_at_a_time_changes_a_handling_unit, warehouse) {
+  send("handling-units/PAL/pack", System::wms, ten_at("A"));
+  BOOST_TEST(code_of("handling-units/PAL/unpack") == "handling_unit.busy");
+  BOOST_TEST(code_of("handling-units/PAL/unpack") == "");
+  BOOST_TEST(post("handling-units/PAL/move", System::wms, R"({"to_location":"B"})").code ==
+             "handling_unit.empty");
+}
+
+BOOST_FIXTURE_TEST_CASE(contents_are_at_one_location_and_only_they_are_unpacked, warehouse) {
+  BOOST_TEST(code_of("handling-units/PAL/pack", ten_at("B")) == "handling_unit.location_mismatch");
+  BOOST_TEST(code_of("handling-units/PAL/unpack", R"({"lines":[{"batch":"Y"}]})") ==
+             "handling_unit.not_contained");
+}
+
+BOOST_FIXTURE_TEST_CASE(a_handling_unit_that_has_left_takes_no_stock, warehouse) {
+  BOOST_TEST(code_of("shipments/S/report-departure",
+                     R"({"report":"D","customer":"C","handling_units":["PAL"]})") == "");
+  BOOST_TEST(code_of("handling-units/PAL/pack", ten_at("A")) == "handling_unit.shipped");
+}
+
+BOOST_FIXTURE_TEST_CASE(nesting_is_limited, warehouse) {
+  for (int n = 0; n < 2'000; ++n)
+    BOOST_REQUIRE_EQUAL(code_of("handling-units/C" + std::to_string(n) + "/pack",
+                                R"({"lines":[{"batch":"X","quantity":"0.01","unit":"EA"}],)"
+                                R"("location":"A"})"),
+                        "");
+  const auto pack = [&](int first) {
+    return code_of("handling-units/PAL/pack",
+                   R"({"handling_units":)" + numbered("\"C", first, 1'000, "\"") + '}');
+  };
+  BOOST_TEST(pack(0) == "");
+  BOOST_TEST(pack(1'000) == "handling_unit.too_many");
+}
+
+BOOST_FIXTURE_TEST_CASE(the_history_of_a_container_is_limited, warehouse) {
+  const auto record = [&](int first, int count) {
+    return code_of(
+        "epcis-histories/plant/record",
+        R"({"statements":)" +
+            numbered(R"({"object":"P","action":"added","other":")", first, count, "\"}") + '}');
+  };
+  for (int first = 0; first < 5'000; first += 1'000) BOOST_TEST(record(first, 1'000) == "");
+  BOOST_TEST(record(5'000, 1) == "epcis_history.too_many");
+}
