@@ -163,7 +163,8 @@ def pallets_of_a_lot(run: Run, size: int) -> None:
     pallets = names("PAL", size)
     run.receive(["L"], 10 * size + 10, location="A")
     with run.measured(size):
-        run.send("wms", ((f"handling_unit/{pallet}", "pack", {"lines": [{"batch": "L"} | each(10)], "location": "A"}) for pallet in pallets))
+        contents = {"lines": [{"batch": "L"} | each(10)], "location": "A"}
+        run.send("wms", ((f"handling_unit/{pallet}", "pack", contents) for pallet in pallets))
         run.send("wms", ((f"handling_unit/{pallet}", "move", {"to_location": "B"}) for pallet in pallets))
         standing = run.cluster.get("/v1/views/recall?plant=p&batch=L")["handling_units"]
         left = {"report": "R", "customer": "K"}

@@ -77,7 +77,11 @@ std::optional<made> refusal_of(step& s, const lot::TakeInT& c, const std::string
   if (!c.merges) {
     if (s.next.material.empty() || s.next.transferred_from == from) return std::nullopt;
     if (returns && !plant_seen(s.ctx).empty()) return refusal_of_return(s, c);
-    return made::refuse(lot::Refusal::exists, "The lot exists already.");
+    return made::refuse(lot::Refusal::exists,
+                        s.next.material == c.material
+                            ? "The lot exists already."
+                            : "A lot of material " + s.next.material + " has that number. Name " +
+                                  std::string(s.ctx.id()) + '@' + c.material + " as the new lot.");
   }
   if (s.next.material.empty())
     return made::refuse_with("actor.unknown", "There is no lot " + std::string(s.ctx.id()) + '.');

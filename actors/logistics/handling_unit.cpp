@@ -245,6 +245,7 @@ made move(step& s, const hu::MoveT& c) {
   lot::HoldEntryT under;
   under.hold = c.hold;
   auto tasks = tasks_for_lots(s, c.to_location, under);
+  for (auto& task : tasks) task.ask->stock = c.stock;
   if (!c.hold.empty())
     if (auto no = why_not_authority(s, tasks, c.hold)) return std::move(*no);
   return start_operation(s, Handling::move, std::move(tasks), c.to_location);

@@ -181,6 +181,17 @@ void note_echo(step& s, const goods::ReportDepartureT& c, std::uint32_t position
   echo.by = s.ctx.from().principal;
   echo.status = DepartureStatus::refused;
   echo.detail = "Another client had already reported these goods.";
+  echo.handling_unit = line.handling_unit;
+  if (!line.handling_unit.empty()) {
+    lot::DepartT named;
+    named.shipment = s.ctx.id();
+    named.item = line.item;
+    named.quantity = line.quantity;
+    named.unit = line.unit;
+    named.pieces = departed_pieces(s, echo, nullptr);
+    named.only_pieces = true;
+    s.d.tell<lot::schema>(line.batch, named);
+  }
   s.emit(std::move(event));
 }
 

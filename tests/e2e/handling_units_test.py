@@ -95,8 +95,46 @@ class Packing(Case):
         self.s.inspect("I", "X")
         self.s.decide("I", "accept", quantities=[{"stock": "blocked"} | amount(10)])
         shipment = self.s.plan(C=20)
-        self.assertEqual([self.s.load(shipment, "Q1"), self.s.do("Q1", "move", to_location="CAGE")], ["batch.not_released", "ok"])
+        self.assertEqual([self.s.load(shipment, "Q1"), self.s.do("Q2", "move", to_location="DOCK")], ["batch.not_released"] * 2)
+        self.assertEqual(self.s.do("Q1", "move", to_location="CAGE", stock="blocked"), "ok")
         self.assertEqual([self.s.load(shipment, unit) for unit in ("Q1", "Q2")], ["batch.not_released", "ok"])
+
+    def test_a_conceded_pallet_is_kept_apart_from_free_ones(self):
+        self.s.untested("Z", 10, location="B")
+        self.assertEqual(self.s.pack("BAD", Z=10), "ok")
+        self.s.concede("I", "Z", customer="K1")
+        self.s.untested("Z", 10, location="C")
+        self.s.accept("J", "Z")
+        self.assertEqual(self.s.pack("GOOD", Z=10, location="C"), "ok")
+        self.assertEqual([self.s.do(unit, "move", to_location="DOCK") for unit in ("BAD", "GOOD")], ["ok", "batch.concession"])
+        self.assertEqual([self.s.load(self.s.plan("K2", C=10), unit) for unit in ("BAD", "GOOD")], ["batch.concession", "ok"])
+
+    def test_pallets_among_conceded_and_free_stock_wait_until_the_free_stock_is_taken_away(self):
+        self.s.untested("Z", 10, location="B")
+        self.s.concede("I", "Z", customer="K1")
+        self.s.untested("Z", 10, location="B")
+        self.s.accept("J", "Z")
+        self.assertEqual([self.s.pack(unit, Z=10) for unit in ("BAD", "GOOD")], ["ok"] * 2)
+        shipment = self.s.plan("K2", C=10)
+        self.assertEqual([self.s.load(shipment, "BAD"), self.s.do("BAD", "move", to_location="C")], ["batch.concession"] * 2)
+        self.assertEqual(self.s.do("GOOD", "unpack"), "ok")
+        self.s.send("wms", "batches/Z/transfer-stock", {"from_location": "B", "to_location": "C"} | amount(10))
+        self.assertEqual(self.s.pack("GOOD", Z=10, location="C"), "ok")
+        self.assertEqual([self.s.load(shipment, unit) for unit in ("BAD", "GOOD")], ["batch.concession", "ok"])
+
+    def test_a_hold_on_a_pallet_that_may_have_been_opened_takes_the_whole_lot(self):
+        self.s.split("X", "P", 70)
+        self.assertEqual(self.s.do("SOLO", "place-hold", "qms", hold="H", reason="test"), "ok")
+        becomes(lambda: [self.s.lot(lot)["allocatable"] for lot in "XP"], ["0", "0"])
+
+    def test_a_held_pallet_is_an_escape_if_only_the_second_report_names_it(self):
+        hold = f"H-{self.s.plant}"
+        self.assertEqual(self.s.do("SOLO", "place-hold", "qms", hold=hold, reason="test"), "ok")
+        shipment = self.s.plan(C=30)
+        self.s.send("erp", f"{shipment}/report-departure", {"report": "E", "lines": [{"batch": "X"} | amount(30)]})
+        self.s.send("wms", f"{shipment}/report-departure", {"report": "W", "handling_units": ["SOLO"]})
+        becomes(lambda: [one["customer"] for one in self.s.state(f"holds/{hold}").get("escaped", [])], ["K"])
+        becomes(lambda: (self.s.unit("SOLO")["status"], self.s.lot("X")["shipped"]), ("shipped", "30"))
 
     def test_a_unit_is_in_one_case_and_leaves_it_when_it_is_used(self):
         self.s.receive("Z", 3, "U", serials=["U1", "U2", "U3"], location="A")
@@ -216,7 +254,8 @@ class Shipping(Case):
         shipment = self.s.plan(C=100, D=20)
         self.assertEqual(self.s.load(shipment, "PAL"), "batch.held")
         becomes(lambda: self.s.lot("X")["allocations"], [])
-        self.assertEqual([self.s.load(one, "SOLO") for one in (shipment, shipment, self.s.plan(C=30))], ["ok", "shipment.handling_unit_unavailable", "batch.not_packed"])
+        self.assertEqual([self.s.load(one, "SOLO") for one in (shipment, shipment, self.s.plan(C=30))],
+                         ["ok", "shipment.handling_unit_unavailable", "batch.not_packed"])
 
     def test_a_departure_by_number_is_booked_once_for_two_senders(self):
         report = {"report": "R", "customer": "K", "handling_units": ["PAL"]}
@@ -234,7 +273,8 @@ class Shipping(Case):
         self.s.receive("X", 10, location="B")
         shipment = self.s.plan(C=40)
         places = [("A", 20), ("A", 5), ("B", 10), ("B", 10)]
-        outcomes = [self.s.outcome("wms", f"{shipment}/allocate", {"item": "C", "batch": "X", "location": at} | amount(n)) for at, n in places]
+        outcomes = [self.s.outcome("wms", f"{shipment}/allocate", {"item": "C", "batch": "X", "location": at} | amount(n))
+                    for at, n in places]
         self.assertEqual(outcomes, ["ok", "shipment.allocated_already"] * 2)
         self.s.send("wms", f"{shipment}/ship", {"fact": True})
         self.assertEqual(self.s.stock("X"), {("A", "unrestricted"): 80})

@@ -47,7 +47,7 @@ class Lots(unittest.TestCase):
     def test_a_shortage_names_the_stock_of_other_types(self):
         self.receive(5)
         self.send("qms", "batches/L/set-restriction", restricted=True, reason="test")
-        got = self.cluster.command("wms", self.plant, "batches/L/split", {"posting": "S", "batch": "PART"} | each(5))
+        got = self.cluster.command("wms", self.plant, "batches/L/post-movement", {"posting": "S", "movement": "551"} | each(5))
         self.assertEqual(got.json["detail"],
                          "Wanted 5 EA, free are 0 EA. 5 EA are restricted stock. Quality has restricted the use of the lot.")
 

@@ -201,7 +201,8 @@ class Parts(Case):
         self.s.untested("X", 100)
         self.s.receive("TAKEN", 1)
         self.s.inspect("I1", "X")
-        self.assertEqual(self.s.outcome("wms", "batches/X/split", {"posting": "A", "batch": "TAKEN", "stock": QI} | amount(10)), "batch.exists")
+        self.assertEqual(self.s.outcome("wms", "batches/X/split", {"posting": "A", "batch": "TAKEN", "stock": QI} | amount(10)),
+                         "batch.exists")
         self.s.send("wms", "batches/X/split", {"posting": "B", "batch": "P", "stock": QI} | amount(10))
         self.s.send("wms", "batches/X/reverse-movement", {"posting": "B", "reason": "test"})
         self.s.decide("I1", "accept")

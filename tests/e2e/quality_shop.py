@@ -61,7 +61,8 @@ class QualityShop(Shop):
         self.has_arrived(part)
 
     def transfer(self, lot, other, quantity, **fields):
-        self.send("wms", f"batches/{lot}/transfer-plant", {"posting": f"T{next(NUMBERS)}", "plant": other.plant} | amount(quantity) | fields)
+        body = {"posting": f"T{next(NUMBERS)}", "plant": other.plant} | amount(quantity) | fields
+        self.send("wms", f"batches/{lot}/transfer-plant", body)
         other.has_arrived(lot)
 
     def has_arrived(self, lot):

@@ -168,6 +168,29 @@ lot::ShippedRowT row_after(const step& s, lot::ShippedRowT row) {
   return row;
 }
 
+/// Adds the handling units to the item's last departure. A hold on one of them has an escape.
+void name_pieces(step& s, const lot::DepartT& c) {
+  for (auto number = s.next.shipments; number != 0; --number) {
+    auto row = s.ctx.row<lot::ShippedRowT>("shipped", number_key(number));
+    if (!row || row->shipment != c.shipment || row->item != c.item || row->reversed_at.given())
+      continue;
+    lot::ShippedT left;
+    left.shipment = c.shipment;
+    left.departed = in_lot_unit(s, c.quantity, c.unit).value_or(decimal());
+    for (const auto& piece : c.pieces) name_handling_units(piece, left);
+    for (const auto& id : left.packed_in)
+      for (const auto& hold : packed_in(s, id).row.holds)
+        if (const auto* open = find_hold(s, hold)) report_escape(s, *open, *row, true);
+    add_serials(row->handling_units, left.handling_units);
+    add_serials(row->packed_in, left.packed_in);
+    lot::PackingChangedT event;
+    event.departure = number;
+    event.shipped = std::make_unique<lot::ShippedRowT>(std::move(*row));
+    s.emit(std::move(event));
+    return mark_shipped(s, left);
+  }
+}
+
 }  // namespace
 
 void record_departure(step& s, const lot::DepartT& c, decimal quantity) {
@@ -218,6 +241,10 @@ void continue_escapes(step& s, std::string_view cursor) {
 }
 
 made depart(step& s, const lot::DepartT& c) {
+  if (c.only_pieces) {
+    name_pieces(s, c);
+    return s.done();
+  }
   const auto known =
       s.ctx.row<lot::MovementRowT>("movements", key_of("depart", c.shipment, c.item, c.report));
   if (known && (known->reversed || !s.ctx.reposting())) return s.done();

@@ -14,23 +14,6 @@ namespace {
 
 using line_key = std::pair<std::string, lot::StockType>;
 
-/// Marks the handling units as gone with the shipment, unless they had more than has left.
-void mark_shipped(step& s, const lot::ShippedT& e) {
-  std::vector<packed_unit> units;
-  auto rest = std::max(e.quantity, e.departed);
-  for (const auto& id : e.packed_in)
-    if (auto unit = packed_in(s, id);
-        unit.row.quantity.is_positive() && unit.row.shipment.empty()) {
-      rest -= unit.row.quantity;
-      units.push_back(std::move(unit));
-    }
-  for (auto& unit : units) {
-    unit.unsure = true;
-    if (!rest.is_negative()) unit.row.shipment = e.shipment;
-  }
-  change_packing(s, std::move(units));
-}
-
 void mark_returned(step& s, const lot::ShipmentReversedT& e) {
   const auto shipped = s.ctx.row<lot::ShippedRowT>("shipped", number_key(e.number));
   std::vector<packed_unit> units;
@@ -145,6 +128,22 @@ void add_if_behind(step& s, const std::string& id, std::vector<packed_unit>& uni
 }
 
 }  // namespace
+
+void mark_shipped(step& s, const lot::ShippedT& e) {
+  std::vector<packed_unit> units;
+  auto rest = std::max(e.quantity, e.departed);
+  for (const auto& id : e.packed_in)
+    if (auto unit = packed_in(s, id);
+        unit.row.quantity.is_positive() && unit.row.shipment.empty()) {
+      rest -= unit.row.quantity;
+      units.push_back(std::move(unit));
+    }
+  for (auto& unit : units) {
+    unit.unsure = true;
+    if (!rest.is_negative()) unit.row.shipment = e.shipment;
+  }
+  change_packing(s, std::move(units));
+}
 
 void follow_packed_stock(step& s) {
   const auto is_reversal = [](const auto& event) { return event.AsShipmentReversed() != nullptr; };

@@ -213,6 +213,9 @@ made move_units(step& s, const lot::HandleUnitsT& c, packed_units units) {
   for (const auto& unit : units) {
     const auto hold = moving_hold(s, c, unit.row);
     if (const auto why = other_hold_on(s, unit.row, hold)) return refusal(*why);
+    if (const auto why = why_mixed(s.next, unit, c.stock)) return refusal(*why);
+    if (const auto why = why_mixed_at(s.next, unit, c.location); why && hold.empty())
+      return refusal(*why);
     by_hold[hold].push_back(unit);
   }
   for (const auto& [hold, group] : by_hold) {
@@ -237,10 +240,15 @@ made move_units(step& s, const lot::HandleUnitsT& c, packed_units units) {
 made hold_units(step& s, lot::HoldEntryT entry, packed_units units) {
   const auto* open = find_hold(s, entry.hold);
   if (open && is_active(*open) && !is_part(*open)) return s.done();
-  if (open ? !open->own_stock_only || !is_active(*open) || open->type != entry.type
+  const bool unsure = std::ranges::any_of(units, &packed_unit::unsure);
+  if (open ? unsure || !open->own_stock_only || !is_active(*open) || open->type != entry.type
            : s.ctx.has_row("holds", entry.hold))
     return made::refuse(lot::Refusal::hold_exists,
                         "Hold " + entry.hold + " has been used on this lot. Take a new id.");
+  if (unsure) {  // its stock may be anywhere in the lot, or have gone into others
+    raise_hold(s, std::move(entry));
+    return s.done();
+  }
   const auto id = entry.hold;
   std::erase_if(units, [&](const auto& one) { return std::ranges::count(one.row.holds, id); });
   if (units.empty()) return s.done();
@@ -296,6 +304,8 @@ std::optional<obstacle> why_not_loaded(step& s, const std::vector<std::string>& 
   for (const auto& id : ids)
     if (auto why = allocated_handling_unit(s, id)) return why;
   if (quantity_packed(rows) != quantity) return not_packed("The contents have just changed.");
+  for (const auto& unit : rows)
+    if (auto why = why_mixed(s.next, unit, lot::StockType::unrestricted)) return why;
   for (const auto& line : lines_of(s.next, rows))
     if (line.type != lot::StockType::unrestricted)
       return obstacle{lot::Refusal::not_released,

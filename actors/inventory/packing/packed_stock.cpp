@@ -127,6 +127,7 @@ void put_packing(const lot::PackingChangedT& e, evolution& evo) {
       evo.put_row("serials", serial, *unit);
     }
   };
+  if (e.shipped) evo.put_row("shipped", number_key(e.departure), *e.shipped);
   for (const auto& row : e.rows) {
     if (const auto before = evo.row<lot::PackedRowT>("packed", row.handling_unit))
       note_units(*before, false);

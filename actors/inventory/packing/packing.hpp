@@ -36,7 +36,19 @@ void put_packing(const lot::PackingChangedT& e, evolution& evo);
 /// Adds the handling units of stock that leaves to the event.
 void name_handling_units(const lot::AllocationT& piece, lot::ShippedT& event);
 
+// ---- mixed_lines ----
+/// Why the lot cannot tell whether the handling unit has released or conceded stock. `stated`: the
+/// type that the sender says it has.
+[[nodiscard]] std::optional<obstacle> why_mixed(const lot::StateT& state, const packed_unit& unit,
+                                                lot::StockType stated);
+/// Why it could no longer tell at that location.
+[[nodiscard]] std::optional<obstacle> why_mixed_at(const lot::StateT& state,
+                                                   const packed_unit& unit,
+                                                   const std::string& location);
+
 // ---- following ----
+/// Marks the handling units as gone with the shipment, unless they had more than has left.
+void mark_shipped(step& s, const lot::ShippedT& e);
 /// Call at the end of a decision: handling units follow the stock that has moved, left or come
 /// back.
 void follow_packed_stock(step& s);
