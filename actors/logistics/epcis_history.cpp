@@ -12,12 +12,13 @@ namespace {
 namespace history = millrace::epcis_history;
 
 constexpr std::size_t statements_per_object_max = 5'000;
+constexpr std::size_t marks_reserve = 1'000;  // so that a full container can be held and shipped
 
 /// The rows of the objects that a command or event names, as it leaves them.
 template <class Change, class Rows>
 std::map<std::string, history::ObjectRowT> history_after(const Change& change, Rows& stored) {
   const auto fields = [](const history::StatementT& s) {
-    return std::tie(s.other, s.event, s.action, s.product, s.lot, s.written_quantity);
+    return std::tie(s.other, s.event, s.action, s.product, s.lot, s.written_quantity, s.shipment);
   };
   std::map<std::string, history::ObjectRowT> rows;
   for (const auto& one : change.statements) {
@@ -43,8 +44,10 @@ decision<epcis_history::schema> epcis_history::decide(const schema::state&,
                              "The EPCIS history needs feature level 5. Finish the upgrade first.");
   const auto* c = command.AsRecord();
   if (c == nullptr) return made::fault("an EPCIS history has no such command");
+  const bool marks = !c->statements.empty() && c->statements[0].action >= history::Action::held;
   for (const auto& [object, row] : history_after(*c, ctx))
-    if (row.statements.size() > statements_per_object_max)
+    if (!c->withdrawn &&
+        row.statements.size() > statements_per_object_max + (marks ? marks_reserve : 0))
       return made::refuse(history::Refusal::too_many,
                           "At most 5,000 entries are remembered for " + object +
                               ". Name its lots in the shipping event, and discard this record.");

@@ -1,10 +1,11 @@
 """EPCIS events that name pallets and serial numbers, the forms of a plant's own shipment, and a supplier's ordinary file."""
 
 import json
+import os
 import unittest
 
 from document_builders import StockedCase
-from millrace_cluster import eventually
+from millrace_cluster import PREVIOUS, PROGRAM, Cluster, eventually, run
 
 OURS = "documents?sites=4012345000016"
 MAPPED = OURS + "&materials=04012345111118%3D"
@@ -57,6 +58,9 @@ class Case(StockedCase):
 
     def left(self, lot):
         return sorted((one["quantity"], *one.get("handling_units", [])) for one in self.recall(lot)["shipments"])
+
+    def free(self):
+        return [self.state(f"batches/{lot}")["allocatable"] for lot in ("L1", "L2")]
 
     def receive_units(self):
         self.must("erp", "materials/U/define", {"revision": "A", "base_unit": "EA", "batch_managed": True, "serial_managed": True})
@@ -147,7 +151,8 @@ class Pallets(Case):
         self.receive_units()
         box = "urn:epc:id:sgtin:4012345.111111.9"
         self.post([commissioning(5, "Z", unit(1), unit(2), box), packing(6, box, unit(1), unit(2)), packing(7, PALLET, box),
-                   shipping(8, PALLET), shipping(9, unit(3))])
+                   shipping(8, PALLET)])
+        self.post(shipping(9, unit(3)), to=MAPPED + "U")
         self.assertEqual([self.left(f"Z&serial={serial}") for serial in "123"], [[("1", SSCC)], [("1", SSCC)], [("1",)]])
         self.expect("batches/Z", shipped="3")
 
@@ -160,7 +165,7 @@ class Pallets(Case):
 
     def test_a_recalled_unit_in_stock_is_held_alone(self):
         self.receive_units()
-        self.post(about(8, unit(1), disposition="recalled"))
+        self.post(about(8, unit(1), disposition="recalled"), "waiting")  # a guess, since the GTIN is not mapped
         self.post(about(8, unit(2), disposition="recalled"), to=MAPPED + "U")
         self.assertEqual([hold["serials"] for hold in self.holds("Z")], [["1"], ["2"]])
         self.expect("batches/Z", allocatable="1")
@@ -177,9 +182,151 @@ class Pallets(Case):
         self.post(shipping(9, PALLET, bizTransactionList=ADVICE), "duplicate")
         self.assertEqual((self.left("L1"), self.left("L2")), ([("30", SSCC)], [("5", SSCC)]))
 
+    def test_a_foreign_serial_number_is_not_our_unit(self):
+        self.receive_units()
+        foreign = "urn:epc:id:sgtin:5012345.099999.1"
+        self.post(shipping(9, foreign), "waiting")
+        self.post(about(8, foreign, disposition="recalled", readPoint=SUPPLIER), "waiting", to=MAPPED + "U")
+        self.expect("batches/Z", allocatable="3")
+
+    def test_a_removal_in_another_unit_is_kept(self):
+        self.post([packing(6, PALLET, kg("L1", 40)), packing(7, PALLET, kg("L1", 3000) | {"uom": "GRM"}, action="DELETE")])
+        self.assertIn("unpacked than packed", self.post(shipping(8, PALLET), "rejected")["reason"])
+        self.assertEqual(self.left("L1"), [])
+
+    def test_a_recall_reaches_what_was_taken_off(self):
+        self.post([packing(4, CASE, kg("L1", 10)), packing(5, PALLET, CASE, kg("S-L2", 10)), packing(6, PALLET, CASE, action="DELETE"),
+                   packing(7, CASE, action="DELETE"), packing(8, CASE, kg("NEVER", 1)), about(9, PALLET, disposition="recalled")])
+        self.assertEqual(self.free(), ["0", "0"])
+
+    def test_a_recall_ends_where_the_pallet_was_empty(self):
+        self.post([packing(4, PALLET, kg("L1", 10)), packing(5, PALLET, kg("L1", 10), action="DELETE"), packing(6, PALLET, kg("L2", 1)),
+                   about(9, PALLET, disposition="recalled")])
+        self.assertEqual(self.free(), ["500", "0"])
+
+    def test_a_recall_reaches_what_was_picked_from_a_handling_unit(self):
+        self.post(packing(5, PALLET, kg("L1", 30), readPoint=SUPPLIER))
+        self.pack_in_plant()
+        self.must("wms", f"handling-units/{SSCC}/unpack", {"lines": [{"batch": "L1", "quantity": "25", "unit": "KGM"}]})
+        self.post(about(8, PALLET, disposition="recalled", readPoint=SUPPLIER))
+        self.assertEqual(self.free(), ["0", "495"])
+
     def test_a_container_has_5000_entries(self):
         self.post(packing(6, PALLET, *map(unit, range(5000))))
         self.assertIn("5,000 entries", self.post(packing(7, PALLET, unit(5000)), "rejected")["reason"])
+
+
+class LateEvents(Case):
+    def test_goods_that_were_packed_before_a_hold_are_held(self):
+        self.post([packing(5, PALLET, kg("L1", 10)), about(8, PALLET, disposition="recalled"), packing(9, PALLET, kg("L2", 1))])
+        self.assertEqual(self.free(), ["0", "500"])
+        self.post(packing(7, PALLET, CASE), "waiting")
+        self.post(packing(6, CASE, kg("L2", 5)))
+        eventually("the case is held", lambda: self.free() == ["0", "0"])
+
+    def test_a_hold_follows_a_case_and_a_withdrawn_unpacking(self):
+        self.receive_units()
+        emptied = packing(4, PALLET, action="DELETE")
+        self.post([packing(3, PALLET, kg("Z", 3)), emptied, packing(5, CASE, kg("L1", 1)), packing(6, PALLET, CASE),
+                   about(8, PALLET, disposition="recalled"), packing(5, CASE, kg("L2", 1))])
+        self.assertEqual((self.free(), self.holds("Z")), (["0", "0"], []))
+        self.post(emptied | {"errorDeclaration": {"reason": "did_not_occur"}})
+        self.expect("batches/Z", allocatable="0")
+
+    def test_a_change_to_a_load_that_has_left_is_kept(self):
+        first = packing(6, PALLET, CASE, kg("L1", 10))
+        self.post([packing(5, CASE, kg("L1", 1)), first, shipping(8, PALLET)])
+        self.post([first | {"recordTime": "2026-07-02T00:00:00Z"}, packing(7, PALLET, kg("L1", 10), action="OBSERVE"),
+                   packing(9, PALLET, action="DELETE")])
+        for late in (packing(7, CASE, kg("L2", 5)), packing(7, OTHER, CASE), first | {"errorDeclaration": {"reason": "incorrect_data"}},
+                     packing(7, PALLET, action="DELETE")):
+            self.assertIn("changes the load", self.post(late, "rejected")["reason"])
+        self.assertEqual((self.left("L1"), self.left("L2")), ([("11", SSCC)], []))
+
+    def test_goods_that_the_plants_own_pallet_lacks_are_kept(self):
+        self.pack_in_plant()
+        self.post([packing(5, PALLET, kg("L1", 30)), shipping(8, PALLET), packing(6, PALLET, kg("L2", 5))])
+        self.assertIn("more of lot L2", self.post(packing(7, PALLET, kg("L2", 1)), "rejected")["reason"])
+
+
+class OneLoad(Case):
+    def post_steps(self, packed, first, second, outcome="duplicate"):
+        self.post([*packed, shipping(8, *first, bizTransactionList=ADVICE)])
+        self.post(shipping(9, *second, bizStep="departing", bizTransactionList=ADVICE), outcome)
+
+    def test_by_lot_and_then_by_sscc(self):
+        self.post_steps([packing(6, PALLET, kg("L1", 10))], [kg("L1", 10)], [PALLET])
+        self.expect("batches/L1", shipped="10")
+
+    def test_two_pallets_and_then_one(self):
+        self.post_steps([packing(6, PALLET, kg("L1", 10)), packing(6, OTHER, kg("L1", 20))], [PALLET, OTHER], [PALLET])
+        self.expect("batches/L1", shipped="30")
+
+    def test_one_pallet_and_then_two(self):
+        self.post_steps([packing(6, PALLET, kg("L1", 10)), packing(6, OTHER, kg("L1", 20))], [PALLET], [PALLET, OTHER], "committed")
+        self.post(shipping(10, PALLET, OTHER, bizTransactionList=ADVICE), "duplicate")
+        self.expect("batches/L1", shipped="30")
+
+    def test_a_pallet_and_then_its_case(self):
+        self.post_steps([packing(5, CASE, kg("L1", 10)), packing(6, PALLET, CASE)], [PALLET], [CASE])
+        self.expect("batches/L1", shipped="10")
+
+    def test_the_plants_own_pallet_and_then_its_contents(self):
+        self.pack_in_plant()
+        self.post(shipping(8, PALLET))
+        self.post(packing(9, PALLET, kg("L1", 30), bizStep="departing", destinationList=CUSTOMER, bizTransactionList=ADVICE), "duplicate")
+        self.expect("batches/L1", shipped="30")
+
+    def test_a_returnable_container_leaves_once_with_each_load(self):
+        crate = "urn:epc:id:grai:4012345.11111.7"
+        self.post([packing(1, crate, kg("L1", 40)), shipping(2, crate)])
+        self.post(shipping(3, crate, bizStep="departing"), "duplicate")
+        self.post([packing(6, crate, kg("L2", 5)), shipping(8, crate)])
+        self.post(shipping(9, crate), "rejected")
+        self.post([packing(hour, crate, kg("L2", 5), bizStep="shipping", destinationList=CUSTOMER) for hour in (11, 12)])
+        self.assertEqual((self.left("L1"), self.left("L2")), ([("40",)], [("5",)] * 3))
+
+    def test_a_returned_pallet_is_kept_until_it_is_packed_anew(self):
+        self.pack_in_plant()
+        self.post([packing(5, OTHER, kg("L1", 7)), shipping(8, PALLET, OTHER, bizTransactionList=ADVICE)])
+        elsewhere = [{"type": "owning_party", "destination": "urn:epc:id:pgln:0614141.00888"}]
+        for one in (PALLET, OTHER):
+            self.assertIn("has left with shipment D1", self.post(shipping(15, one, destinationList=elsewhere), "rejected")["reason"])
+        self.post([packing(16, OTHER, action="DELETE"), packing(17, OTHER, kg("L1", 2)), shipping(18, OTHER, destinationList=elsewhere)])
+        self.expect("batches/L1", shipped="39")
+
+
+class Upgrade(Case):
+    """MILLRACE_PREVIOUS may name the last released binary, which lacks the new kinds."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = Cluster(3, program=os.environ.get("MILLRACE_PREVIOUS", PREVIOUS)).start()
+        cls.addClassCleanup(cls.cluster.close)
+
+    def upgrade(self, node):
+        node.stop()
+        self.cluster.leader(self.plant)
+        node.program = PROGRAM
+        node.start()
+        node.wait_ready()
+
+    def test_packing_waits_for_the_upgrade_and_holds_do_not(self):
+        first = self.cluster.live
+        self.upgrade(first)
+        events = [packing(6, PALLET, kg("L1", 10)), about(8, PALLET, kg("L2", 1), disposition="recalled")]
+        self.post(events, "waiting", "waiting")
+        self.post(packing(7, OTHER, kg("L1", 10), bizStep="shipping", destinationList=CUSTOMER))
+        self.assertEqual(self.free(), ["490", "0"])
+        for node in self.cluster.nodes:
+            if node is not first:
+                self.upgrade(node)
+        eventually("the upgrade is finished",
+                   lambda: run("cluster", "upgrade", "--finish", "--reason", "test", "--url", self.cluster.url).returncode == 0)
+        # A leader of the last release retries the records too, and filters or rejects them. So they are sent again.
+        text = json.dumps({"type": "EPCISDocument", "epcisBody": {"eventList": events}})
+        eventually("the pallet is held", lambda: self.cluster.request("POST", f"/v1/plants/{self.plant}/{OURS}", text, "ops").status == 200
+                   and self.free() == ["0", "0"])
 
 
 class Export(Case):

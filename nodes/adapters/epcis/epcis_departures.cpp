@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <map>
 
+#include "nodes/adapters/epcis/epcis_history.hpp"
+
 namespace millrace::documents::epcis {
 namespace {
 
@@ -14,6 +16,12 @@ constexpr std::size_t mark_digits = 12, content_digits = 16;
 constexpr std::size_t event_mark_at = report_prefix.size();
 constexpr std::size_t units_mark_at = event_mark_at + mark_digits;
 constexpr std::size_t step_at = units_mark_at + mark_digits;
+
+bool is_within_a_day(const std::string& one, const std::string& other) {
+  constexpr std::int64_t day_ms = 86'400'000;
+  const auto now = timestamp::parse(one), then = timestamp::parse(other);
+  return now && then && now->plus_ms(-day_ms) < *then && *then < now->plus_ms(day_ms);
+}
 
 std::string joined_lines(const std::set<std::string>& parts) {
   std::string out;
@@ -98,6 +106,7 @@ class departure_book {
     return !units_.empty() && has_mark_of(one, units_mark_at) &&
            (lots_.empty() || std::ranges::find_first_of(lots_, one.lots) != lots_.end());
   }
+  [[nodiscard]] bool has_lots_of(const booked_report& one) const { return lots_ == one.lots; }
   [[nodiscard]] bool has_amounts_of(const booked_report& one) const {
     return amounts_ == one.amounts;
   }
@@ -105,15 +114,31 @@ class departure_book {
     return has_amounts_of(one) && has_mark_of(one, units_mark_at) &&
            event_.customer == one.customer;
   }
-  /// An implied departure may sum up several pallets, or be one of those that another sums up.
-  [[nodiscard]] bool may_restate(const booked_report& one) const {
+  [[nodiscard]] bool is_related(const booked_report& one) const {
+    return has_event_id_of(one) || has_units_of(one);
+  }
+  /// True if the event may report the load of that line of a shipment once more.
+  [[nodiscard]] bool has_load_of(const earlier_departure& left, const json_value& line) const {
+    const auto id = line.text("report"), then = line.text("occurred_at");
+    const bool has_customer = is_one_of(event_.customer, {"", line.text("customer")});
+    const bool is_event = id.starts_with(report_prefix) && id.size() == report.size();
+    if (left.shipment == event_.despatch_advice) return has_customer || !is_event;
+    return has_customer && is_within_a_day(event_.occurred_at, then) &&
+           (event_.despatch_advice.empty() || left.shipment.starts_with(report_prefix)) &&
+           (!is_returnable(left.container) || id == report ||
+            (is_event && id[step_at] != report[step_at]));
+  }
+  /// An implied departure may sum up several pallets, or be one of those that another sums up. So
+  /// may an event of the other step, if only one of the two names pallets.
+  [[nodiscard]] bool may_restate(const booked_report& one, bool is_new) const {
     const auto step = one.id[step_at];
-    const bool is_other_pallet = !units_.empty() && !has_mark_of(one, units_mark_at) &&
-                                 one.id.compare(units_mark_at, mark_digits, mark_of("")) != 0 &&
-                                 one.totals == totals;
+    const bool has_units = one.id.compare(units_mark_at, mark_digits, mark_of("")) != 0;
+    const bool is_other_pallet =
+        !units_.empty() && !has_mark_of(one, units_mark_at) && has_units && one.totals == totals;
     // `transporting` is reported again along the way.
     return one.stands && !is_other_pallet && is_one_of(event_.customer, {"", one.customer}) &&
-           (event_.implied_by != 0 || (step >= 'A' && step <= 'Z')) &&
+           (event_.implied_by != 0 || (step >= 'A' && step <= 'Z') ||
+            (is_new && has_units == units_.empty())) &&
            (step != report[step_at] || step == 'T');
   }
   /// Units with serial numbers can come back and leave again, which is an event of its own.
@@ -148,6 +173,9 @@ class departure_book {
 
 /// Below feature level 5, a line cannot name its handling unit.
 void send_departure(translation& t, const departure_book& book, const shipping_event& event) {
+  auto marks = event.marks;  // first, because they count only once the departure is booked
+  for (auto& one : marks) one.set("event", book.report).set("shipment", book.shipment);
+  remember(t, marks, sent_as::part_of_departure);
   auto& command = t.send(System::erp, "shipment", book.shipment, "report-departure",
                          json_value::make_object({{"report", book.report},
                                                   {"customer", event.customer},
@@ -178,16 +206,12 @@ void send_reversal(translation& t, const std::string& shipment, const std::strin
 /// The shipments with which the event's lots went to its customer within a day, if they or the
 /// event have no despatch advice.
 std::set<std::string> shipments_near(translation& t, const shipping_event& event) {
-  constexpr std::int64_t day_ms = 86'400'000;
-  const auto now = timestamp::parse(event.occurred_at);
   std::set<std::string> lots, out;
   for (const auto& line : event.lines) {
-    if (!now || !lots.insert(line.text("batch")).second ||
-        t.state("batch", line.text("batch")).is_null())
+    if (!lots.insert(line.text("batch")).second || t.state("batch", line.text("batch")).is_null())
       continue;
     for (const auto& row : t.rows("batch", line.text("batch"), "shipped"))
-      if (const auto then = timestamp::parse(row.text("at"));
-          then && now->plus_ms(-day_ms) < *then && *then < now->plus_ms(day_ms) &&
+      if (is_within_a_day(event.occurred_at, row.text("at")) &&
           is_one_of(event.customer, {"", row.text("customer")}) &&
           (event.despatch_advice.empty() || row.text("shipment").starts_with(report_prefix)))
         out.insert(row.text("shipment"));
@@ -206,10 +230,12 @@ bool restates_departure(translation& t, const shipping_event& event) {
   shipments.insert(book.shipment);
   lot_totals booked;
   std::string other;
+  const bool is_new = std::ranges::none_of(book.earlier_reports(t),
+                                           [&](const auto& one) { return book.is_related(one); });
   for (const auto& shipment : shipments)
     for (const auto& one : book.reports_of(t, shipment)) {
       if (one.id == book.report) return false;
-      if (!book.may_restate(one)) continue;
+      if (!book.may_restate(one, is_new)) continue;
       for (const auto& [lot, quantity] : one.totals)
         if (book.totals.contains(lot)) {
           booked[lot] = decimal::checked_add(booked[lot], quantity).value_or(quantity);
@@ -227,6 +253,52 @@ bool restates_departure(translation& t, const shipping_event& event) {
   return true;
 }
 
+bool leave_out_repeats(translation& t, shipping_event& event) {
+  const departure_book book(event);
+  std::map<std::string, json_value> shipments;
+  std::map<std::string, lot_totals> repeated;  // by shipment and reports
+  json_value::array rest;
+  for (std::size_t i = 0; i < event.lines.size(); ++i) {
+    const auto& line = event.lines[i];
+    const auto& left = event.earlier[i];
+    if (!shipments.contains(left.shipment))
+      shipments[left.shipment] = t.state("shipment", left.shipment);
+    const auto& departures = items_of(shipments[left.shipment], "departures");
+    lot_totals booked;
+    bool has_lot = departures.empty();  // a shipment that the plant has posted has no such lines
+    for (const auto& one : departures)
+      if (one.text("batch") == line.text("batch") &&
+          !is_one_of(one.text("status"), {"reversed", "refused"}) &&
+          (left.reports.empty() || left.reports.contains(one.text("report")))) {
+        has_lot = true;
+        if (book.has_load_of(left, one)) add_line(booked, one);
+      }
+    const auto key = line.text("batch") + '\t' + line.text("unit");
+    auto& sums = repeated[left.shipment + '\n' + joined_lines(left.reports)];
+    add_line(sums, line);
+    const bool is_repeat =
+        departures.empty() ? left.shipment == book.shipment : sums[key] <= booked[key];
+    // `report_departure` compares events that name the same pallets and lots.
+    const auto is_compared = [&](const booked_report& one) {
+      return book.has_units_of(one) && (left.shipment == book.shipment || book.has_lots_of(one));
+    };
+    if (left.shipment.empty() ||
+        (left.is_named && (!has_lot || (!is_repeat && is_returnable(left.container)) ||
+                           std::ranges::any_of(book.reports_of(t, left.shipment), is_compared))))
+      rest.push_back(line);
+    else if (is_repeat)
+      t.note("Lot " + line.text("batch") + " on " + left.container + " has left with shipment " +
+             left.shipment + '.');
+    else
+      t.reject("Container " + left.container + " has left with shipment " + left.shipment +
+               ", and this event may not be the same load. If the goods came back and left again, "
+               "report that departure. If the first one is wrong, reverse it and retry. Otherwise "
+               "discard the record.");
+  }
+  event.lines = std::move(rest);
+  return event.lines.empty();
+}
+
 void report_departure(translation& t, const shipping_event& event) {
   const departure_book book(event);
   auto earlier = book.earlier_reports(t);
@@ -237,9 +309,7 @@ void report_departure(translation& t, const shipping_event& event) {
                               "The event was booked and reversed. If the goods did leave, "
                               "send it with a new eventID. Otherwise discard the record.");
   std::erase_if(earlier, [&](const booked_report& one) { return book.ships_units_again(one); });
-  const auto is_related = [&](const booked_report& one) {
-    return book.has_event_id_of(one) || book.has_units_of(one);
-  };
+  const auto is_related = [&](const booked_report& one) { return book.is_related(one); };
   if (std::ranges::none_of(earlier, is_related)) t.liken(book.likeness());
   std::erase_if(earlier, [](const booked_report& one) { return !one.stands; });
   for (const auto& one : earlier)

@@ -2,6 +2,8 @@
 // numbers.
 #pragma once
 
+#include "nodes/adapters/epcis/epcis_departures.hpp"
+#include "nodes/adapters/epcis/epcis_history.hpp"
 #include "nodes/adapters/epcis/epcis_lots.hpp"
 
 namespace millrace::documents::epcis {
@@ -18,7 +20,7 @@ struct lot_amount {
   std::string fault = {};      // why the quantity cannot be posted
   std::string sscc = {};       // by which the event names the goods
   std::string packed_in = {};  // the plant's own handling unit, while it is in the plant
-  std::string left_with = {};  // the shipment of that handling unit
+  earlier_departure left = {};
   bool is_units_only = false;  // the event means `serials`, and does not name their lot
   bool is_guess = false;       // only the serial number matches, because the product is no material
 };
@@ -37,6 +39,13 @@ class event_goods {
   /// for. `for_hold` takes the wider meaning where there are two.
   std::vector<lot_amount> followed(const std::string& occurred_at, bool for_hold);
 
+  /// For a hold: the goods behind entries of a container. The event waits for unknown ones.
+  std::vector<lot_amount> behind(const std::vector<content_entry>& entries, timestamp at);
+  /// The `held` or `shipped` statements for the containers that the last call has followed.
+  [[nodiscard]] const json_value::array& marks() const { return marks_; }
+  /// Rejects an event that changes a load which has left, or that a handling unit contradicts.
+  void compare_with_plant(const std::string& object, const object_history& history, timestamp at);
+
   [[nodiscard]] bool has_entries_without_lot() const { return !without_lot_.empty(); }
   /// Leaves them unread. The event waits for those that `followed` has not found.
   void report_entries_without_lot();
@@ -54,6 +63,7 @@ class event_goods {
   element event_;
   lot_finder& lots_;
   std::vector<lot_amount> named_;
+  json_value::array marks_;
   std::vector<open_entry> without_lot_;
 };
 

@@ -61,8 +61,11 @@ std::vector<named_lot> lot_finder::lots_of(const trade_item& item, by_source sou
 
 std::vector<std::string> lot_finder::lots_with_unit(const trade_item& item) {
   const auto material = material_of(item.product);
-  if (material.empty() && !serial_managed_)
+  if (material.empty() && !serial_managed_) {
     serial_managed_ = t_.find_all("material", "tracking", "serial");
+    for (const auto& entry : t_.settings().list("materials"))  // these have another GTIN
+      std::erase(*serial_managed_, entry.substr(entry.find('=') + 1));
+  }
   std::vector<std::string> out;
   for (const auto& id : material.empty() ? *serial_managed_ : std::vector{material})
     if (const auto row = t_.row("material", id, "serials", item.serial); row.has("batch"))

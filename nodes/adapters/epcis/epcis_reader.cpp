@@ -50,12 +50,42 @@ class event_reader {
              shipped == shipping_outcome::none)
       read_observation(goods, step);
     if (!error_) read_expiry(t_, event_, lots_, goods, later_);
-    // A departure that is booked already stays a duplicate.
-    if (shipped != shipping_outcome::from_here || t_.has_commands())
-      remember(t_, event_, occurred_);
+    read_packing(shipped == shipping_outcome::from_here);
   }
 
  private:
+  /// An event may arrive after a hold or a departure that came later, and change its goods.
+  void read_packing(bool departs) {
+    const auto stated = statements_in(event_, occurred_);
+    const auto at = timestamp::parse(occurred_);
+    const bool is_error = static_cast<bool>(error_), was_kept = t_.stopped();
+    const bool is_booked = departs && !t_.has_commands();  // and stays a duplicate
+    std::set<std::string> containers;
+    for (const auto& one : stated)
+      if (!is_one_of(one.text("action"), {"commissioned", "packed"}) || !one.has("serial"))
+        containers.insert(one.text("object"));
+    for (const auto& object : at ? containers : std::set<std::string>()) {
+      const object_history known(t_, object);
+      const auto with = known.after(stated, is_error);
+      for (const auto& [then, mark] : with.since(*at, "held")) {
+        const auto before = known.after(stated, !is_error).load_at(then).ever;
+        std::vector<content_entry> added;
+        for (const auto& [key, one] : with.load_at(then).ever)
+          if (!before.contains(key)) added.push_back(one);
+        hold_all(goods_.behind(added, then), mark.text("other"));
+      }
+      if (!departs) goods_.compare_with_plant(object, with, *at);
+    }
+    // An event that is kept for these reasons is still true.
+    const bool is_late = !was_kept && t_.stopped();
+    if (!is_booked)
+      remember(t_, stated,
+               departs   ? sent_as::part_of_departure
+               : is_late ? sent_as::stop
+                         : sent_as::report,
+               is_error);
+  }
+
   /// The same for an event, its JSON or XML twin, and the declaration of its error.
   [[nodiscard]] std::string report_id(const std::vector<lot_amount>& amounts) const {
     std::set<std::string> lines;
@@ -102,13 +132,21 @@ class event_reader {
       stop = stated.insert(stop, verdict.size() <= 60 && is_actor_id(verdict) ? verdict : "failed");
     }
     stops_ = true;
-    std::set<std::string> held_units;
-    for (const auto& one : goods_.followed(occurred_, true))
-      if (one.packed_in.empty())
-        hold_goods(one, *stop);
-      else if (held_units.insert(one.packed_in).second)
-        hold_handling_unit(one.packed_in, *stop);
+    hold_all(goods_.followed(occurred_, true), *stop);
     goods_.report_entries_without_lot();
+  }
+
+  void hold_all(const std::vector<lot_amount>& goods, const std::string& stop) {
+    std::set<std::string> held_units;
+    for (const auto& one : goods)
+      if (one.packed_in.empty())
+        hold_goods(one, stop);
+      else if (held_units.insert(one.packed_in).second)
+        hold_handling_unit(one.packed_in, stop);
+    auto marks = goods_.marks();
+    for (auto& one : marks)
+      one.set("other", is_actor_id(stop) ? stop : "held").set("event", one.text("at"));
+    remember(t_, marks, sent_as::stop);
   }
 
   void hold_handling_unit(const std::string& id, const std::string& stop) {

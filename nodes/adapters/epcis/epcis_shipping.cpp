@@ -33,8 +33,11 @@ class shipping_reader {
     if (voids) std::erase_if(goods_, [](const lot_amount& one) { return !one.sscc.empty(); });
     const bool is_error = static_cast<bool>(field_of(event_, "errorDeclaration"));
     if (!voids) source_.report_entries_without_lot();
-    if (!voids && !is_error && has_left_already()) return shipping_outcome::from_here;
-    for (const auto& one : goods_) add_lines(one);
+    for (const auto& one : goods_) {
+      add_lines(one);
+      shipped_.earlier.resize(shipped_.lines.size(), one.left);
+    }
+    shipped_.marks = source_.marks();
     book(voids, is_error);
     return shipping_outcome::from_here;
   }
@@ -89,8 +92,7 @@ class shipping_reader {
             known.has("order") ||
             (known.has("supplier_lot") ? known.text("supplier_lot") != one.item.lot
                                        : !known.has("supplier"));
-        if (has_own_number && !one.is_guess &&
-            std::ranges::none_of(t_.rows("batch", lot.id, "shipped"), went_there))
+        if (has_own_number && std::ranges::none_of(t_.rows("batch", lot.id, "shipped"), went_there))
           return lot.id;
       }
     return {};
@@ -168,17 +170,6 @@ class shipping_reader {
     return units;
   }
 
-  /// Leaves out the plant's handling units whose departure is booked. True if nothing remains.
-  bool has_left_already() {
-    for (const auto& one : goods_)
-      if (!one.left_with.empty())
-        t_.note("Lot " + one.item.lot + " on " + one.sscc + " has left with shipment " +
-                one.left_with + '.');
-    return std::erase_if(goods_, [](const lot_amount& one) { return !one.left_with.empty(); }) >
-               0 &&
-           goods_.empty();
-  }
-
   void add_lines(const lot_amount& one) {
     require_quantity(t_, one);
     const auto lots = lots_.lots_of(one.item, by_source::none);
@@ -214,7 +205,7 @@ class shipping_reader {
           "discard the record.");
     if (voids) return void_departure(t_, shipped_);
     if (goods_.empty()) return t_.reject("The event names no lot, and no container that has one.");
-    if (!is_error && restates_departure(t_, shipped_)) return;
+    if (!is_error && (restates_departure(t_, shipped_) || leave_out_repeats(t_, shipped_))) return;
     if (shipped_.customer.empty())
       return t_.reject("The event has no destination, so the customer is not known.");
     if (!is_one_of(shipped_.step, {"shipping", "departing"}) && shipped_.despatch_advice.empty() &&
