@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <set>
 
+#include "nodes/adapters/kit/lot_updates.hpp"
 #include "nodes/adapters/kit/plant_lot.hpp"
 #include "schemas/text.hpp"
 
@@ -39,23 +40,26 @@ result<std::string> lot_of_material(plant_reader& plant, const std::string& numb
 result<lot_materials> lots_with_number(plant_reader& plant, const std::string& number) {
   const auto first = readable_state(plant, "batch", number);
   if (!first) return first.error();
-  if (!first->has("material")) {
-    const auto sign = number.rfind('@');
-    if (sign == std::string::npos) return lot_materials();
+  if (const auto sign = number.rfind('@'); !first->has("material") && sign != std::string::npos) {
     auto lots = lots_with_number(plant, number.substr(0, sign));
     if (lots)
       std::erase_if(*lots, [&](const auto& one) { return one.second != number.substr(sign + 1); });
     return lots;
   }
-  lot_materials out{{number, first->text("material")}};
+  lot_materials out;
   // An import may have removed zeros from the ids.
   for (const auto& erp_id : std::set{number, first->text("erp_id")}) {
-    if (erp_id.empty()) continue;
+    if (!is_actor_id(erp_id)) continue;
     const auto ids = plant.find("batch", "erp_id", erp_id);
     if (!ids) return ids.error();
     for (const auto& id : *ids)
       if (id.starts_with(number + '@')) out.try_emplace(id, id.substr(id.rfind('@') + 1));
   }
+  // A later order can make its lot first. Reading a plan keeps records from committing together.
+  const auto owner =
+      first->has("material") || out.empty() ? first : readable_state(plant, "planned_lot", number);
+  if (!owner) return owner.error();
+  if (owner->has("material")) out[number] = owner->text("material");
   return out;
 }
 
@@ -89,3 +93,22 @@ std::string ask_for_material(const std::string& number, const lot_materials& lot
 }
 
 }  // namespace millrace::connectors
+
+namespace millrace::documents {
+
+std::string lot_to_plan(translation& t, const std::string& number, const std::string& material) {
+  const auto id = lot_id(t, number, material);
+  if (material.empty() || t.state("batch", id).has("material")) return id;
+  const auto planned = t.state("planned_lot", id).text("material");
+  return is_one_of(planned, {"", material}) ? id : id + '@' + material;
+}
+
+std::string planned_number(translation& t, const std::string& number, const std::string& material) {
+  const auto later = number + '@' + material;
+  return t.state("batch", number).text("material") != material &&
+                 t.state("planned_lot", later).has("material")
+             ? later
+             : number;
+}
+
+}  // namespace millrace::documents

@@ -30,3 +30,17 @@ void narrow_to(lot_materials& lots, const json_value::array& lines);
 [[nodiscard]] std::string ask_for_material(const std::string& number, const lot_materials& lots);
 
 }  // namespace millrace::connectors
+
+// A record that calls one of these for a new lot is committed alone.
+namespace millrace::documents {
+
+class translation;
+
+/// The id for an order's output. A number that is planned for another material is taken.
+[[nodiscard]] std::string lot_to_plan(translation& t, const std::string& number,
+                                      const std::string& material);
+/// "<number>@<material>" if an order plans that lot; else the number.
+[[nodiscard]] std::string planned_number(translation& t, const std::string& number,
+                                         const std::string& material);
+
+}  // namespace millrace::documents

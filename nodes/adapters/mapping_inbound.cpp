@@ -63,10 +63,10 @@ class record_mapper {
 
   connectors::mapped_record map() {
     auto out = by_first_rule();
-    lots_.conclude(out);
     const auto& fault = scope_.form.fault;
+    if (failure_ || !fault.empty()) out.what = action::reject;
+    lots_.conclude(out);
     if (!failure_ && fault.empty()) return out;
-    out.what = action::reject;
     out.reason = fault.empty() ? failure_->code + ": " + failure_->detail : fault;
     out.commands = connectors::stops_in(out.commands);
     return out;

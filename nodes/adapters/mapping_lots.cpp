@@ -3,6 +3,7 @@
 #include "nodes/adapters/mapping_lots.hpp"
 
 #include "nodes/adapters/kit/translation.hpp"
+#include "schemas/model.hpp"
 
 namespace millrace {
 namespace {
@@ -23,10 +24,14 @@ bool is_stop(const input_command& c) {
                                                              c.body.text("restricted") == "true"));
 }
 
-bool has_material_field(const input_command& c) {
-  if (c.kind == "batch") return is_one_of(c.command, {"receive", "made-from", "regrade"});
-  if (c.kind == "nonconformance") return c.command != "add-lots";
-  return !is_one_of(c.kind, {"inspection", "shipment"});
+/// Of the command, or of the lines of one of its lists.
+bool has_material_field(const input_command& c, const std::string& list = {}) {
+  const auto& model = schema_model::built_in();
+  const auto* table = model.kind(c.kind)->command(c.command)->object;
+  if (const auto* lines = table->fields()->LookupByKey(list.c_str());
+      lines != nullptr && lines->type()->element() == reflection::Obj)
+    table = model.schema().objects()->Get(static_cast<unsigned>(lines->type()->index()));
+  return table->fields()->LookupByKey("material") != nullptr;
 }
 
 void readdress(input_command& c, const std::string& from, const std::string& to) {
@@ -64,10 +69,34 @@ std::string lot_finder::of_material(const std::string& number, const std::string
   return id ? *id : number;
 }
 
+/// A missing lot comes later, or its material is wrong, so the other lots are stopped too.
+std::string lot_finder::to_stop(const std::string& number, const std::string& material) {
+  const auto id = of_material(number, material), later = number + '@' + material;
+  if (new_lots_.contains(id) || scope_.state("batch", id).has("material")) return id;
+  if (scope_.state("planned_lot", later).has("material")) return later;
+  if (auto lots = with_number(number); id != number && lots.try_emplace(id, material).second)
+    shared_[id] = std::move(lots);
+  return id;
+}
+
+/// Empty unless the order's own lot has a number that another material's order had planned first.
+std::string lot_finder::planned_output(const std::string& number, const input_command& c) {
+  const auto material = c.body.text("material"), fact = "order/" + c.id + "\nplain lot";
+  if (c.kind != "order" || scope_.endpoint.remembers(fact)) return {};
+  const auto order = scope_.state(c.kind, c.id);
+  const auto planned = order.text("batch");
+  if (!order.is_null() && planned.find('@') == std::string::npos) scope_.endpoint.remember(fact);
+  if (planned == number + '@' + order.text("material")) return planned;
+  if (c.command != "create" || scope_.state("batch", number).has("material")) return {};
+  const auto first = scope_.state("planned_lot", number).text("material");
+  return is_one_of(first, {"", material}) ? "" : number + '@' + material;
+}
+
 /// An output is of the order's product, unless the order has made it as another material.
 std::string lot_finder::of_output(const std::string& number, const input_command& c) {
   const auto fact = "batch/" + number + '\n' + c.id + '\n' + c.command;
   if (scope_.endpoint.remembers(fact)) return number;
+  if (auto planned = planned_output(number, c); !planned.empty()) return planned;
   auto lots = with_number(number);
   if (lots.empty()) return number;
   const auto order = scope_.state(c.kind, c.id);
@@ -83,7 +112,16 @@ std::string lot_finder::of_output(const std::string& number, const input_command
 std::string lot_finder::of_number(const std::string& number, const input_command& c,
                                   const json_value& line) {
   const auto arrived = arrivals_.find({item_, number});
+  // If the first lot has no other `erp_id`, the index alone shows any later lot.
+  const auto fact = "batch/" + number + "\nown number";
+  if (arrived == arrivals_.end() && scope_.endpoint.remembers(fact))
+    if (const auto ids = scope_.endpoint.reader()->find("batch", "erp_id", number);
+        ids && std::ranges::count(*ids, number) == std::ssize(*ids))
+      return number;
   auto lots = arrived != arrivals_.end() ? arrived->second : with_number(number);
+  if (arrived == arrivals_.end() && lots.contains(number) &&
+      is_one_of(scope_.state("batch", number).text("erp_id"), {"", number}))
+    scope_.endpoint.remember(fact);
   if (lots.size() > 1 && c.kind == "shipment") {
     const auto shipment = scope_.state(c.kind, c.id);
     auto items = items_of(shipment, "items");
@@ -108,10 +146,9 @@ void lot_finder::identify_actor(input_command& c) {
   auto material = c.command == "regrade" ? "" : c.body.text("material");
   if (!has_material_field(c)) material = if_defined(material);
   const auto number = c.id;
-  c.id = material.empty() ? of_number(number, c, {}) : of_material(number, material);
-  if (is_stop(c) && c.id != number && !material.empty() && !new_lots_.contains(c.id))
-    if (auto lots = with_number(number); lots.try_emplace(c.id, material).second)
-      shared_[c.id] = std::move(lots);  // the lot comes later, or the material is wrong
+  c.id = material.empty() ? of_number(number, c, {})
+         : is_stop(c)     ? to_stop(number, material)
+                          : of_material(number, material);
   if (material.empty() || !has_material_field(c)) return;
   note_arrival(c.id, number, material);
   if (const auto own = connectors::number_of_lot(c.id, material);
@@ -121,23 +158,31 @@ void lot_finder::identify_actor(input_command& c) {
 
 void lot_finder::identify_lines(input_command& c, const std::string& list) {
   if (items_of(c.body, list).empty() || (c.kind == "nonconformance" && list != "lots")) return;
-  const bool keeps_material = list == "components" || c.kind == "stock_reconciliation";
+  const bool keeps_material = has_material_field(c, list);
   json_value::array lines;
+  std::set<std::string> whole;  // lots that a stop may mean
   for (auto line : items_of(c.body, list)) {
     const auto number = line.text("batch");
     const auto material =
         keeps_material ? line.text("material") : if_defined(line.text("material"));
     if (!number.empty() && !line.has("plant"))
-      line.set("batch",
-               material.empty() ? of_number(number, c, line) : of_material(number, material));
+      line.set("batch", material.empty() ? of_number(number, c, line)
+                        : is_stop(c)     ? to_stop(number, material)
+                                         : of_material(number, material));
     if (!number.empty() && !keeps_material) line = without(line, {"material"});
-    if (!material.empty() || !is_stop(c) || !shared_.contains(number)) {
-      lines.push_back(std::move(line));
-      continue;
-    }
-    line = without(line, {"quantity", "unit", "serials"});
-    for (const auto& lot : shared_[number]) lines.push_back(line.set("batch", lot.first));
+    const auto id = line.text("batch");
+    names_materials_ |= is_stop(c) && !material.empty();
+    if (is_stop(c) && !material.empty() && !arrivals_.contains({item_, number}) &&
+        !new_lots_.contains(id) && !scope_.state("batch", id).has("material"))
+      awaited_ = number + " of material " + material;
+    const bool is_unsure = is_stop(c) && shared_.contains(id) && (material.empty() || id != number);
+    if (is_unsure)
+      for (const auto& lot : shared_[id])
+        if (material.empty() || lot.first != id) whole.insert(lot.first);
+    if (!is_unsure || !material.empty()) lines.push_back(std::move(line));
   }
+  std::erase_if(lines, [&](const auto& one) { return whole.contains(one.text("batch")); });
+  for (const auto& id : whole) lines.push_back(json_value::make_object({{"batch", id}}));
   c.body.set(list, std::move(lines));
 }
 
@@ -152,10 +197,14 @@ void lot_finder::identify(input_command& c, const json_value* item) {
   if (const auto output = c.body.text("output_batch"); !output.empty())
     c.body.set("output_batch", of_output(output, c));
   const auto number = c.body.text("batch");
+  if (c.command == "split") note_arrival(number, number, {});
   // The other lot of these commands is a new one, or in another plant.
   if (number.empty() || is_one_of(c.command, {"split", "transfer-plant"})) return;
   if (c.command == "merge") material = scope_.state("batch", c.id).text("material");
-  const auto id = !material.empty()                           ? of_material(number, material)
+  const bool is_output = is_one_of(c.command, {"create", "report-production"});
+  const auto planned = is_output ? planned_output(number, c) : "";
+  const auto id = !material.empty() && planned.ends_with('@' + material) ? planned
+                  : !material.empty()                         ? of_material(number, material)
                   : is_one_of(c.kind, {"order", "batch_run"}) ? of_output(number, c)
                                                               : of_number(number, c, c.body);
   c.body.set("batch", id);
@@ -172,7 +221,24 @@ std::vector<std::string> lot_finder::lots_to_stop(const std::string& number,
   return ids.empty() ? std::vector{number} : ids;
 }
 
-void lot_finder::extend_stops(command_list& commands) const {
+/// A retry skips the command that an earlier attempt has applied, so its missing lots are added.
+void lot_finder::add_late_lots(const input_command& stop, command_list& out) {
+  std::map<std::string, std::string> holds;  // by lot
+  const auto raised = scope_.state(stop.kind, stop.id);
+  for (const auto& one : items_of(raised, "affected")) holds[one.text("batch")] = one.text("hold");
+  if (std::ranges::none_of(holds, [](const auto& one) { return one.second == "failed"; })) return;
+  for (const auto& line : items_of(stop.body, "lots")) {
+    const auto id = line.text("batch");
+    if (!is_one_of(holds[id], {"", "failed"})) continue;
+    const auto body = json_value::make_object({{"lots", json_value::array(1, line)}});
+    out.push_back({stop.kind, stop.id, "add-lots", body,
+                   id + (scope_.state("batch", id).has("material") ? "" : " missing")});
+    out.back().duplicate_on = {"nonconformance.lot_twice"};
+    out.back().is_stop = stop.is_stop;
+  }
+}
+
+void lot_finder::extend_stops(command_list& commands) {
   command_list out;
   for (auto& c : commands) {
     if (const auto lots = shared_.find(c.id);
@@ -180,22 +246,31 @@ void lot_finder::extend_stops(command_list& commands) const {
       for (const auto& lot : lots->second) readdress(out.emplace_back(c), c.id, lot.first);
     } else {
       extend_stops(c.fallback);
-      out.push_back(std::move(c));
+      const bool names_lots = is_stop(c) && c.kind == "nonconformance" && names_materials_;
+      c.is_stop |= names_lots && !awaited_.empty();
+      out.push_back(c);
+      if (names_lots) add_late_lots(c, out);
     }
   }
   commands = std::move(out);
 }
 
-void lot_finder::conclude(connectors::mapped_record& out) const {
+void lot_finder::conclude(connectors::mapped_record& out) {
   using action = connectors::mapped_record::action;
-  if (shared_.empty()) return;
+  if (shared_.empty() && !names_materials_) return;
+  if (out.what != action::submit) awaited_.clear();
   extend_stops(out.commands);
   if (out.what != action::submit) return;
-  if (!unclear_.empty()) out.what = action::reject;
-  const auto& [number, lots] = *shared_.begin();
-  out.reason = unclear_.empty()
-                   ? connectors::describe_shared(number, lots) + " All of these lots are stopped."
-                   : unclear_;
+  if (!unclear_.empty()) {
+    out.what = action::reject;
+    out.reason = unclear_;
+  } else if (!awaited_.empty()) {
+    out.what = action::wait;
+    out.reason = "Lot " + awaited_ + " has not arrived, so the nonconformance cannot hold it yet.";
+  } else if (!shared_.empty()) {
+    const auto& [number, lots] = *shared_.begin();
+    out.reason = connectors::describe_shared(number, lots) + " All of these lots are stopped.";
+  }
 }
 
 }  // namespace millrace

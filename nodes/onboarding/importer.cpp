@@ -321,7 +321,7 @@ result<void> read_existing_lots(node_client& node, plan& p) {
   const auto path = "/v1/plants/" + percent_encode(p.plant) + "/batches?limit=1000&";
   return node.each_item(path, [&](const json_value& lot) {
     if (const auto* material = lot.at("/state/material"))
-      p.existing_lots[lot.text("id")] = material->text();
+      p.existing_lots[lot.text("address").substr((p.plant + "/batch/").size())] = material->text();
   });
 }
 

@@ -62,11 +62,12 @@ line_source lines_on_disk(const plan& p, progress_sink progress) {
     const bool reports = report && (index == 0 || p.files[index - 1].path != file.path);
     if (const auto unused = unused_columns(*rows, expected); reports && !unused.empty())
       report(file.path + ": columns not imported: " + unused);
-    const record_reader reader(p, index, rows->columns(), rows->separator());
-    std::size_t count = 0, left_out = 0;
+    record_reader reader(p, index, rows->columns(), rows->separator());
+    std::size_t count = 0, left_out = 0, unreadable = 0;
     while (auto one = rows->next()) {
       ++count;
-      const csv_line line{one->line, std::move(one->cells), one->fault, one->fault_column};
+      csv_line line{one->line, std::move(one->cells), one->fault, one->fault_column};
+      unreadable += !line.fault.empty();
       if (reader.is_left_out(line))
         ++left_out;
       else
@@ -75,9 +76,10 @@ line_source lines_on_disk(const plan& p, progress_sink progress) {
         report(file.path + ": " + std::to_string(count) + " lines read");
     }
     if (in->bad()) return error{"file.unreadable", file.path + " cannot be read to its end"};
-    if (left_out == count && count > 0 && !file.only.empty() && file.content.starts_with("stock"))
-      return error{"file.unreadable",
-                   file.path + ": no line has the values in `only`; check them for leading zeros"};
+    if (left_out > 0 && left_out + unreadable == count && !file.only.empty())
+      return error{"file.unreadable", file.path +
+                                          ": no line has the values in `only`; check them for "
+                                          "leading zeros, or remove the file from the plan"};
     if (reports && left_out > 0)
       report(file.path + ": " + std::to_string(left_out) + " lines left out");
     return {};
@@ -86,8 +88,8 @@ line_source lines_on_disk(const plan& p, progress_sink progress) {
 
 line_source lines_in_memory(const plan& p, std::span<const csv_table> loaded) {
   return [&p, loaded](std::size_t index, const line_visitor& visit) -> result<void> {
-    const record_reader reader(p, index, loaded[index].columns, p.files[index].separator);
-    for (const auto& line : loaded[index].lines)
+    record_reader reader(p, index, loaded[index].columns, p.files[index].separator);
+    for (auto line : loaded[index].lines)
       if (!reader.is_left_out(line)) visit(reader, line);
     return {};
   };

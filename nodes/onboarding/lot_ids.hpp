@@ -16,6 +16,7 @@ class lot_ids {
   /// without a number is the material's own lot.
   std::string assign(const std::string& number, const std::string& material) {
     auto id = number.empty() ? material : number;
+    if (existing_.contains(id + '@' + material) && !existing_.contains(id)) id += '@' + material;
     for (;; id += '@' + material) {
       const auto there = existing_.find(id);
       if (there != existing_.end() && there->second != material) continue;

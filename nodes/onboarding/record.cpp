@@ -241,15 +241,31 @@ record_reader::record_reader(const plan& p, std::size_t file,
     only_.emplace_back(tables::find_column(columns, column), value);
 }
 
-bool record_reader::is_left_out(const csv_line& line) const {
+bool record_reader::is_left_out(csv_line& line) {
   if (!line.fault.empty()) return false;
   const auto text_of = [&](std::optional<std::size_t> cell) {
     return cell ? trim_blanks(line.fields[*cell]) : std::string_view();
   };
   if (std::ranges::any_of(only_, [&](const auto& one) { return text_of(one.first) != one.second; }))
     return true;
-  return plan_.files[file_].content == "stock_list" && text_of(cells_[0]).empty() && cells_[0] &&
-         text_of(cells_[1]).empty();  // neither material nor lot
+  if (plan_.files[file_].content != "stock_list") return false;
+  const std::string material(text_of(cells_[0])), location(text_of(cells_[2]));
+  const bool has_lot = !text_of(cells_[1]).empty();
+  if (cells_[0] && material.empty()) return !has_lot && location.empty();
+  const auto number = tables::read_number(text_of(cells_[4]), sign_);
+  const auto quantity = number ? *number : decimal();
+  if (const auto sum = sums_.find({material, location}); !has_lot && sum != sums_.end()) {
+    if (quantity == sum->second) return true;
+    if (quantity.is_zero()) return false;
+    line.fault_column = column_of(plan_.files[file_], "batch");
+    line.fault =
+        "is empty, and the line is not the sum of its material's earlier lines; remove a subtotal, "
+        "or give the stock a lot number";
+    return false;
+  }
+  if (has_lot) sums_[{material, location}] += quantity;
+  if (!location.empty()) sums_[{material, ""}] += quantity;
+  return false;
 }
 
 std::optional<record> record_reader::read(const csv_line& line,

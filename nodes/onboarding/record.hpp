@@ -56,8 +56,9 @@ class record_reader {
   /// Appends the first fault of the line, if any, to `rejected`.
   [[nodiscard]] std::optional<record> read(const csv_line& line,
                                            std::vector<rejection>& rejected) const;
-  /// True for a line that `data_file::only` excludes, and for the sum row of a stock list.
-  [[nodiscard]] bool is_left_out(const csv_line& line) const;
+  /// True for a line that `data_file::only` excludes, and for a sum row of a stock list. Call it
+  /// once for each line, in order. A line that may be a sum row gets a fault.
+  [[nodiscard]] bool is_left_out(csv_line& line);
   /// The ids that a rejected line may mean in that field: every cell, if its cells have shifted.
   [[nodiscard]] std::vector<std::string> possible_ids(const csv_line& line,
                                                       std::string_view name) const;
@@ -69,6 +70,7 @@ class record_reader {
   std::shared_ptr<const std::vector<field>> fields_;
   std::vector<std::optional<std::size_t>> cells_;                         // of each field
   std::vector<std::pair<std::optional<std::size_t>, std::string>> only_;  // cell and value
+  std::map<std::pair<std::string, std::string>, decimal> sums_;  // by material and location
 };
 
 }  // namespace millrace::onboarding_file

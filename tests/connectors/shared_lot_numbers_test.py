@@ -41,6 +41,14 @@ class SharedCase(StockedCase):
         super().setUp()
         self.must("erp", "materials/4712/define", {"revision": "A", "base_unit": "KGM"})
 
+    def plan_twice(self):
+        """Order 7 plans lot B1 for material 816, and then order 1000042 plans it for 815."""
+        self.must("erp", "materials/816/define", {"revision": "A", "base_unit": "EA"})
+        planned = tag("E1AFPOL", CHARG="B1")
+        self.send(order_idoc(7, planned).replace(f">{PRODUCT}<", ">816<") + order_idoc(1000042, planned), *["committed"] * 2)
+        self.expect("orders/7", batch="B1", material="816")
+        self.expect("orders/1000042", batch="B1@815")
+
     def held(self):
         return [name for name in ("L1", "L1@4712") if self.holds(name)]
 
@@ -107,6 +115,65 @@ class Mappings(SharedCase):
         self.post("complain", system="qms")
         eventually("both lots are held", lambda: self.held() == ["L1", "L1@4712"])
 
+    def test_a_nonconformance_for_a_material_without_that_lot_holds_every_lot_and_waits(self):
+        self.post("complain", "waiting", system="qms", item="815")
+        eventually("both lots are held", lambda: self.held() == ["L1", "L1@4712"])
+        self.send(lot("L1", quantity(2, "EA"), MaterialDefinitionID="815"))
+        eventually("its own lot is held", lambda: self.holds("L1@815"))
+
+    def test_a_nonconformance_before_both_lots_reaches_its_lot(self):
+        self.post("complain", "waiting", system="qms", lot="N", item="4712")
+        self.assertEqual(self.state("nonconformances/NC")["status"], "open")
+        self.send("what,lot,item,n,source\nreceive,N,4711,5,\nreceive,N,4712,6,\n", *["committed"] * 2, to="endpoints/erp/records")
+        eventually("its lot is held", lambda: self.holds("N@4712"))
+
+    def test_a_departure_keeps_its_material(self):
+        self.post("depart", lot="N", item="4712", n=2)
+        self.post("receive", lot="N", item="4711", n=5)
+        self.post("depart", lot="L2", item="9999", n=3)
+        self.assertEqual(len(self.parked()), 2)
+        self.expect("batches/N", allocatable="5")
+        self.expect("batches/L2", allocatable="500")
+        self.post("receive", lot="N", item="4712", n=6)
+        self.discard_parked()
+        self.post("depart", lot="N", item="4712", n="02")
+        self.wait_for("batches/N@4712", shipped="2")
+
+    def parked(self):
+        return self.cluster.get(f"/v1/exceptions?plant={self.plant}")["items"]
+
+    def discard_parked(self):
+        for one in self.parked():
+            got = self.cluster.request("POST", f"/v1/exceptions/{one['id']}/discard", {"reason": "other lot"}, "ops")
+            self.assertEqual(got.status, 200, got.body)
+
+    def test_a_consumption_before_both_lots_is_parked_and_can_be_reported_again(self):
+        self.release_order()
+        self.post("consume", system="mes", lot="N", item="4712", n=2)
+        self.post("receive", lot="N", item="4711", n=5)
+        self.post("receive", lot="N", item="4712", n=6)
+        eventually("it is parked", lambda: [one["code"] for one in self.parked()] == ["batch.material_mismatch"])
+        self.discard_parked()
+        self.post("consume", system="mes", lot="N", item="4712", n="02")
+        self.wait_for("batches/N@4712", consumed="2")
+        self.expect("batches/N", allocatable="5")
+
+    def test_a_number_that_becomes_shared_is_noticed(self):
+        self.post("scrap", lot="L2", n=1)
+        rows = "what,lot,item,n,source\nscrap,L2,,2,\nreceive,L2,4712,6,\nscrap,L2,,4,\n"
+        self.send(rows, "committed", "committed", "rejected", to="endpoints/erp/records")
+        self.expect("batches/L2", allocatable="497")
+
+    def test_an_output_takes_the_lot_that_its_order_plans(self):
+        self.plan_twice()
+        self.post("consume", system="mes", lot="L2", item="4711", n=7, output="B1")
+        self.post("produce", system="mes", lot="B1", n=3)
+        self.expect("batches/B1@815", material="815", arrived="3")
+        self.post("hold", lot="B1")
+        self.assertEqual((self.state("batches/B1")["material"], len(self.holds("B1")), len(self.holds("B1@815"))), ("816", 1, 1))
+        self.must("qms", "batches/L2/place-hold", {"hold": "H2", "reason": "test"})
+        eventually("the input's hold reaches the output", lambda: len(self.holds("B1@815")) == 2)
+
     def test_a_planned_shipment_gives_the_material(self):
         item = {"item": "1", "material": "4712", "quantity": "5", "unit": "KGM"}
         self.must("erp", "shipments/S/plan", {"customer": "C", "items": [item]})
@@ -159,6 +226,21 @@ class Documents(SharedCase):
         self.expect("batches/L1", consumed="9", arrived="500")
         self.expect("batches/L1@815", arrived="3", erp_id="L1")
         self.expect_hold_to_reach("L1@4712", "L1@815")
+
+    def test_two_orders_plan_one_number(self):
+        self.plan_twice()
+        self.send(idoc(tag("E1BATMAS", tag("E1BPBATCHSTATUS", RESTRICTED="X"), MATERIAL=PRODUCT, BATCH="B1")), "waiting")
+        self.assertEqual((self.state("batches/B1@815")["material"], len(self.holds("B1@815"))), ("815", 1))
+        self.must("qms", "batches/B1/place-hold", {"hold": "H", "reason": "test"})
+        self.expect("batches/B1", material="816")
+
+    def test_the_second_order_makes_its_lot_first(self):
+        self.plan_twice()
+        for order, material, made in [("1000042", "815", 3), ("7", "816", 4)]:
+            output = line("MaterialActual", "Produced", material, quantity(made, "EA"), MaterialLotID="B1")
+            self.send(response(tag("SegmentResponse", output, ID="0010"), order=order))
+        self.expect("batches/B1@815", material="815", arrived="3", erp_id="B1")
+        self.expect("batches/B1", material="816", arrived="4")
 
     def test_an_assembly(self):
         self.send(lot("BAG", quantity(5), tag("AssemblyLot", quantity(5), ID="L1", MaterialDefinitionID="4712")))

@@ -95,6 +95,43 @@ quantities = { unrestricted = "Unrestricted", quality_inspection = "In QI", bloc
         self.edit("gdansk.toml", '"PL01"', '"PL1"')
         self.assertIn("no line has the values in `only`", self.onboard(code=2))
 
+    def arrived(self):
+        lots = self.cluster.get(f"/v1/plants/{self.plant}/batches")["items"]
+        return {lot["address"].split("/")[2]: lot["state"]["arrived"] for lot in lots}
+
+    def test_a_repeated_import_keeps_the_ids_of_its_lots(self):
+        rows = ["PL01,0001,4711,K7,70,0,0,ST", "PL01,0001,100200,K7,8,0,0,ST",
+                "PL01,0001,4711,K8,-1,0,0,ST", "PL01,0001,100200,K8,9,0,0,ST"]
+        self.list_stock(*rows)
+        self.onboard(code=1)
+        self.write("list.csv", "\n".join((self.folder / "list.csv").read_text().splitlines()[:1] + rows[::-1]).replace("-1", "1"))
+        self.onboard()
+        self.assertEqual(self.arrived(), {"K7": "70", "K7@PUMP-100": "8", "K8": "1", "K8@PUMP-100": "9"})
+        self.cli("compare", self.plan)
+
+    def test_a_subtotal_is_no_stock(self):
+        self.list_stock("PL01,0001,815,K7,70,0,30,KG", "PL01,0001,815,K8,5,0,0,KG", "PL01,0001,815,,75,0,30,KG",
+                        "PL01,0002,815,,4,0,0,KG", "PL01,,815,,79,0,30,KG")
+        self.assertIn("list.csv: 3 lines left out", self.onboard())
+        self.assertEqual(self.arrived(), {"K7": "100", "K8": "5", "815": "4"})
+        self.cli("compare", self.plan)
+
+    def test_a_line_that_may_be_a_sum_is_rejected(self):
+        self.list_stock("PL01,0001,815,K7,70,0,0,KG", "PL01,,815,,71,0,0,KG", "PL01,0002,,,0,0,9,KG")
+        report = self.onboard(code=1)
+        for place in ("list.csv:3: batch: is empty, and the line is not the sum", "list.csv:4: material: is empty"):
+            self.assertIn(place, report)
+        self.assertEqual(self.arrived(), {"K7": "70"})
+
+    def test_a_filter_that_leaves_out_every_hold_imports_nothing(self):
+        self.write("holds.csv", f"{HOLDS};WERKS\n200001;HSG-0002;Q3;porosity;0100\n")
+        self.edit("gdansk.toml", 'file = "holds.csv"', 'file = "holds.csv"\nonly = { WERKS = "100" }')
+        self.assertIn("holds.csv: no line has the values in `only`", self.onboard(code=2))
+        self.assertEqual(self.cluster.request("GET", f"/v1/plants/{self.plant}/batches/HSG-0002").status, 404)
+        self.edit("gdansk.toml", '"100"', '"0100"')
+        self.onboard()
+        self.assertEqual(self.state("batches/HSG-0002")["allocatable"], "0")
+
     def test_a_rejected_line_of_a_stock_list_stays_open(self):
         self.list_stock("PL01,0001,4711,K7,70,20,many,ST", "PL01,0001,,K8,1,0,0,ST")
         self.edit("gdansk.toml", 'only = { Plant = "PL01" }', 'constants = { supplier = "ACME" }')

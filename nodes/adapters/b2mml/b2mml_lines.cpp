@@ -24,7 +24,9 @@ bool fit_into(translation& t, const material_line& whole, material_line& part) {
   }
   if (!is_output(whole.use)) return false;
   if (unstated) part.use = material_use::consumed;
-  if (part.use == material_use::consumed) part.output = lot_id(t, whole.lot, whole.material);
+  if (part.use == material_use::consumed)
+    part.output =
+        lot_id(t, number_in_order(t, whole.at, whole.lot, whole.material), whole.material);
   return true;
 }
 
@@ -68,7 +70,7 @@ std::vector<material_line> lines_below(translation& t, const std::vector<element
       leave_unread(t, at["Quantity"], part_rank::named);  // of a mere group
       continue;
     }
-    line.lot = lot_id(t, line.lot, line.material);
+    line.lot = lot_id(t, number_in_order(t, line.at, line.lot, line.material), line.material);
     if (line.use == material_use::unstated) t.reject(at, "MaterialUse is missing.");
     // The order knows its product, even if it has not arrived yet.
     if (line.material.empty() &&
@@ -83,17 +85,29 @@ std::vector<material_line> lines_below(translation& t, const std::vector<element
   return out;
 }
 
+json_value order_of_line(translation& t, element line) {
+  element request;
+  for (auto owner = line; owner && !request; owner = owner.parent())
+    request = owner.first_of({"OperationsRequestID", "ProductionRequestID"});
+  return t.state("order", t.id_of("order", request.peek()));
+}
+
 }  // namespace
+
+std::string number_in_order(translation& t, element line, const std::string& number,
+                            const std::string& material) {
+  if (number.empty() || !is_output(use_of(t, line))) return number;
+  const auto order = order_of_line(t, line);
+  const auto own = number + '@' + (material.empty() ? order.text("material") : material);
+  return order.text("batch") == own ? own : number;
+}
 
 std::string material_of_lot(translation& t, element line, const std::string& number,
                             const std::string& product) {
   auto own = t.id_of("material", line["MaterialDefinitionID"].text());
   auto lots = own.empty() ? lots_with_number(t, number) : connectors::lot_materials();
   if (lots.empty()) return own;
-  element request;
-  for (auto owner = line; owner && !request; owner = owner.parent())
-    request = owner.first_of({"OperationsRequestID", "ProductionRequestID"});
-  const auto order = t.state("order", t.id_of("order", request.peek()));
+  const auto order = order_of_line(t, line);
   const auto use = use_of(t, line);
   // An output can add to a lot that the order has made as another material.
   if (use == material_use::product && !product.empty()) {

@@ -50,6 +50,10 @@ class line_shares {
 [[nodiscard]] std::string material_of_lot(translation& t, element line, const std::string& number,
                                           const std::string& product);
 
+/// "<number>@<material>" for an output whose order plans that lot; else the number.
+[[nodiscard]] std::string number_in_order(translation& t, element line, const std::string& number,
+                                          const std::string& material);
+
 /// True for what an order makes. Samples and scrap are no outputs.
 [[nodiscard]] bool is_output(material_use use);
 

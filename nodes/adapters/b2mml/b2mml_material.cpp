@@ -211,7 +211,8 @@ class lot_reader {
     material_ = t_.id_of("material", noun_["MaterialDefinitionID"].text());
     if (material_.empty() && noun_.parent().name() == "MaterialDefinition")
       material_ = t_.id_of("material", noun_.parent()["ID"].text());
-    lot_ = find_lots(t_, number, material_);
+    const bool has_stock = !noun_.descendants({"Quantity"}).empty();
+    lot_ = find_lots(t_, has_stock ? number : planned_number(t_, number, material_), material_);
     if (material_.empty()) material_ = lot_.known.text("material");
     if (material_.empty()) material_ = t_.id_of("material", noun_.parent()["ID"].text());
     for (const auto repeated : noun_.descendants({"MaterialLotID"}))

@@ -312,7 +312,8 @@ class response_reader {
       for (const auto named : line.children({"MaterialLotID"})) {
         if (named.peek().empty()) continue;
         const auto material = material_of_lot(t_, line, named.text(), state_.text("material"));
-        const auto meant = find_lots(t_, named.text(), material);
+        const auto meant =
+            find_lots(t_, number_in_order(t_, line, named.text(), material), material);
         lots.push_back(meant.id);
         if (meant.known.is_null() && is_output(use_of(t_, line))) continue;  // this line makes it
         lots.insert(lots.end(), meant.others.begin(), meant.others.end());

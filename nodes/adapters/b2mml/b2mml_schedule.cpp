@@ -197,7 +197,7 @@ void read_product(translation& t, requested_plan& plan, order_snapshot& order) {
   set_given(order.fields, "material", product.material);
   order.fields.set("quantity", total.value.to_string()).set("unit", total.unit);
   lots.erase("");
-  if (lots.size() == 1) order.fields.set("batch", lot_id(t, *lots.begin(), product.material));
+  if (lots.size() == 1) order.fields.set("batch", lot_to_plan(t, *lots.begin(), product.material));
   if (lots.size() > 1)
     t.leave_unread(std::string(product.at.name()) + "/several lots of the product", true);
   if (!serials.empty()) order.fields.set("serials", std::move(serials));

@@ -35,7 +35,7 @@ std::string vendor_of(const translation& t, element header) {
 std::string read_batch(translation& t, element header) {
   const auto number = t.required(header, {"BATCH"}).text();
   const auto material = material_of(t, header, "MATERIAL");
-  const auto lot = find_lots(t, number, material);
+  const auto lot = find_lots(t, planned_number(t, number, material), material);
   const bool restricted = is_set(header["E1BPBATCHSTATUS"], "RESTRICTED");
   const bool states_use = is_transferred(header, "E1BPBATCHSTATUS", "RESTRICTED");
   const lot_verdict verdict{

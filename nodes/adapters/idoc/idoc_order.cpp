@@ -235,7 +235,7 @@ std::string read_order(translation& t, element header) {
     fields.set("over_delivery_percent", t.number(over).to_string());
   if (const auto under = item.first_of({"UNTTO"}))
     fields.set("under_delivery_percent", t.number(under).to_string());
-  set_given(fields, "batch", lot_id(t, field(item, "CHARG").text(), fields.text("material")));
+  set_given(fields, "batch", lot_to_plan(t, field(item, "CHARG").text(), fields.text("material")));
   json_value::array serials;
   for (const auto serial : item.children({"E1AFSER"}))
     if (const auto text = serial["SERNR"].text(); !text.empty()) serials.emplace_back(text);
