@@ -14,6 +14,7 @@ CUSTOMER = [{"type": "owning_party", "destination": "urn:epc:id:pgln:0614141.007
 ADVICE = [{"type": "desadv", "bizTransaction": "urn:epcglobal:cbv:bt:4012345000016:D1"}]
 PALLET, OTHER, CASE = (f"urn:epc:id:sscc:4012345.000000000{n}" for n in (1, 2, 3))
 SSCC = "040123450000000016"
+ERROR = {"errorDeclaration": {"reason": "incorrect_data"}}
 
 
 def kg(number, quantity):
@@ -238,10 +239,31 @@ class LateEvents(Case):
         self.post([packing(5, CASE, kg("L1", 1)), first, shipping(8, PALLET)])
         self.post([first | {"recordTime": "2026-07-02T00:00:00Z"}, packing(7, PALLET, kg("L1", 10), action="OBSERVE"),
                    packing(9, PALLET, action="DELETE")])
-        for late in (packing(7, CASE, kg("L2", 5)), packing(7, OTHER, CASE), first | {"errorDeclaration": {"reason": "incorrect_data"}},
-                     packing(7, PALLET, action="DELETE")):
+        for late in (packing(7, CASE, kg("L2", 5)), packing(7, OTHER, CASE), first | ERROR, packing(7, PALLET, action="DELETE")):
             self.assertIn("changes the load", self.post(late, "rejected")["reason"])
         self.assertEqual((self.left("L1"), self.left("L2")), ([("11", SSCC)], []))
+
+    def test_an_error_declaration_reverses_a_load_that_has_changed(self):
+        left = shipping(8, PALLET, bizTransactionList=ADVICE)
+        self.post([packing(5, PALLET, kg("L1", 10)), packing(5, OTHER, kg("L1", 7)), left, shipping(8, OTHER, bizTransactionList=ADVICE)])
+        self.post(packing(6, PALLET, kg("L2", 20)), "rejected")
+        self.post(left | ERROR)
+        self.wait_for("batches/L1", shipped="7")
+        self.post(left | {"eventID": "urn:uuid:1"})
+        self.wait_for("batches/L2", shipped="20")
+
+    def test_an_error_declaration_reverses_a_load_that_was_withdrawn(self):
+        packed, left = packing(5, PALLET, kg("L1", 10)), shipping(8, PALLET)
+        self.post([packed, left])
+        self.post(packed | ERROR, "rejected")
+        self.post(left | ERROR)
+        self.wait_for("batches/L1", shipped="0")
+
+    def test_an_error_declaration_spares_another_event_of_the_pallet(self):
+        first, second = (packing(8, PALLET, kg(lot, 10), bizStep="shipping", destinationList=CUSTOMER) for lot in ("L1", "L2"))
+        self.post(first)
+        self.assertIn("may be another event's", self.post(second | ERROR, "rejected")["reason"])
+        self.expect("batches/L1", shipped="10")
 
     def test_goods_that_the_plants_own_pallet_lacks_are_kept(self):
         self.pack_in_plant()
@@ -257,6 +279,24 @@ class OneLoad(Case):
     def test_by_lot_and_then_by_sscc(self):
         self.post_steps([packing(6, PALLET, kg("L1", 10))], [kg("L1", 10)], [PALLET])
         self.expect("batches/L1", shipped="10")
+
+    def test_by_lot_and_then_by_the_plants_own_held_pallet(self):
+        self.must("wms", f"handling-units/{SSCC}/pack", {"lines": [{"batch": "L1", "quantity": "30", "unit": "KGM"}]})
+        self.must("qms", f"handling-units/{SSCC}/place-hold", {"hold": "H", "type": "quality", "reason": "damaged"})
+        self.post(shipping(8, kg("L1", 30), bizTransactionList=ADVICE))
+        departing = {"bizStep": "departing", "destinationList": CUSTOMER, "bizTransactionList": ADVICE}
+        for one in (about(9, PALLET, **departing), packing(9, PALLET, kg("L1", 30), **departing)):
+            self.assertIn(f"{SSCC} is still packed", self.post(one, "rejected")["reason"])
+        self.must("erp", "shipments/D1/reverse", {"report": self.state("shipments/D1")["departures"][0]["report"], "reason": "by pallet"})
+        self.wait_for("batches/L1", shipped="0")
+        self.post(about(10, PALLET, **departing))
+        self.wait_for(f"handling-units/{SSCC}", status="shipped")
+        self.expect("batches/L1", shipped="30")
+
+    def test_the_plants_own_pallet_is_restated_at_once(self):
+        self.pack_in_plant()
+        load = shipping(8, PALLET, bizTransactionList=ADVICE)
+        self.post([load, load | {"type": "TransactionEvent", "action": "ADD"}], "committed", "duplicate")
 
     def test_two_pallets_and_then_one(self):
         self.post_steps([packing(6, PALLET, kg("L1", 10)), packing(6, OTHER, kg("L1", 20))], [PALLET, OTHER], [PALLET])

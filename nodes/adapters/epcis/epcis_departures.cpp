@@ -16,6 +16,7 @@ constexpr std::size_t mark_digits = 12, content_digits = 16;
 constexpr std::size_t event_mark_at = report_prefix.size();
 constexpr std::size_t units_mark_at = event_mark_at + mark_digits;
 constexpr std::size_t step_at = units_mark_at + mark_digits;
+constexpr const char* declared_error = "The sender declared the EPCIS event an error.";
 
 bool is_within_a_day(const std::string& one, const std::string& other) {
   constexpr std::int64_t day_ms = 86'400'000;
@@ -116,6 +117,13 @@ class departure_book {
   }
   [[nodiscard]] bool is_related(const booked_report& one) const {
     return has_event_id_of(one) || has_units_of(one);
+  }
+  /// True if that report differs from the event at most in its goods.
+  [[nodiscard]] bool may_have_booked(const booked_report& one) const {
+    const auto now = timestamp::parse(event_.occurred_at), then = timestamp::parse(one.occurred_at);
+    return (!event_.id.empty() || !units_.empty()) &&
+           one.id.starts_with(report.substr(0, step_at + 1)) && event_.customer == one.customer &&
+           now && then && *now == *then;
   }
   /// True if the event may report the load of that line of a shipment once more.
   [[nodiscard]] bool has_load_of(const earlier_departure& left, const json_value& line) const {
@@ -243,13 +251,19 @@ bool restates_departure(translation& t, const shipping_event& event) {
         }
     }
   if (other.empty()) return false;
-  if (std::ranges::all_of(book.totals,
-                          [&](const auto& one) { return one.second <= booked[one.first]; }))
-    t.note("These goods are booked already, as " + other + '.');
-  else
+  if (std::ranges::any_of(book.totals,
+                          [&](const auto& one) { return booked[one.first] < one.second; }))
     t.reject("A part of these goods is booked already, as " + other +
              ". If this event has the whole load, reverse that report and retry. Otherwise report "
              "the rest, and discard the record.");
+  else if (!event.still_packed.empty())
+    t.reject(
+        "These quantities are booked already, as " + other + ", but handling unit " +
+        event.still_packed +
+        " is still packed in the plant. If it has left, reverse that "
+        "report and retry, and report any other goods of it again. Otherwise discard the record.");
+  else
+    t.note("These goods are booked already, as " + other + '.');
   return true;
 }
 
@@ -328,7 +342,23 @@ void report_departure(translation& t, const shipping_event& event) {
 
 void reverse_departure(translation& t, const shipping_event& event) {
   const departure_book book(event);
-  send_reversal(t, book.shipment, book.report, "The sender declared the EPCIS event an error.");
+  const auto earlier = book.earlier_reports(t);
+  if (std::ranges::count(earlier, book.report, &booked_report::id) == 0)
+    for (const auto& one : earlier)
+      if (one.stands && book.may_have_booked(one))
+        return t.reject("The event is declared an error, but report " + one.id + " of shipment " +
+                        book.shipment +
+                        " has other goods and may be another event's. Reverse the "
+                        "departure that is wrong, and discard the record.");
+  send_reversal(t, book.shipment, book.report, declared_error);
+}
+
+bool reverse_whatever_load(translation& t, const shipping_event& event) {
+  const departure_book book(event);
+  auto meant = book.earlier_reports(t);
+  std::erase_if(meant, [&](const booked_report& one) { return !book.may_have_booked(one); });
+  if (meant.size() == 1) send_reversal(t, book.shipment, meant.front().id, declared_error);
+  return meant.size() == 1;
 }
 
 void void_departure(translation& t, const shipping_event& event) {

@@ -30,6 +30,7 @@ struct shipping_event {
   char implied_by = 0;
   std::vector<earlier_departure> earlier = {};  // for each line
   json_value::array marks = {};                 // `shipped` statements, without their departure
+  std::string still_packed = {};  // one of its handling units that the plant has not seen leave
 };
 
 /// The `implied_by` of a TransactionEvent.
@@ -44,6 +45,9 @@ inline constexpr char transaction_mark = 'X';
 void report_departure(translation& t, const shipping_event& event);
 /// For a copy of an event that has an errorDeclaration.
 void reverse_departure(translation& t, const shipping_event& event);
+/// As `reverse_departure`, but whatever the event's containers are known to hold by now. False
+/// unless exactly one departure has the event's identifiers, step, time and customer.
+[[nodiscard]] bool reverse_whatever_load(translation& t, const shipping_event& event);
 /// Reverses the departure that a void_shipping event means, or rejects it if that is not clear.
 void void_departure(translation& t, const shipping_event& event);
 

@@ -46,6 +46,7 @@ class event_goods {
   /// Rejects an event that changes a load which has left, or that a handling unit contradicts.
   void compare_with_plant(const std::string& object, const object_history& history, timestamp at);
 
+  [[nodiscard]] bool names_lots() const { return !named_.empty(); }
   [[nodiscard]] bool has_entries_without_lot() const { return !without_lot_.empty(); }
   /// Leaves them unread. The event waits for those that `followed` has not found.
   void report_entries_without_lot();

@@ -32,9 +32,14 @@ class shipping_reader {
     // A void finds its departure by the SSCC, whatever is on the pallet by then.
     if (voids) std::erase_if(goods_, [](const lot_amount& one) { return !one.sscc.empty(); });
     const bool is_error = static_cast<bool>(field_of(event_, "errorDeclaration"));
+    // Late events may have changed the load. Without an eventID, listed lots tell events apart.
+    if (is_error && !voids && source_.has_entries_without_lot() &&
+        (!shipped_.id.empty() || !source_.names_lots()) && reverse_whatever_load(t_, shipped_))
+      return shipping_outcome::from_here;
     if (!voids) source_.report_entries_without_lot();
     for (const auto& one : goods_) {
       add_lines(one);
+      if (shipped_.still_packed.empty()) shipped_.still_packed = still_packed(one);
       shipped_.earlier.resize(shipped_.lines.size(), one.left);
     }
     shipped_.marks = source_.marks();
@@ -168,6 +173,15 @@ class shipping_reader {
     if (const auto parent = event_["parentID"].text(); units.empty() && !parent.empty())
       units.insert(parent + ' ' + shipped_.occurred_at);
     return units;
+  }
+
+  /// The plant's handling unit that has these goods, or that the event lists them in.
+  std::string still_packed(const lot_amount& one) {
+    if (!one.left.shipment.empty()) return {};  // its status follows a departure a moment later
+    const auto parent = object_of(event_["parentID"].peek());
+    return !parent.empty() && own_handling_unit(t_, parent).text("status") == "packed"
+               ? parent
+               : one.packed_in;
   }
 
   void add_lines(const lot_amount& one) {
