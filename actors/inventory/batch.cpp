@@ -256,11 +256,10 @@ std::optional<made> too_many_locations(const step& s) {
 /// material. The ERP knows it by the number alone.
 void note_shared_number(step& s) {
   if (!s.before.material.empty() || s.next.material.empty() || !s.next.erp_id.empty()) return;
-  const auto suffix = '@' + s.next.material;
   lot::ReferenceSetT event;
-  event.erp_id = s.ctx.id();
-  while (event.erp_id.ends_with(suffix)) event.erp_id.resize(event.erp_id.size() - suffix.size());
-  if (event.erp_id != s.ctx.id()) s.emit(std::move(event));
+  event.erp_id = number_of(std::string(s.ctx.id()), s.next.material);
+  if (event.erp_id != s.ctx.id() && in_force(s.ctx, feature::quality_portions))
+    s.emit(std::move(event));
 }
 
 /// Stock may have become available: whoever waits for this material looks

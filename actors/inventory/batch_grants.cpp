@@ -243,6 +243,9 @@ made ship(step& s, const lot::ShipT& c) {
     return fact ? ship_before_hold(s, c, *found) : refusal(*why);
   }
   if (!picked) return made::refuse(lot::Refusal::not_picked, "Nothing has been picked.");
+  for (const auto& id : found->packed_in)
+    if (const auto gone = packed_in(s, id).row.shipment; !gone.empty() && gone != c.shipment)
+      return made::refuse(lot::Refusal::not_packed, id + " has left with shipment " + gone + '.');
   auto taken = take_allocated(s, c);
   if (!taken && !s.next.portions.empty())
     return made::refuse(lot::Refusal::concession,

@@ -74,6 +74,15 @@ std::optional<made> refusal_of(step& s, const lot::TakeInT& c, const std::string
       (c.merges || !plant_seen(s.ctx).empty()))
     return made::refuse(lot::Refusal::restricted_stock,
                         "The stock is restricted, and the receiving lot is not.");
+  if (would_free_untested(s, c))
+    return made::refuse(lot::Refusal::quality_mismatch,
+                        "The stock is under an inspection, and the receiving lot has inspection "
+                        "stock that is under none. Decide the inspection first.");
+  if (const auto number = number_of(std::string(s.ctx.id()), c.material);
+      s.next.material.empty() && number != s.ctx.id() && in_force(s.ctx, feature::quality_portions))
+    if (const auto* twin = s.ctx.look_up_state<lot::schema>(number);
+        twin && twin->material == c.material)
+      return made::refuse(lot::Refusal::exists, "The lot exists already, as " + number + '.');
   if (!c.merges) {
     if (s.next.material.empty() || s.next.transferred_from == from) return std::nullopt;
     if (returns && !plant_seen(s.ctx).empty()) return refusal_of_return(s, c);
@@ -103,14 +112,16 @@ std::optional<made> refusal_of(step& s, const lot::TakeInT& c, const std::string
     return made::refuse(lot::Refusal::in_transit, "Stock of the lot is in transit to another lot.");
   if (!comes_back(s, c) && has_live_output(s))
     return made::refuse(lot::Refusal::has_outputs, "The lot has gone into others already.");
-  if (would_free_untested(s, c))
-    return made::refuse(lot::Refusal::quality_mismatch,
-                        "The stock is under an inspection, and the receiving lot has inspection "
-                        "stock that is under none. Decide the inspection first.");
   return std::nullopt;
 }
 
 }  // namespace
+
+std::string number_of(std::string id, const std::string& material) {
+  const auto suffix = '@' + material;
+  while (id.ends_with(suffix)) id.resize(id.size() - suffix.size());
+  return id;
+}
 
 made take_in(step& s, const lot::TakeInT& c) {
   const auto plant = plant_seen(s.ctx);

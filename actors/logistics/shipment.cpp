@@ -382,6 +382,17 @@ void put_added_units(const goods::StateT& state, const goods::AdditionEndedT& e,
   }
 }
 
+void remove_unloaded_units(const goods::UnloadedT& e, evolution& evo) {
+  for (const auto& one : e.stock) {
+    const auto key = part_key(one.item, one.batch);
+    auto row = evo.row<goods::AllocatedUnitsRowT>("allocated_units", key);
+    if (!row) continue;
+    const std::set<std::string> unloaded(one.serials.begin(), one.serials.end());
+    std::erase_if(row->serials, [&](const auto& unit) { return unloaded.contains(unit); });
+    evo.put_row("allocated_units", key, *row);
+  }
+}
+
 }  // namespace
 
 void give_back(step& s, const std::string& item, const std::string& batch) {
@@ -462,6 +473,7 @@ decision<shipment::schema> shipment::decide(const schema::state& state,
 
 result<void> shipment::evolve(schema::state& state, const schema::event& event, evolution& evo) {
   if (const auto* e = event.AsAdditionEnded()) shipments::put_added_units(state, *e, evo);
+  if (const auto* e = event.AsUnloaded()) shipments::remove_unloaded_units(*e, evo);
   shipments::apply(state, event, evo.stamp());
   // A revoked allocation may still turn out to have left, and must then name its units.
   if (const auto* e = event.AsAllocationRequested(); e && e->request != requests::unnumbered) {

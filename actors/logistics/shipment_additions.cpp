@@ -95,20 +95,14 @@ void take_back(step& s, const goods::AddedStockT& piece, std::uint64_t request) 
   s.d.tell<lot::schema>(piece.batch, back);
 }
 
-/// Whether the report, or an earlier one, has that handling unit or one around it.
-bool is_reported(step& s, const goods::ReportDepartureT& c, std::size_t position) {
-  std::set<std::string> seen;
-  for (auto id = c.handling_units[position]; is_actor_id(id) && seen.insert(id).second;) {
-    const auto listed = std::ranges::find(c.handling_units, id) - c.handling_units.begin();
-    if ((listed != std::ssize(c.handling_units) && std::cmp_not_equal(listed, position)) ||
-        std::ranges::any_of(s.next.departures, [&](const auto& one) {
-          return one.handling_unit == id && stands(one);
-        }))
-      return true;
+/// The handling unit and those around it.
+std::set<std::string> with_outer(step& s, std::string id) {
+  std::set<std::string> out;
+  while (is_actor_id(id) && out.insert(id).second) {
     const auto* unit = s.ctx.look_up_state<handling_units::hu::schema>(id);
     id = unit ? unit->parent : std::string();
   }
-  return false;
+  return out;
 }
 
 }  // namespace
@@ -119,7 +113,10 @@ made unload(step& s, const goods::UnloadT& c) {
   event.stock = pieces_on(s.next, c.handling_unit);
   if (event.stock.empty())
     return made::refuse(Refusal::allocation_unknown, c.handling_unit + " is not loaded.");
-  for (const auto& piece : event.stock) {
+  const auto packed = stock_in(s, c.handling_unit);
+  for (auto& piece : event.stock) {
+    for (const auto& one : packed)
+      if (one.content.batch == piece.batch) piece.serials = one.content.serials;
     if (!can_grow(s.next, piece.item, piece.batch))
       return made::refuse(Refusal::busy, "Its allocation waits for its batch, or has left.");
     take_back(s, piece, piece.request);
@@ -216,9 +213,13 @@ void fail_addition(step& s, const goods::RevokeAllocationT& c, const std::string
 }
 
 std::optional<made> list_departed_units(step& s, goods::ReportDepartureT& c) {
-  for (std::size_t i = 0; i < c.handling_units.size(); ++i) {
-    const auto& id = c.handling_units[i];
-    if (is_reported(s, c, i)) continue;
+  for (const auto& id : c.handling_units) {
+    const auto around = with_outer(s, id);
+    const auto is_listed = [&](const std::string& one) {
+      const auto first = std::ranges::find(c.handling_units, one);
+      return first != c.handling_units.end() && &*first != &id;
+    };
+    if (std::ranges::any_of(around, is_listed)) continue;
     const auto stock = stock_in(s, id);
     if (stock.empty())
       return unavailable(id,
@@ -228,6 +229,14 @@ std::optional<made> list_departed_units(step& s, goods::ReportDepartureT& c) {
       if (content.shipment == s.ctx.id()) continue;
       if (!content.shipment.empty())
         return unavailable(id, " has left with shipment " + content.shipment + '.');
+      const auto earlier =
+          std::ranges::find_if(s.next.departures, [&, &batch = content.batch](const auto& one) {
+            return stands(one) && one.batch == batch && around.contains(one.handling_unit);
+          });
+      if (earlier != s.next.departures.end() && earlier->status == DepartureStatus::asked) continue;
+      if (earlier != s.next.departures.end())
+        return unavailable(
+            id, " has left with report " + earlier->report + ". Send further goods with `lines`.");
       auto& line = c.lines.emplace_back();
       line.batch = content.batch;
       line.quantity = content.quantity;
@@ -256,9 +265,14 @@ std::vector<lot::AllocationT> departed_pieces(step& s, const goods::DepartureT& 
     one.quantity = piece.quantity;
     one.location = piece.location;
     one.handling_unit = piece.handling_unit;
-    for (const auto& there : stock_in(s, piece.handling_unit))
-      if (there.content.batch == gone.batch)
-        std::ranges::copy(there.packed_in, std::back_inserter(one.packed_in));
+    for (const auto& there : stock_in(s, piece.handling_unit)) {
+      if (there.content.batch != gone.batch) continue;
+      std::ranges::copy(there.packed_in, std::back_inserter(one.packed_in));
+      one.location = there.content.location;
+    }
+    // The report says where the goods were, whatever had been allocated.
+    if (gone.handling_unit.empty() && !gone.location.empty() && one.location != gone.location)
+      return {};
   }
   return out;
 }

@@ -103,11 +103,17 @@ std::string item_for(step& s, const goods::DepartedLineT& line) {
   return std::to_string(number);
 }
 
+bool names_other_pallet(const goods::DepartedLineT& line, const std::string& known) {
+  return !line.handling_unit.empty() && !known.empty() && known != line.handling_unit;
+}
+
 /// Whether an earlier departure can be the truck of this report. Once the item has left in full,
 /// any can. Until then it must have the same document or, without two documents, the same time.
 bool may_be_same_truck(const goods::StateT& state, const goods::DepartureT& one,
                        const goods::ReportDepartureT& c, const goods::DepartedLineT& line) {
-  if (one.item != line.item || one.batch != line.batch) return false;
+  if (one.item != line.item || one.batch != line.batch ||
+      names_other_pallet(line, one.handling_unit))
+    return false;
   const auto* item = find_item(state, line.item);
   if (item != nullptr && gone_of(*item) >= item->quantity) return true;
   if (!c.document.empty() && !one.document.empty()) return c.document == one.document;
@@ -122,8 +128,11 @@ decimal known_from_others(const goods::StateT& state, const goods::ReportDepartu
   if (item == nullptr) return {};
   decimal by_others;
   if (const auto* part = find_allocation(state, line.item, line.batch);
-      part && part->status == AllocationStatus::shipped && gone_of(*item) >= item->quantity)
+      part && part->status == AllocationStatus::shipped && gone_of(*item) >= item->quantity) {
     by_others = part->quantity;
+    for (const auto& piece : part->pieces)
+      if (names_other_pallet(line, piece.handling_unit)) by_others -= piece.quantity;
+  }
   for (const auto& one : state.departures)
     if (stands(one) && one.by != sender && may_be_same_truck(state, one, c, line))
       by_others += one.of_item;
@@ -134,10 +143,12 @@ decimal known_from_others(const goods::StateT& state, const goods::ReportDepartu
 /// too.
 decimal echoed(const goods::StateT& state, const goods::ReportDepartureT& c,
                const goods::DepartedLineT& line, std::string_view sender) {
+  auto any_pallet = line;
+  any_pallet.handling_unit.clear();
   decimal sum;
   for (const auto& one : state.departures)
     if (is_echo(one) && one.by == sender && one.report != c.report &&
-        may_be_same_truck(state, one, c, line))
+        may_be_same_truck(state, one, c, any_pallet))
       sum += one.quantity;
   return sum;
 }
@@ -161,6 +172,20 @@ bool names_other_units(step& s, const goods::DepartedLineT& line) {
   return false;
 }
 
+/// The other sender's report of the line's truck, as its lot knows it. Empty after `ship`.
+std::string first_report_of(const step& s, const goods::ReportDepartureT& c,
+                            const goods::DepartedLineT& line) {
+  std::string out;
+  for (const auto& one : s.next.departures) {
+    if (!stands(one) || one.by == s.ctx.from().principal ||
+        !may_be_same_truck(s.next, one, c, line))
+      continue;
+    out = report_at_lot(one);
+    if (c.document.empty() ? c.occurred_at == one.occurred_at : c.document == one.document) break;
+  }
+  return out;
+}
+
 void note_echo(step& s, const goods::ReportDepartureT& c, std::uint32_t position,
                const goods::DepartedLineT& line, decimal of_item) {
   if (std::ranges::any_of(s.next.departures, [&](const auto& one) {
@@ -182,10 +207,13 @@ void note_echo(step& s, const goods::ReportDepartureT& c, std::uint32_t position
   echo.status = DepartureStatus::refused;
   echo.detail = "Another client had already reported these goods.";
   echo.handling_unit = line.handling_unit;
-  if (!line.handling_unit.empty()) {
+  if ((!line.handling_unit.empty() || !line.location.empty()) &&
+      in_force(s.ctx, feature::handling_units)) {
     lot::DepartT named;
+    named.location = line.location;
     named.shipment = s.ctx.id();
     named.item = line.item;
+    named.report = first_report_of(s, c, line);
     named.quantity = line.quantity;
     named.unit = line.unit;
     named.pieces = departed_pieces(s, echo, nullptr);
@@ -199,12 +227,11 @@ void note_echo(step& s, const goods::ReportDepartureT& c, std::uint32_t position
 void depart(step& s, goods::DepartureReportedT event) {
   auto& gone = *event.departure;
   const auto* part = allocation_for(s.next, gone.item, gone.batch);
-  if (part && gone.location.empty() && part->pieces.empty()) gone.location = part->location;
-  if (part && event.serials.empty() && part->quantity == gone.of_item)
-    event.serials = allocated_units(s, gone.item, gone.batch);
-  if (part && !part->pieces.empty() &&
-      std::ssize(event.serials) > part->quantity.micros() / 1'000'000)
-    event.serials.clear();  // some have been unloaded
+  const auto units = part ? allocated_units(s, gone.item, gone.batch) : std::vector<std::string>();
+  if (part && event.serials.empty() && part->quantity == gone.of_item) event.serials = units;
+  const bool other_units = !units.empty() && !std::ranges::is_permutation(units, event.serials);
+  auto pieces = departed_pieces(s, gone, other_units ? nullptr : part);
+  if (part && gone.location.empty() && pieces.empty()) gone.location = part->location;
   const auto* open = find_allocation(s.next, gone.item, gone.batch);
   const bool allocated = open && open->status != AllocationStatus::shipped;
   lot::DepartT ask;
@@ -218,7 +245,7 @@ void depart(step& s, goods::DepartureReportedT event) {
   ask.location = gone.location;
   ask.serials = event.serials;
   ask.stock = event.stock;
-  ask.pieces = departed_pieces(s, gone, part);
+  ask.pieces = std::move(pieces);
   ask.occurred_at = gone.occurred_at;
   const auto batch = gone.batch;
   const auto position = std::to_string(s.next.departures.size());

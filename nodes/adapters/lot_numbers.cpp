@@ -99,14 +99,14 @@ namespace millrace::documents {
 std::string lot_to_plan(translation& t, const std::string& number, const std::string& material) {
   const auto id = lot_id(t, number, material);
   if (material.empty() || t.state("batch", id).has("material")) return id;
-  const auto planned = t.state("planned_lot", id).text("material");
+  const auto planned = connectors::planned_material(t, id);
   return is_one_of(planned, {"", material}) ? id : id + '@' + material;
 }
 
 std::string planned_number(translation& t, const std::string& number, const std::string& material) {
   const auto later = number + '@' + material;
   return t.state("batch", number).text("material") != material &&
-                 t.state("planned_lot", later).has("material")
+                 !connectors::planned_material(t, later).empty()
              ? later
              : number;
 }

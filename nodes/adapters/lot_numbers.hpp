@@ -22,6 +22,15 @@ using lot_materials = std::map<std::string, std::string>;
                                                      const std::string& number);
 /// Keeps the lots whose material is that of one of `lines`, if any is.
 void narrow_to(lot_materials& lots, const json_value::array& lines);
+/// The material for which an order still plans that lot; else empty. `Reader` has `state`.
+template <class Reader>
+[[nodiscard]] std::string planned_material(Reader& plant, const std::string& id) {
+  const json_value planned = plant.state("planned_lot", id);
+  if (!planned.has("order")) return {};
+  const json_value order = plant.state("order", planned.text("order"));
+  return order.text("batch") == id && order.text("life") != "cancelled" ? planned.text("material")
+                                                                        : std::string();
+}
 /// The number under which external systems know the lot.
 [[nodiscard]] std::string number_of_lot(std::string id, const std::string& material);
 /// A sentence for the operator.

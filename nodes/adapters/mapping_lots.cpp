@@ -73,7 +73,7 @@ std::string lot_finder::of_material(const std::string& number, const std::string
 std::string lot_finder::to_stop(const std::string& number, const std::string& material) {
   const auto id = of_material(number, material), later = number + '@' + material;
   if (new_lots_.contains(id) || scope_.state("batch", id).has("material")) return id;
-  if (scope_.state("planned_lot", later).has("material")) return later;
+  if (!connectors::planned_material(scope_, later).empty()) return later;
   if (auto lots = with_number(number); id != number && lots.try_emplace(id, material).second)
     shared_[id] = std::move(lots);
   return id;
@@ -88,7 +88,7 @@ std::string lot_finder::planned_output(const std::string& number, const input_co
   if (!order.is_null() && planned.find('@') == std::string::npos) scope_.endpoint.remember(fact);
   if (planned == number + '@' + order.text("material")) return planned;
   if (c.command != "create" || scope_.state("batch", number).has("material")) return {};
-  const auto first = scope_.state("planned_lot", number).text("material");
+  const auto first = connectors::planned_material(scope_, number);
   return is_one_of(first, {"", material}) ? "" : number + '@' + material;
 }
 

@@ -234,6 +234,13 @@ class Documents(SharedCase):
         self.must("qms", "batches/B1/place-hold", {"hold": "H", "reason": "test"})
         self.expect("batches/B1", material="816")
 
+    def test_a_cancelled_order_gives_its_number_back(self):
+        self.must("erp", "materials/816/define", {"revision": "A", "base_unit": "EA"})
+        self.must("erp", "orders/7/create", {"material": "816", "quantity": "5", "unit": "EA", "batch": "B1"})
+        self.must("erp", "orders/7/cancel", {"reason": "wrong material"})
+        self.send(order_idoc(1000042, tag("E1AFPOL", CHARG="B1")))
+        self.expect("orders/1000042", batch="B1")
+
     def test_the_second_order_makes_its_lot_first(self):
         self.plan_twice()
         for order, material, made in [("1000042", "815", 3), ("7", "816", 4)]:

@@ -136,6 +136,83 @@ class Packing(Case):
         becomes(lambda: [one["customer"] for one in self.s.state(f"holds/{hold}").get("escaped", [])], ["K"])
         becomes(lambda: (self.s.unit("SOLO")["status"], self.s.lot("X")["shipped"]), ("shipped", "30"))
 
+    def depart(self, shipment, report, system="wms", **fields):
+        return self.s.outcome(system, f"{shipment}/report-departure", {"report": report} | fields)
+
+    def test_blocked_stock_beside_a_pallet_does_not_stand_in_for_what_it_has_lost(self):
+        self.s.receive("Z", 50, location="B")
+        self.assertEqual(self.s.pack("P", Z=50), "ok")
+        self.s.receive("Z", 50, location="B", stock="blocked")
+        self.s.split("Z", "PART", 20)
+        self.assertEqual(self.s.standing("Z"), {"P": ("B", [], False)})
+
+    def test_a_pallet_that_left_in_part_leaves_with_the_rest(self):
+        shipment = self.s.plan(C=10, D=20)
+        self.assertEqual(self.depart(shipment, "1", lines=[{"batch": "Y", "handling_unit": "PAL"} | amount(20)]), "ok")
+        becomes(lambda: self.depart(shipment, "2", handling_units=["PAL"]), "ok")
+        self.assertEqual([self.s.lot(lot)["shipped"] for lot in "XY"], ["10", "20"])
+
+    def test_a_departure_takes_the_stock_that_it_names_and_else_what_was_allocated(self):
+        for location in "B", "CAGE":
+            self.s.receive("X", 30, location=location)
+        self.assertEqual(self.s.do("SOLO", "move", to_location="DOCK"), "ok")
+        for fields, left in ({"location": "CAGE"} | amount(30), {"DOCK": 30}), (amount(20), {"DOCK": 10}):
+            shipment = self.s.plan(C=30)
+            becomes(lambda shipment=shipment: self.s.load(shipment, "SOLO"), "ok")
+            self.assertEqual(self.depart(shipment, "1", lines=[{"batch": "X"} | fields]), "ok")
+            self.assertEqual({at: n for (at, _), n in self.s.stock("X").items()}, {"A": 70, "B": 30} | left)
+
+    def test_the_units_of_an_unloaded_pallet_do_not_leave(self):
+        self.s.receive("Z", 4, "U", serials=["1", "2", "3", "4"], location="A")
+        shipment = self.s.plan(U=4)
+        self.s.send("wms", f"{shipment}/allocate", {"item": "U", "batch": "Z"} | amount(2))
+        self.assertEqual([self.s.pack("P", Z=["1", "2"]), self.s.load(shipment, "P")], ["ok"] * 2)
+        self.s.send("wms", f"{shipment}/unload", {"handling_unit": "P"})
+        self.assertEqual(self.depart(shipment, "1"), "ok")
+        self.assertEqual(self.s.standing("Z"), {"P": ("A", [], True)})
+
+    def test_a_second_report_puts_its_pallet_on_the_truck_of_its_document(self):
+        shipment = self.s.plan(C=60)
+        for document in "D1", "D2":
+            self.assertEqual(self.depart(shipment, document, "erp", document=document, lines=[{"batch": "X"} | amount(30)]), "ok")
+        self.assertEqual(self.depart(shipment, "W", document="D1", handling_units=["SOLO"]), "ok")
+        becomes(lambda: [one.get("handling_units") for one in self.s.rows("batches/X/shipped")], [["SOLO"], []])
+
+    def test_a_pallet_stays_while_an_inspection_covers_only_some(self):
+        self.s.untested("Z", 10, location="B")
+        self.assertEqual(self.s.pack("P1", Z=10), "ok")
+        self.s.inspect("I", "Z")
+        self.assertEqual(self.s.do("P1", "move", to_location="C"), "ok")
+        self.s.untested("Z", 10, location="C")
+        self.assertEqual(self.s.do("P1", "move", to_location="D"), "batch.inspection_stock")
+
+    def test_another_pallet_is_no_repeat(self):
+        shipment = self.s.plan(C=30)
+        self.assertEqual(self.s.pack("P", X=30), "ok")
+        for system, units in ("wms", ["SOLO"]), ("erp", ["SOLO", "P"]):
+            becomes(lambda system=system, units=units: self.depart(shipment, system, system, handling_units=units), "ok")
+        self.assertEqual(self.s.lot("X")["shipped"], "60")
+
+    def test_a_second_report_that_names_stopped_stock_is_noticed(self):
+        hold = f"H-{self.s.plant}"
+        self.s.receive("X", 10, location="CAGE", stock="blocked")
+        self.s.receive("X", 10, location="COLD")
+        self.assertEqual(self.s.pack("BAD", X=10, location="CAGE"), "ok")
+        self.s.send("qms", "batches/X/place-hold", {"hold": hold, "reason": "test", "location": "COLD"})
+        for second in {"handling_units": ["BAD"]}, {"lines": [{"batch": "X", "location": "COLD"} | amount(10)]}:
+            shipment = self.s.plan(C=10)
+            self.assertEqual(self.depart(shipment, "E", "erp", lines=[{"batch": "X"} | amount(10)]), "ok")
+            self.assertEqual(self.depart(shipment, "W", **second), "ok")
+        becomes(lambda: (self.s.codes(), len(self.s.state(f"holds/{hold}").get("escaped", []))), (["batch.not_released"], 1))
+
+    def test_a_pallet_that_has_left_does_not_ship_again(self):
+        shipment = self.s.plan(C=30)
+        self.assertEqual(self.s.load(shipment, "SOLO"), "ok")
+        self.s.send("wms", f"{shipment}/pick")
+        self.assertEqual(self.depart(self.s.plan(C=30), "E", "erp", handling_units=["SOLO"]), "ok")
+        self.assertNotEqual(self.s.outcome("wms", f"{shipment}/ship"), "ok")
+        self.assertEqual(self.s.lot("X")["shipped"], "30")
+
     def test_a_unit_is_in_one_case_and_leaves_it_when_it_is_used(self):
         self.s.receive("Z", 3, "U", serials=["U1", "U2", "U3"], location="A")
         self.assertEqual([self.s.pack("BOX", Z=["U1", "U2"]), self.s.pack("BOX2", Z=["U2"])], ["ok", "batch.not_packed"])

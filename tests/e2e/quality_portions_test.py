@@ -350,6 +350,35 @@ class NothingEscapes(Case):
             self.restrict("X", restricted)
             self.are_restricted(A=restricted, B=restricted)
 
+    def test_notices_do_not_circle_between_parts(self):
+        other = QualityShop(cluster)
+        self.s.receive("X", 100)
+        self.s.split("X", "P", 50)
+        self.s.transfer("P", other, 20)
+        other.transfer("P", self.s, 5)
+        for restricted in [True, False] * 10 + [True]:
+            self.restrict("X", restricted)
+
+        def told():
+            return len(cluster.get(f"/v1/events?plant={self.s.plant}&actor=batch/P&type=inventory.batch.restriction_set.v1")["items"])
+
+        becomes(lambda: (told(), self.s.lot("P")["restricted"], other.lot("P")["restricted"]), (21, True, True))
+
+    def test_stock_under_inspection_does_not_join_untested_stock_of_another_plant(self):
+        other = QualityShop(cluster)
+        self.s.receive("X", 5)
+        self.s.transfer("X", other, 5)
+        other.untested("X", 10, location="A")
+        self.s.untested("X", 10)
+        self.s.inspect("I", "X")
+        self.assertEqual(self.move("transfer-plant", "X", "T", 10, plant=other.plant, stock=QI), "batch.quality_mismatch")
+
+    def test_a_transfer_makes_no_second_lot_of_one_material_and_number(self):
+        other = QualityShop(cluster)
+        self.s.receive("X@D", 10, "D")
+        other.receive("X", 10, "D")
+        self.assertEqual(self.move("transfer-plant", "X@D", "T", 5, plant=other.plant), "batch.exists")
+
     def test_a_date_that_is_later_for_the_lot_and_earlier_for_its_part_reaches_the_part(self):
         self.s.receive("X", 100, expires="2130-01-01T00:00:00Z")
         self.s.split("X", "P", 50)

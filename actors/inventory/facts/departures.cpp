@@ -59,7 +59,9 @@ departed_lines lines_that_left(step& s, const lot::DepartT& c, decimal quantity)
   const auto location = location_for(s, c.location, c.serials);
   const recipient to{{}, c.customer, c.occurred_at.given() ? c.occurred_at : s.ctx.now()};
   std::optional<lot::StateT> allowed;
-  if (!s.next.portions.empty() && c.pieces.empty() && usable_by(s.next, to, location) >= quantity)
+  const auto is_loose = [](const auto& piece) { return piece.packed_in.empty(); };
+  if (!s.next.portions.empty() && std::ranges::all_of(c.pieces, is_loose) &&
+      usable_by(s.next, to, location) >= quantity)
     allowed = without_excluded_stock(s.next, to);
   stock_picture picture(allowed ? *allowed : s.next);
   departed_lines out;
@@ -168,27 +170,67 @@ lot::ShippedRowT row_after(const step& s, lot::ShippedRowT row) {
   return row;
 }
 
-/// Adds the handling units to the item's last departure. A hold on one of them has an escape.
-void name_pieces(step& s, const lot::DepartT& c) {
-  for (auto number = s.next.shipments; number != 0; --number) {
-    auto row = s.ctx.row<lot::ShippedRowT>("shipped", number_key(number));
-    if (!row || row->shipment != c.shipment || row->item != c.item || row->reversed_at.given())
-      continue;
-    lot::ShippedT left;
-    left.shipment = c.shipment;
-    left.departed = in_lot_unit(s, c.quantity, c.unit).value_or(decimal());
+/// Whether a second report of the departure names stock that was not free to leave, and that the
+/// first did not take.
+bool names_stopped_stock(step& s, const lot::DepartT& c, const lot::ShippedRowT& row) {
+  std::vector<lot::StockLineT> named;
+  for (const auto& piece : c.pieces)
+    for (const auto& id : piece.packed_in)
+      if (const auto unit = packed_in(s, id); unit.row.quantity.is_positive())
+        deposit(named, stock_line_of(unit.row.location, unit.type, unit.row.quantity));
+  const auto allowed = without_excluded_stock(s.next, {{}, row.customer, row.at}).stock;
+  return std::ranges::any_of(named, [&](const auto& line) {
+    const auto there = [&](const auto& lines) {
+      return quantity_at(lines, line.location, line.type);
+    };
+    return there(row.taken) < line.quantity &&
+           (line.type != lot::StockType::unrestricted || there(allowed) < there(s.next.stock));
+  });
+}
+
+/// Adds what a second report knows to the departure. A hold on its handling units or its location
+/// has an escape.
+made complete_departure(step& s, const lot::DepartT& c, std::uint32_t number,
+                        lot::ShippedRowT row) {
+  const bool was_stopped = s.ctx.reposting() || names_stopped_stock(s, c, row);
+  lot::ShippedT left;
+  left.shipment = c.shipment;
+  left.departed = in_lot_unit(s, c.quantity, c.unit).value_or(decimal());
+  if (!s.ctx.reposting()) {
     for (const auto& piece : c.pieces) name_handling_units(piece, left);
-    for (const auto& id : left.packed_in)
-      for (const auto& hold : packed_in(s, id).row.holds)
-        if (const auto* open = find_hold(s, hold)) report_escape(s, *open, *row, true);
-    add_serials(row->handling_units, left.handling_units);
-    add_serials(row->packed_in, left.packed_in);
+    auto as_named = row;
+    as_named.taken = {stock_line_of(c.location, c.stock, left.departed)};
+    for (const auto& hold : s.next.holds)
+      if (!hold.location.empty() && hold.location == c.location)
+        report_escape(s, hold, as_named, true);
+  }
+  for (const auto& id : left.packed_in)
+    for (const auto& hold : packed_in(s, id).row.holds)
+      if (const auto* open = find_hold(s, hold)) report_escape(s, *open, row, true);
+  if (!left.handling_units.empty()) {
+    add_serials(row.handling_units, left.handling_units);
+    add_serials(row.packed_in, left.packed_in);
     lot::PackingChangedT event;
     event.departure = number;
-    event.shipped = std::make_unique<lot::ShippedRowT>(std::move(*row));
+    event.shipped = std::make_unique<lot::ShippedRowT>(std::move(row));
     s.emit(std::move(event));
-    return mark_shipped(s, left);
+    mark_shipped(s, left);
   }
+  if (!was_stopped) return s.done();
+  return s.park(lot::Refusal::not_released,
+                "Shipment " + c.shipment +
+                    " is recorded from other stock, but a second report names a handling unit that "
+                    "quality had not released. Reverse the first report and repeat the second, or "
+                    "discard this exception once assessed.");
+}
+
+made repeat_departure(step& s, const lot::DepartT& c) {
+  for (auto number = s.next.shipments; number != 0; --number)
+    if (const auto row = s.ctx.row<lot::ShippedRowT>("shipped", number_key(number));
+        row && row->shipment == c.shipment && row->item == c.item && row->report == c.report &&
+        !row->reversed_at.given())
+      return complete_departure(s, c, number, *row);
+  return s.done();
 }
 
 }  // namespace
@@ -241,10 +283,7 @@ void continue_escapes(step& s, std::string_view cursor) {
 }
 
 made depart(step& s, const lot::DepartT& c) {
-  if (c.only_pieces) {
-    name_pieces(s, c);
-    return s.done();
-  }
+  if (c.only_pieces) return repeat_departure(s, c);
   const auto known =
       s.ctx.row<lot::MovementRowT>("movements", key_of("depart", c.shipment, c.item, c.report));
   if (known && (known->reversed || !s.ctx.reposting())) return s.done();

@@ -93,9 +93,17 @@ std::optional<lot::StockType> strictest_at(const std::vector<lot::StockLineT>& l
   return std::nullopt;
 }
 
+decimal total_at(const std::vector<lot::StockLineT>& lines, std::string_view location) {
+  decimal sum;
+  for (const auto& one : lines)
+    if (one.location == location) sum += one.quantity;
+  return sum;
+}
+
 /// Call for a group whose line has lost stock. `taken`: what certainly came from the group.
-void follow_line(const lot::StateT& state, const line_changes& changes, decimal taken,
+void follow_line(const step& s, const line_changes& changes, decimal taken,
                  lot::PackedStockT& group) {
+  const auto& state = s.next;
   auto& line = *group.line;
   const auto there =
       stock_line_of(line.location, line.type, quantity_at(state.stock, line.location, line.type));
@@ -109,15 +117,16 @@ void follow_line(const lot::StateT& state, const line_changes& changes, decimal 
     line.location = candidates.front().location;
     type = candidates.front().type;
   }
-  decimal at_location;
-  for (const auto& one : state.stock)
-    if (one.location == line.location) at_location += one.quantity;
-  // A usage decision may have left the group's stock in several types.
-  if (!type && taken < line.quantity) type = strictest_at(state.stock, line.location);
+  // After a usage decision on a part, the group also has the location's stock of other types.
+  const bool divided = is_divided(s.before, there.location, there.type);
+  if (!type && taken < line.quantity && divided) type = strictest_at(state.stock, line.location);
+  const bool still_there =
+      divided ? total_at(state.stock, there.location) >= packed_at(state, there.location)
+              : total_at(changes.gained, there.location) >=
+                    changes.lost.at({there.location, there.type});
   group.gone = !type;
   line.type = type.value_or(line.type);
-  group.unsure |=
-      !moved_whole && (taken.is_positive() || at_location < packed_at(state, line.location));
+  group.unsure |= !moved_whole && (taken.is_positive() || !still_there);
 }
 
 void add_if_behind(step& s, const std::string& id, std::vector<packed_unit>& units) {
@@ -158,8 +167,7 @@ void follow_packed_stock(step& s) {
     const auto lost = changes.lost.find({before.line->location, before.line->type});
     if (lost == changes.lost.end() || before.gone) continue;
     auto group = before;
-    follow_line(s.next, changes, !hold.empty() && group.hold == hold ? lost->second : decimal(),
-                group);
+    follow_line(s, changes, !hold.empty() && group.hold == hold ? lost->second : decimal(), group);
     if (group.gone || group.line->location != before.line->location) to_tell.push_back(group.only);
     if (pack_table(group) != pack_table(before)) event.groups.push_back(std::move(group));
   }

@@ -23,7 +23,8 @@ std::vector<std::size_t> portions_in(const lot::StateT& state, std::string_view 
   return out;
 }
 
-/// Whether some of the handling units that count as that type have stock of another.
+}  // namespace
+
 bool is_divided(const lot::StateT& state, std::string_view location, lot::StockType type) {
   if (type == lot::StockType::unrestricted ||
       quantity_at(state.stock, location, type) >= packed_at(state, location, type))
@@ -32,8 +33,6 @@ bool is_divided(const lot::StateT& state, std::string_view location, lot::StockT
     return line.location == location && line.quantity > packed_at(state, location, line.type);
   });
 }
-
-}  // namespace
 
 std::optional<obstacle> why_mixed(const lot::StateT& state, const packed_unit& unit,
                                   lot::StockType stated) {
@@ -57,6 +56,15 @@ std::optional<obstacle> why_mixed(const lot::StateT& state, const packed_unit& u
 
 std::optional<obstacle> why_mixed_at(const lot::StateT& state, const packed_unit& unit,
                                      const std::string& location) {
+  // An inspection finds its stock by the order of the lines, which a move would change.
+  const auto has_a_part = [all = stock_of(state, unit.type)](const lot::LotT& one) {
+    return one.open && one.scope && one.scope->quantity.is_positive() && one.scope->quantity < all;
+  };
+  if (unit.type == lot::StockType::quality_inspection &&
+      std::ranges::any_of(state.lots, has_a_part))
+    return obstacle{lot::Refusal::inspection_stock,
+                    "An open inspection covers only a part of the lot's inspection stock, and "
+                    "would lose track of it. Decide the inspection first."};
   const auto there = portions_in(state, location, unit.type);
   if (there.empty() || !unit.row.serials.empty() ||
       there == portions_in(state, unit.row.location, unit.type))

@@ -37,6 +37,9 @@ void put_packing(const lot::PackingChangedT& e, evolution& evo);
 void name_handling_units(const lot::AllocationT& piece, lot::ShippedT& event);
 
 // ---- mixed_lines ----
+/// Whether some of the handling units that count as that type have stock of another.
+[[nodiscard]] bool is_divided(const lot::StateT& state, std::string_view location,
+                              lot::StockType type);
 /// Why the lot cannot tell whether the handling unit has released or conceded stock. `stated`: the
 /// type that the sender says it has.
 [[nodiscard]] std::optional<obstacle> why_mixed(const lot::StateT& state, const packed_unit& unit,

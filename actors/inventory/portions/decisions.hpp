@@ -66,6 +66,9 @@ void follow_expiry(step& s, const lot::FollowQualityT& c, bool only_source);
 /// Makes a rejected lot and its parts usable; the rejection, or nullopt.
 [[nodiscard]] std::optional<made> release_rejected_lot(step& s, lot::FollowQualityT notice);
 
+/// The number of a lot whose id may be "<number>@<material>".
+[[nodiscard]] std::string number_of(std::string id, const std::string& material);
+
 // ---- open_inspections ----
 [[nodiscard]] const lot::LotT* find_inspection(const lot::StateT& state, std::string_view id);
 /// The inspections that this one retests, back to the first.

@@ -65,6 +65,7 @@ lot::FollowQualityT notice_of(const step& s, lot::QualityChange change,
 }
 
 void tell_parts(step& s, lot::FollowQualityT notice) {
+  if (notice.after.empty()) notice.passed.push_back(awaited_name(s.ctx.plant(), s.ctx.id()));
   const auto rows = movements_after(s, std::exchange(notice.after, {}));
   const bool only_inspected = notice.inspection && notice.inspection->scope &&
                               notice.inspection->scope->elsewhere.is_positive();
@@ -113,8 +114,9 @@ made follow_quality(step& s, const lot::FollowQualityT& c) {
   const auto plant = plant_seen(s.ctx);
   const auto sender = s.ctx.from().from.substr(s.ctx.from().from.find('/') + 1);
   const auto taken = taken_from(s, plant, sender);
-  // Stock that has come back to a lot brings that lot's own decisions round again.
-  if (taken.is_zero() || c.origin == awaited_name(s.ctx.plant(), s.ctx.id())) return s.done();
+  // Stock that has come back to a lot brings that lot's notices round again.
+  if (taken.is_zero() || std::ranges::count(c.passed, awaited_name(s.ctx.plant(), s.ctx.id())) != 0)
+    return s.done();
   const bool only_source = taken >= s.next.arrived - s.next.counted;
   switch (c.change) {
     case lot::QualityChange::expiry:

@@ -26,6 +26,10 @@ class engine_plant_reader final : public connectors::plant_reader {
     if (type == nullptr || id.empty() || id.size() > id_bytes_max)
       return error{"actor.unknown", "There is no such " + std::string(kind) + '.'};
     const auto view = engine_.read({plant_, std::string(kind), std::string(id)});
+    // A leader of the last release has no actor of a newer kind.
+    if (!view && view.error().code == "route.unknown" &&
+        view.error().detail.starts_with("no kind "))
+      return error{"actor.unknown", view.error().detail};
     if (!view) return view.error();
     std::string text;
     table_to_json(model, type->state, view->state, text);

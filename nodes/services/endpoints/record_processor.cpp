@@ -359,7 +359,8 @@ void record_processor::map_early(std::span<const work> due, early_mappings& know
     auto mapped = map_or_reject(*input_, item.record, resolved_.context.settings);
     if (!mapped) return;  // `prepare` reports the failure
     const bool stops = std::ranges::any_of(mapped->commands, &connectors::input_command::is_stop);
-    if (tracking.take_reads().empty()) entry->second = *std::move(mapped);
+    if (!tracking.take_reads().empty()) return;  // later records are likely to read too
+    entry->second = *std::move(mapped);
     if (stops) return;  // a hold does not wait for the mapping of later records
   }
 }

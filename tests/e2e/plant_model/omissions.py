@@ -22,6 +22,7 @@ LEFT_OUT = {
     "batch-runs/report-parameter": EVIDENCE,
     "batch-runs/report-phase": EVIDENCE,
     "batch-releases/start run": "The default, the run of the lot's order, is the only run that a lot has in the model.",
+    "handling-units/move stock": "The model's usage decisions cover whole pallets, so the lot knows the type of each.",
     "batches/adjust-stock write_off": "ERP connectors set it for what users book. The model's ERP only counts.",
     "batches/made-from history": "ERP connectors set it in their first poll. The model's ERP is not polled for its past.",
     "batches/made-from receipt": "It matters only for stock without a lot, and every piece of the model has a lot.",
