@@ -39,6 +39,7 @@ void unpack_units(step& s, const serials& named) {
     if (std::erase(row.serials, serial) != 0) row.quantity -= decimal::from_units(1);
   }
   std::vector<packed_unit> units;
+  units.reserve(by_id.size());
   for (auto& [id, unit] : by_id) units.push_back(std::move(unit));
   change_packing(s, std::move(units));
 }

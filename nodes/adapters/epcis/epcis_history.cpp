@@ -122,9 +122,8 @@ bool is_returnable(const std::string& object) {
 }
 
 json_value own_handling_unit(translation& t, const std::string& id) {
-  auto state = t.endpoint().reader->state("handling_unit", id);
-  if (!state) state = is_absent(state.error()) ? json_value() : t.state("handling_unit", id);
-  return is_one_of(state->text("status"), {"packed", "shipped"}) ? *state : json_value();
+  const auto state = t.state("handling_unit", id);
+  return is_one_of(state.text("status"), {"packed", "shipped"}) ? state : json_value();
 }
 
 std::string object_of(const std::string& uri) {
