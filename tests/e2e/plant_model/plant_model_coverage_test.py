@@ -1,8 +1,11 @@
 """The generator uses every command and field of the API that concerns stock, quality or genealogy, or says why not."""
 
 import fnmatch
+import itertools
 import unittest
+from unittest import mock
 
+from actions import ACTIONS
 from api import api_of
 from millrace_cluster import PROGRAM
 from omissions import COLLECTIONS, LEFT_OUT
@@ -10,6 +13,12 @@ from player import setup_of
 from rounds import play_round
 
 SEEDS_MAX = 1200
+# Some fields need several rare actions to meet. The rounds take turns in favouring those, so that the test ends sooner.
+FAVOURED = [(), ("review", "inspect", "replan", "order", "repack"), ("nonconformance", "hold", "transfer-plant", "repack")]
+
+
+def favouring(names):
+    return mock.patch.dict(ACTIONS, {name: ACTIONS[name]._replace(rough=ACTIONS[name].rough + 15) for name in names})
 
 
 def offered():
@@ -26,8 +35,10 @@ class Coverage(unittest.TestCase):
     def test_every_command_and_field_is_sent_or_has_a_reason(self):
         missing = {entry for entry in offered() if not reasons_for(*entry)}
         seeds = [seed for seed in range(SEEDS_MAX) if setup_of(seed).nodes == 1]
+        favoured = itertools.cycle(FAVOURED)
         while missing and seeds:
-            sent = set().union(*(outcome.emitted for outcome in play_round(PROGRAM, 1, 3, seeds[:24], steps=200)))
+            with favouring(next(favoured)):
+                sent = set().union(*(outcome.emitted for outcome in play_round(PROGRAM, 1, 3, seeds[:24], steps=200)))
             self.assertEqual([entry for entry in sent & offered() if reasons_for(*entry)], [], "these are not left out")
             missing, seeds = missing - sent, seeds[24:]
         self.assertEqual(sorted(missing), [], "generate these, or give a reason in omissions.py")
