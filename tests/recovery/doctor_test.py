@@ -35,9 +35,10 @@ class Doctor(unittest.TestCase):
         # Until its breaker opens, a failing queue's finding only says to check again.
         found = eventually(check, lambda: [f for f in cluster.get("/v1/cluster/doctor")["findings"]
                                            if f["check"] == check and f["command"] != "millrace cluster doctor"])[0]
-        doctor = run("cluster", "doctor", "--url", cluster.url)
+        # A plant's findings are missing while it elects a leader, as it may when a node has just returned.
+        doctor = eventually("the command shows it", lambda: (
+            got if found["command"] in (got := run("cluster", "doctor", "--url", cluster.url)).stdout else None))
         self.assertEqual((doctor.returncode, found["plant"]), (1, "hamburg"))
-        self.assertIn(found["command"], doctor.stdout)
         return run(*shlex.split(found["command"])[1:], "--url", cluster.url).stdout
 
     def move_east(self, cluster, **more):
