@@ -20,6 +20,10 @@ class half_known_plant final : public connectors::plant_reader {
                                         std::string_view) override {
     return std::vector<std::string>();
   }
+  result<json_value::array> rows(const std::string&, const std::string&,
+                                 const std::string&) override {
+    return json_value::array();
+  }
   result<json_value> row(const std::string&, const std::string&, const std::string&,
                          const std::string&) override {
     return json_value();

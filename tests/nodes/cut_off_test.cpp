@@ -96,7 +96,7 @@ BOOST_AUTO_TEST_CASE(what_is_provisional_counts_and_is_on_the_plants_list) {
     return out;
   };
   guarded<actors::batch> lot(true);
-  lot.sequence = 1;  // the lot exists
+  lot.sequence = 1;                                                // the lot exists
   BOOST_TEST(notes(lot.send(hold<batch::PlaceHoldT>())).empty());  // anyone, always
   const auto d = lot.send(hold<batch::ReleaseHoldT>());
   BOOST_CHECK(d.outcome == engine::Outcome::accepted);
