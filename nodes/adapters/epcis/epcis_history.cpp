@@ -28,13 +28,6 @@ json_value statement_of(const std::string& object, const char* action,
   return out;
 }
 
-/// A leader of the last release has no actor of a newer kind. Any other error is an outage, which
-/// the translation notes when it reads again.
-bool is_absent(const error& why) {
-  return why.code == "actor.unknown" ||
-         (why.code == "route.unknown" && why.detail.starts_with("no kind "));
-}
-
 bool departure_stands(translation& t, const json_value& statement) {
   const auto shipment = t.state("shipment", statement.text("shipment"));
   return std::ranges::any_of(items_of(shipment, "departures"), [&](const json_value& line) {
@@ -162,11 +155,8 @@ std::string container_load::digest() const {
 }
 
 object_history::object_history(translation& t, const std::string& object) : object_(object) {
-  auto row = t.endpoint().reader->row(history_kind, history_id, "objects", object);
-  if (!row)
-    row =
-        is_absent(row.error()) ? json_value() : t.row(history_kind, history_id, "objects", object);
-  for (const auto& one : items_of(*row, "statements"))
+  const auto row = t.row(history_kind, history_id, "objects", object);
+  for (const auto& one : items_of(row, "statements"))
     if (const auto at = timestamp::parse(one.text("at"));
         at && (!one.has("shipment") || departure_stands(t, one)))
       statements_.emplace_back(*at, one);

@@ -15,6 +15,12 @@
 namespace millrace::endpoints {
 namespace {
 
+/// Call it for a kind that this node knows. A leader of the last release has no actor of a newer
+/// one.
+bool is_absent(const error& why) {
+  return why.code == "actor.unknown" || why.code == "route.unknown";
+}
+
 class engine_plant_reader final : public connectors::plant_reader {
  public:
   engine_plant_reader(blocking_engine& source, std::string name)
@@ -26,10 +32,7 @@ class engine_plant_reader final : public connectors::plant_reader {
     if (type == nullptr || id.empty() || id.size() > id_bytes_max)
       return error{"actor.unknown", "There is no such " + std::string(kind) + '.'};
     const auto view = engine_.read({plant_, std::string(kind), std::string(id)});
-    // A leader of the last release has no actor of a newer kind.
-    if (!view && view.error().code == "route.unknown" &&
-        view.error().detail.starts_with("no kind "))
-      return error{"actor.unknown", view.error().detail};
+    if (!view && is_absent(view.error())) return error{"actor.unknown", view.error().detail};
     if (!view) return view.error();
     std::string text;
     table_to_json(model, type->state, view->state, text);
@@ -131,7 +134,7 @@ class engine_plant_reader final : public connectors::plant_reader {
     auto before = key;
     --before.back();
     const auto page = engine_.rows({plant_, kind, id}, table, before + '\xff', 1);
-    if (!page && page.error().code != "actor.unknown") return page.error();
+    if (!page && !is_absent(page.error())) return page.error();
     if (!page || page->empty() || page->front().key != key) return json_value();
     std::string text;
     table_to_json(model, *type, page->front().row, text);
