@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "actors/inventory/batch_step.hpp"
+#include "actors/inventory/portions/portions.hpp"
 
 namespace millrace::actors::batches {
 
@@ -141,16 +142,20 @@ lot::InspectionScopeT scope_for(const lot::StateT& state, std::optional<decimal>
 
 std::vector<lot::StockLineT> stock_in_scope(const lot::StateT& state, const lot::LotT& inspected,
                                             lot::Decision decision) {
-  decimal earlier;  // stock lines are in order of arrival, like the inspections
-  for (const auto& one : state.lots) {
-    if (one.inspection == inspected.inspection) break;
-    if (is_bound(one)) earlier += one.scope->quantity;
-  }
-  auto quantity = inspected.scope->quantity;
   const bool rejected = decision == lot::Decision::reject;
-  if (rejected && inspected.scope->shared) quantity += std::exchange(earlier, decimal());
   std::vector<lot::StockLineT> out;
-  add_slice(out, state, lot::StockType::quality_inspection, earlier, quantity);
+  decimal earlier;  // without places, stock lines are in order of arrival, like the inspections
+  for (const auto& one : state.lots) {
+    const bool is_own = one.inspection == inspected.inspection;
+    if (!is_own && !is_bound(one)) continue;
+    auto lines = one.scope->places;
+    if (!one.scope->placed)
+      add_slice(lines, state, lot::StockType::quality_inspection, earlier, one.scope->quantity);
+    earlier += one.scope->quantity;
+    if (is_own || (rejected && inspected.scope->shared))
+      for (const auto& line : lines) deposit(out, line);
+    if (is_own) break;
+  }
   if (!rejected) add_slice(out, state, lot::StockType::blocked, {}, inspected.scope->blocked);
   return out;
 }
@@ -164,7 +169,8 @@ const lot::LotT* sharing_inspection(const lot::StateT& state, const std::string&
   return nullptr;
 }
 
-void evolve_scopes(lot::StateT& state, const lot::EventUnion& event) {
+void evolve_scopes(lot::StateT& state, const std::vector<lot::StockLineT>& stock_before,
+                   const lot::EventUnion& event) {
   if (event.type == lot::Event::Reindexed) bind_open_inspections(state);
   evolve_moved_scopes(state, event);
   if (const auto* e = event.AsUsageDecided()) {
@@ -180,6 +186,11 @@ void evolve_scopes(lot::StateT& state, const lot::EventUnion& event) {
     count_sample(state, e->by, -e->quantity);
   if (const auto* e = event.AsMovementReversed(); e && e->movement == "332")
     count_sample(state, e->by, e->quantity);
+  const auto* started = event.AsInspectionStarted();
+  if ((started && started->entry) || event.AsPackingChanged())  // both need feature level 5
+    for (auto& one : state.lots)
+      if (is_bound(one)) one.scope->placed = true;
+  if (!state.lots.empty()) follow_inspected_stock(state, stock_before);
   auto left = stock_of(state, lot::StockType::quality_inspection);
   for (auto& one : state.lots) {
     if (!is_bound(one)) continue;

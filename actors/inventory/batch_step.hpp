@@ -186,7 +186,8 @@ void hold_for_expired_input(step& s, const lot::LinkInputT& c, bool new_link);
 /// A later open inspection of the same stock, or nullptr.
 [[nodiscard]] const lot::LotT* sharing_inspection(const lot::StateT& state,
                                                   const std::string& inspection);
-void evolve_scopes(lot::StateT& state, const lot::EventUnion& event);
+void evolve_scopes(lot::StateT& state, const std::vector<lot::StockLineT>& stock_before,
+                   const lot::EventUnion& event);
 // ---- batch_stock ----
 /// Whether the receipt names another supplier or supplier lot than the state.
 [[nodiscard]] bool from_other_source(const lot::StateT& state, const lot::ReceivedT& e);

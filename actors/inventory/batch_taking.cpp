@@ -1,6 +1,7 @@
 // Stock of another lot that arrives, and that is asked back: the taking side of batch_sending.
 #include <algorithm>
 
+#include "actors/common/lot_number.hpp"
 #include "actors/inventory/facts/facts.hpp"
 #include "actors/inventory/portions/decisions.hpp"
 
@@ -74,11 +75,7 @@ std::optional<made> refusal_of(step& s, const lot::TakeInT& c, const std::string
       (c.merges || !plant_seen(s.ctx).empty()))
     return made::refuse(lot::Refusal::restricted_stock,
                         "The stock is restricted, and the receiving lot is not.");
-  if (would_free_untested(s, c))
-    return made::refuse(lot::Refusal::quality_mismatch,
-                        "The stock is under an inspection, and the receiving lot has inspection "
-                        "stock that is under none. Decide the inspection first.");
-  if (const auto number = number_of(std::string(s.ctx.id()), c.material);
+  if (const auto number = number_of_lot(std::string(s.ctx.id()), c.material);
       s.next.material.empty() && number != s.ctx.id() && in_force(s.ctx, feature::quality_portions))
     if (const auto* twin = s.ctx.look_up_state<lot::schema>(number);
         twin && twin->material == c.material)
@@ -116,12 +113,6 @@ std::optional<made> refusal_of(step& s, const lot::TakeInT& c, const std::string
 }
 
 }  // namespace
-
-std::string number_of(std::string id, const std::string& material) {
-  const auto suffix = '@' + material;
-  while (id.ends_with(suffix)) id.resize(id.size() - suffix.size());
-  return id;
-}
 
 made take_in(step& s, const lot::TakeInT& c) {
   const auto plant = plant_seen(s.ctx);
@@ -166,9 +157,10 @@ made take_in(step& s, const lot::TakeInT& c) {
   event.order = plant.empty() ? c.order : std::string();
   event.awaiting.push_back(awaited_name(plant, c.batch));
   if (c.concession) event.concession = std::make_unique<lot::ConcessionT>(*c.concession);
+  const auto arrived = stock_line_of(event.location, event.stock, *quantity);
   s.emit(std::move(event));
   take_restrictions(s, c);
-  take_inspections(s, c, awaited_name(plant, c.batch), *quantity);
+  take_inspections(s, c, awaited_name(plant, c.batch), arrived);
   expect_early_uses(s);
   note_serials(s, c.serials);
   date_arrival(s, *known, *quantity, c.expires, false);

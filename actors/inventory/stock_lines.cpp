@@ -2,6 +2,7 @@
 #include "actors/inventory/stock_lines.hpp"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 namespace millrace::actors {
@@ -66,6 +67,19 @@ std::vector<lot::StockLineT> take_last(std::vector<lot::StockLineT>& lines, deci
     quantity -= part;
     last.quantity -= part;
     if (last.quantity.is_zero()) lines.pop_back();
+  }
+  return out;
+}
+
+std::vector<lot::StockLineT> surplus_of(const std::vector<lot::StockLineT>& from,
+                                        const std::vector<lot::StockLineT>& less) {
+  std::map<std::pair<std::string_view, lot::StockType>, decimal> known;
+  for (const auto& line : less) known[{line.location, line.type}] += line.quantity;
+  std::vector<lot::StockLineT> out;
+  for (auto line : from) {
+    if (const auto same = known.find({line.location, line.type}); same != known.end())
+      line.quantity -= same->second;
+    if (line.quantity.is_positive()) out.push_back(std::move(line));
   }
   return out;
 }

@@ -26,5 +26,8 @@ void deposit(std::vector<lot::StockLineT>& lines, const lot::StockLineT& line);
 std::vector<lot::StockLineT> withdraw(std::vector<lot::StockLineT>& lines, lot::StockLineT wanted);
 /// Takes up to `quantity` from the end, and returns what it took.
 std::vector<lot::StockLineT> take_last(std::vector<lot::StockLineT>& lines, decimal quantity);
+/// The part of `from` that `less` does not have.
+[[nodiscard]] std::vector<lot::StockLineT> surplus_of(const std::vector<lot::StockLineT>& from,
+                                                      const std::vector<lot::StockLineT>& less);
 
 }  // namespace millrace::actors

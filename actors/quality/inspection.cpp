@@ -65,6 +65,10 @@ made create(const lots::StateT& state, const lots::CreateT& c, context& ctx) {
   if (in_force(ctx, feature::quality_portions)) {
     start.plan = c.plan;
     start.own_characteristics = !c.characteristics.empty();
+    start.location = c.location;
+  } else if (!c.location.empty()) {
+    return made::refuse_with("command.unknown",
+                             "The field location needs feature level 5. Finish the upgrade first.");
   }
   d.ask<lot::schema>(c.batch, start, ask_start, Lane::release);
   return std::move(d.wait());

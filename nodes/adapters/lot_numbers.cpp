@@ -75,12 +75,6 @@ void narrow_to(lot_materials& lots, const json_value::array& lines) {
   if (!named.empty()) lots = std::move(named);
 }
 
-std::string number_of_lot(std::string id, const std::string& material) {
-  while (!material.empty() && id.ends_with('@' + material))
-    id.resize(id.size() - material.size() - 1);
-  return id;
-}
-
 std::string describe_shared(const std::string& number, const lot_materials& lots) {
   std::string materials;
   for (const auto& [id, material] : lots) materials += (materials.empty() ? "" : ", ") + material;

@@ -5,6 +5,7 @@
 #include <map>
 #include <string>
 
+#include "actors/common/lot_number.hpp"
 #include "nodes/adapters/connector.hpp"
 
 namespace millrace::connectors {
@@ -31,8 +32,7 @@ template <class Reader>
   return order.text("batch") == id && order.text("life") != "cancelled" ? planned.text("material")
                                                                         : std::string();
 }
-/// The number under which external systems know the lot.
-[[nodiscard]] std::string number_of_lot(std::string id, const std::string& material);
+using actors::number_of_lot;
 /// A sentence for the operator.
 [[nodiscard]] std::string describe_shared(const std::string& number, const lot_materials& lots);
 /// The reason for keeping a record that names only the number.

@@ -178,7 +178,18 @@ class Packing(Case):
         self.assertEqual(self.depart(shipment, "W", document="D1", handling_units=["SOLO"]), "ok")
         becomes(lambda: [one.get("handling_units") for one in self.s.rows("batches/X/shipped")], [["SOLO"], []])
 
-    def test_a_pallet_stays_while_an_inspection_covers_only_some(self):
+    def test_each_pallet_has_its_own_inspection_and_takes_it_along(self):
+        for pallet, place in ("P1", "B"), ("P2", "C"):
+            self.s.untested("Z", 10, location=place)
+            self.assertEqual(self.s.pack(pallet, Z=10, location=place), "ok")
+        self.s.inspect("I2", "Z", location="C")
+        self.s.inspect("I1", "Z", location="B")
+        self.assertEqual([self.s.do("P2", "move", to_location=place) for place in "BD"], ["batch.inspection_stock", "ok"])
+        self.assertEqual(self.s.do("P1", "move", to_location="E"), "ok")
+        self.s.decide("I2", "accept")
+        becomes(lambda: self.s.stock("Z"), {("D", "unrestricted"): 10, ("E", "quality_inspection"): 10})
+
+    def test_a_pallet_stays_among_stock_that_its_inspection_does_not_cover(self):
         self.s.untested("Z", 10, location="B")
         self.assertEqual(self.s.pack("P1", Z=10), "ok")
         self.s.inspect("I", "Z")

@@ -293,11 +293,14 @@ class NothingEscapes(Case):
         self.s.decide("A", "conditional", concession={"concession": "C", "customer": "K1"})
         self.are_for_k1("X", at=other)
 
-    def test_stock_under_inspection_is_not_merged_with_untested_stock(self):
+    def test_an_inspection_keeps_its_stock_apart_after_a_merge(self):
         self.s.untested("A", 50, location="LA")
         self.s.untested("B", 50, location="LB")
         self.s.inspect("I", "A")
-        self.assertEqual(self.move("merge", "A", "M", 50, batch="B", stock=QI), "batch.quality_mismatch")
+        self.assertEqual(self.move("merge", "A", "M", 50, batch="B", stock=QI, to_location="LA"), "ok")
+        self.s.has_arrived("B")
+        self.s.decide("I", "accept")
+        becomes(lambda: self.s.stock("B"), {("LA", "unrestricted"): 50, ("LB", QI): 50})
 
     def test_free_units_do_not_widen_the_quantity_of_a_concession(self):
         self.s.untested("X", 3, material="U", serials=["A", "B", "C"])
@@ -364,14 +367,16 @@ class NothingEscapes(Case):
 
         becomes(lambda: (told(), self.s.lot("P")["restricted"], other.lot("P")["restricted"]), (21, True, True))
 
-    def test_stock_under_inspection_does_not_join_untested_stock_of_another_plant(self):
+    def test_an_inspection_does_not_free_untested_stock_of_another_plant(self):
         other = QualityShop(cluster)
         self.s.receive("X", 5)
         self.s.transfer("X", other, 5)
         other.untested("X", 10, location="A")
         self.s.untested("X", 10)
         self.s.inspect("I", "X")
-        self.assertEqual(self.move("transfer-plant", "X", "T", 10, plant=other.plant, stock=QI), "batch.quality_mismatch")
+        self.s.transfer("X", other, 10, stock=QI)
+        self.s.decide("I", "accept")
+        becomes(lambda: other.stock("X"), {("", "unrestricted"): 15, ("A", QI): 10})
 
     def test_a_transfer_makes_no_second_lot_of_one_material_and_number(self):
         other = QualityShop(cluster)

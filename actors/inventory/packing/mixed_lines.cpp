@@ -9,18 +9,28 @@ namespace millrace::actors::batches {
 
 namespace {
 
-/// The portions that have stock in the line. Their number stands for free stock.
-std::vector<std::size_t> portions_in(const lot::StateT& state, std::string_view location,
-                                     lot::StockType type) {
-  std::vector<std::size_t> out;
-  auto free = quantity_at(state.stock, location, type);
-  for (std::size_t i = 0; i < state.portions.size(); ++i) {
-    const auto there = quantity_at(state.portions[i].places, location, type);
-    if (there.is_positive()) out.push_back(i);
-    free -= there;
-  }
-  if (free.is_positive()) out.push_back(state.portions.size());
+/// The portions and open inspections that have stock in the line, by their places. Null stands for
+/// stock under none of them.
+std::vector<const void*> covers_of(const lot::StateT& state, std::string_view location,
+                                   lot::StockType type) {
+  std::vector<const void*> out;
+  auto rest = quantity_at(state.stock, location, type);
+  const auto add = [&](const std::vector<lot::StockLineT>& places) {
+    const auto there = quantity_at(places, location, type);
+    if (there.is_positive()) out.push_back(&places);
+    rest -= there;
+  };
+  for (const auto& one : state.lots)
+    if (one.open && one.scope) add(one.scope->places);
+  if (out.empty())
+    for (const auto& portion : state.portions) add(portion.places);
+  if (rest.is_positive()) out.push_back(nullptr);
   return out;
+}
+
+lot::Refusal code_for(lot::StockType type) {
+  return type == lot::StockType::quality_inspection ? lot::Refusal::inspection_stock
+                                                    : lot::Refusal::concession;
 }
 
 }  // namespace
@@ -45,33 +55,28 @@ std::optional<obstacle> why_mixed(const lot::StateT& state, const packed_unit& u
                         "\"stock\": \"" +
                         type + "\"."};
   const auto knows_units = [](const auto& portion) { return !portion.serials.empty(); };
-  const bool by_name =
-      count_of(row.serials) == row.quantity && std::ranges::all_of(state.portions, knows_units);
-  if (by_name || portions_in(state, row.location, unit.type).size() < 2) return std::nullopt;
-  return obstacle{lot::Refusal::concession,
+  const bool by_name = unit.type != lot::StockType::quality_inspection &&
+                       count_of(row.serials) == row.quantity &&
+                       std::ranges::all_of(state.portions, knows_units);
+  if (by_name || covers_of(state, row.location, unit.type).size() < 2) return std::nullopt;
+  return obstacle{code_for(unit.type),
                   "A part of the stock that " + row.handling_unit +
-                      " stands with is conceded, and the lot cannot tell which. Unpack the free "
-                      "stock, transfer it to another location, and pack it there."};
+                      " stands with is conceded or under an inspection, and the lot cannot tell "
+                      "which. Decide the inspection, or unpack the free stock, transfer it to "
+                      "another location, and pack it there."};
 }
 
 std::optional<obstacle> why_mixed_at(const lot::StateT& state, const packed_unit& unit,
                                      const std::string& location) {
-  // An inspection finds its stock by the order of the lines, which a move would change.
-  const auto has_a_part = [all = stock_of(state, unit.type)](const lot::LotT& one) {
-    return one.open && one.scope && one.scope->quantity.is_positive() && one.scope->quantity < all;
-  };
-  if (unit.type == lot::StockType::quality_inspection &&
-      std::ranges::any_of(state.lots, has_a_part))
-    return obstacle{lot::Refusal::inspection_stock,
-                    "An open inspection covers only a part of the lot's inspection stock, and "
-                    "would lose track of it. Decide the inspection first."};
-  const auto there = portions_in(state, location, unit.type);
-  if (there.empty() || !unit.row.serials.empty() ||
-      there == portions_in(state, unit.row.location, unit.type))
+  const auto there = covers_of(state, location, unit.type);
+  if (there.empty() ||
+      (!unit.row.serials.empty() && unit.type != lot::StockType::quality_inspection) ||
+      there == covers_of(state, unit.row.location, unit.type))
     return std::nullopt;
-  return obstacle{lot::Refusal::concession,
-                  "The lot's stock at " + location + " has other limits than that in " +
-                      unit.row.handling_unit + ". Move it to another location."};
+  return obstacle{code_for(unit.type), "The lot's stock at " + location +
+                                           " has other limits or inspections than that in " +
+                                           unit.row.handling_unit +
+                                           ". Move it to another location."};
 }
 
 }  // namespace millrace::actors::batches

@@ -66,9 +66,6 @@ void follow_expiry(step& s, const lot::FollowQualityT& c, bool only_source);
 /// Makes a rejected lot and its parts usable; the rejection, or nullopt.
 [[nodiscard]] std::optional<made> release_rejected_lot(step& s, lot::FollowQualityT notice);
 
-/// The number of a lot whose id may be "<number>@<material>".
-[[nodiscard]] std::string number_of(std::string id, const std::string& material);
-
 // ---- open_inspections ----
 [[nodiscard]] const lot::LotT* find_inspection(const lot::StateT& state, std::string_view id);
 /// The inspections that this one retests, back to the first.
@@ -90,10 +87,9 @@ void close_inspection(step& s, lot::LotT inspected, lot::FollowQualityT notice);
 /// The open inspections, each with its share of the stock that is about to leave.
 [[nodiscard]] std::vector<lot::LotT> inspections_sent(step& s,
                                                       std::vector<lot::StockLineT> leaving);
-/// An inspection covers the oldest inspection stock, which here would not be the stock it tested.
-[[nodiscard]] bool would_free_untested(const step& s, const lot::TakeInT& c);
 /// Call after TakenIn.
-void take_inspections(step& s, const lot::TakeInT& c, const std::string& via, decimal arrived);
+void take_inspections(step& s, const lot::TakeInT& c, const std::string& via,
+                      const lot::StockLineT& arrived);
 /// The open inspection that output joins which would be of that stock type, or nullptr.
 [[nodiscard]] const lot::LotT* inspection_of_output(const lot::StateT& state, lot::StockType type);
 

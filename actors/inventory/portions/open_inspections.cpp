@@ -62,7 +62,27 @@ lot::LotT entry_from(const step& s, lot::LotT sent, const std::string& via) {
   sent.via = via;
   sent.in_process = sent.takes_output = false;
   sent.scope->elsewhere = {};
+  sent.scope->places.clear();
   return sent;
+}
+
+std::optional<made> narrow_to_location(const step& s, const std::string& location,
+                                       std::optional<decimal> wanted,
+                                       lot::InspectionScopeT& scope) {
+  const auto there =
+      quantity_at(uncovered_stock(s.next), location, lot::StockType::quality_inspection);
+  const auto is_unplaced = [](const lot::LotT& one) {
+    return one.open && (!one.scope || !one.scope->placed);
+  };
+  if (there < wanted.value_or(decimal::from_micros(1)) || scope.blocked.is_positive() ||
+      std::ranges::any_of(s.next.lots, is_unplaced))
+    return made::refuse(lot::Refusal::short_stock,
+                        "Location " + location +
+                            " has too little inspection stock that no open inspection may cover. "
+                            "A retest takes no location.");
+  scope.quantity = wanted.value_or(there);
+  scope.places = {stock_line_of(location, lot::StockType::quality_inspection, scope.quantity)};
+  return std::nullopt;
 }
 
 }  // namespace
@@ -130,10 +150,13 @@ made start_inspection(step& s, const lot::StartInspectionT& c) {
   entry.retest_of = c.retest_of;
   if (s.any_size)
     entry.scope = std::make_unique<lot::InspectionScopeT>(scope_for(s.next, wanted, retested));
+  if (!c.location.empty())
+    if (auto no = narrow_to_location(s, c.location, wanted, *entry.scope)) return std::move(*no);
   entry.in_process = s.next.arrived.is_zero() && !s.next.order.empty();
   entry.takes_output = entry.in_process && decides_on_output(s, c);
   entry.own_stock_only = !entry.in_process && rule_of(s.ctx, "inspection.stops") == "covered_stock";
-  const bool with_parts = !wanted || *wanted >= entry.scope->quantity + s.next.uninspected_parts;
+  const bool with_parts = c.location.empty() &&
+                          (!wanted || *wanted >= entry.scope->quantity + s.next.uninspected_parts);
   begin_inspection(s, std::move(entry), with_parts,
                    notice_of(s, lot::QualityChange::inspection_started));
   return s.done();
@@ -201,17 +224,16 @@ std::vector<lot::LotT> inspections_sent(step& s, std::vector<lot::StockLineT> le
   return out;
 }
 
-bool would_free_untested(const step& s, const lot::TakeInT& c) {
-  const auto has_share = [](const auto& sent) { return sent.scope->quantity.is_positive(); };
-  return std::ranges::any_of(c.inspections, has_share) &&
-         scope_for(s.next, {}, nullptr).quantity.is_positive();
-}
-
-void take_inspections(step& s, const lot::TakeInT& c, const std::string& via, decimal arrived) {
+void take_inspections(step& s, const lot::TakeInT& c, const std::string& via,
+                      const lot::StockLineT& arrived) {
   for (const auto& sent : c.inspections) {
     auto entry = entry_from(s, sent, via);
     for (auto* share : {&entry.scope->quantity, &entry.scope->blocked})
-      *share = decimal::proportion(*share, arrived, c.quantity).value_or(*share);
+      *share = decimal::proportion(*share, arrived.quantity, c.quantity).value_or(*share);
+    const auto there =
+        quantity_at(uncovered_stock(s.next), arrived.location, lot::StockType::quality_inspection);
+    deposit(entry.scope->places, stock_line_of(arrived.location, lot::StockType::quality_inspection,
+                                               std::min(there, entry.scope->quantity)));
     const auto* known = find_inspection(s.next, entry.inspection);
     // The sender has it open, and so will tell this lot of its end, also for a second time.
     if (!known || (known->open ? entry.scope->quantity.is_positive() : !known->via.empty()))

@@ -33,6 +33,11 @@ struct recipient {
 /// The state without the stock that the recipient may not have, to choose lines from.
 [[nodiscard]] lot::StateT without_excluded_stock(lot::StateT state, const recipient& to);
 
+/// The inspection stock that is in the places of no open inspection, oldest first.
+[[nodiscard]] std::vector<lot::StockLineT> uncovered_stock(const lot::StateT& state);
+/// Fits the places of the open inspections to the stock, and to the quantities that an event has
+/// given them.
+void follow_inspected_stock(lot::StateT& state, const std::vector<lot::StockLineT>& stock_before);
 /// Call after an event has been applied to a lot that has portions, or gets them by it.
 void evolve_portions(lot::StateT& state, const std::vector<lot::StockLineT>& stock_before,
                      const lot::EventUnion& event, timestamp at);

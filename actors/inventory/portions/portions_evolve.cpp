@@ -3,7 +3,6 @@
 //   2. Anything else takes free stock first. What a line then lacks has moved on with the event.
 //   3. Stock that comes back to the lot, or that a count finds, may be a portion's, and joins it.
 #include <algorithm>
-#include <map>
 
 #include "actors/inventory/portions/portions.hpp"
 #include "actors/inventory/units.hpp"
@@ -42,19 +41,6 @@ portion_effect effect_of(const lot::EventUnion& event, timestamp at) {
   return {.counts = reverses, .returns = reverses, .is_output = event.AsProduced() != nullptr};
 }
 
-/// The part of `from` that `less` does not have.
-line_list surplus_of(const line_list& from, const line_list& less) {
-  std::map<std::pair<std::string_view, lot::StockType>, decimal> known;
-  for (const auto& line : less) known[{line.location, line.type}] += line.quantity;
-  line_list out;
-  for (auto line : from) {
-    if (const auto same = known.find({line.location, line.type}); same != known.end())
-      line.quantity -= same->second;
-    if (line.quantity.is_positive()) out.push_back(std::move(line));
-  }
-  return out;
-}
-
 /// Takes up to `most` of what both lists have in the same line out of both.
 line_list take_common(line_list& a, line_list& b, decimal most) {
   line_list out;
@@ -91,15 +77,15 @@ decimal join_portion(lot::PortionT& portion, line_list& gained, decimal quantity
   return quantity_in(joined);
 }
 
-/// Takes from the portion what `stayed` no longer has in the lines that have lost stock.
-void fit_to_stock(lot::PortionT& portion, line_list& stayed) {
-  for (auto& place : portion.places)
+/// Takes from the places what `stayed` no longer has in the lines that have lost stock.
+void fit_to_stock(line_list& places, line_list& stayed) {
+  for (auto& place : places)
     for (auto& line : stayed) {
       if (line.type != place.type || line.location != place.location) continue;
       place.quantity = std::min(place.quantity, line.quantity);
       line.quantity -= place.quantity;
     }
-  std::erase_if(portion.places, [](const auto& line) { return line.quantity.is_zero(); });
+  std::erase_if(places, [](const auto& line) { return line.quantity.is_zero(); });
 }
 
 /// What a count finds is free only in a line that had nothing but free stock.
@@ -113,14 +99,21 @@ void join_found(lot::PortionT& portion, line_list& gained, const line_list& befo
   });
 }
 
+/// What an event did to the stock lines. `stayed` is what is left in those that have lost stock.
+struct stock_change {
+  stock_change(const line_list& before, const line_list& after)
+      : lost(surplus_of(before, after)), gained(surplus_of(after, before)), stayed(lost) {
+    for (auto& line : stayed) line.quantity = quantity_at(after, line.location, line.type);
+  }
+  line_list lost, gained, stayed;
+};
+
 void follow_stock(lot::StateT& state, const line_list& before, const portion_effect& what) {
-  auto lost = surplus_of(before, state.stock), gained = surplus_of(state.stock, before);
-  auto stayed = lost;
-  for (auto& line : stayed) line.quantity = quantity_at(state.stock, line.location, line.type);
+  auto [lost, gained, stayed] = stock_change(before, state.stock);
   for (auto& portion : state.portions) {
     const auto had = quantity_in(portion.places);
     take_common(portion.places, lost, own_share(portion, what));
-    fit_to_stock(portion, stayed);
+    fit_to_stock(portion.places, stayed);
     auto missing = had - quantity_in(portion.places);
     missing -= join_portion(portion, gained, missing);
     const auto back = what.returns ? join_portion(portion, gained, portion.left) : decimal();
@@ -162,6 +155,48 @@ void summarise_portions(lot::StateT& state) {
 }
 
 }  // namespace
+
+void follow_inspected_stock(lot::StateT& state, const line_list& stock_before) {
+  auto [lost, gained, stayed] = stock_change(stock_before, state.stock);
+  std::erase_if(gained,
+                [](const auto& line) { return line.type != lot::StockType::quality_inspection; });
+  std::vector<lot::InspectionScopeT*> scopes;
+  for (auto& one : state.lots) {
+    if (one.scope && !one.open) one.scope->places.clear();
+    if (one.scope && one.open && one.scope->placed) scopes.push_back(one.scope.get());
+  }
+  for (auto* scope : scopes) {
+    auto& places = scope->places;
+    const auto lessened = quantity_in(places) - scope->quantity;
+    if (lessened.is_positive()) take_common(places, lost, lessened);
+    const auto had = quantity_in(places);
+    fit_to_stock(places, stayed);
+    const auto missing = had - quantity_in(places) - std::min(lessened, decimal());
+    for (const auto& line : take_last(gained, missing)) deposit(places, line);
+    // What has not come with the event was in the lot, under no inspection.
+    const auto rest = std::min(-lessened, scope->quantity - quantity_in(places));
+    scope->quantity = quantity_in(places) + std::max(rest, decimal());
+  }
+  for (auto* scope : scopes) {
+    auto rest = scope->quantity - quantity_in(scope->places);
+    for (auto line : rest.is_positive() ? uncovered_stock(state) : line_list()) {
+      line.quantity = std::min(line.quantity, rest);
+      rest -= line.quantity;
+      deposit(scope->places, line);
+    }
+    scope->quantity -= rest;
+  }
+}
+
+line_list uncovered_stock(const lot::StateT& state) {
+  line_list covered;
+  for (const auto& one : state.lots)
+    if (one.open && one.scope) std::ranges::copy(one.scope->places, std::back_inserter(covered));
+  auto out = surplus_of(state.stock, covered);
+  std::erase_if(out,
+                [](const auto& line) { return line.type != lot::StockType::quality_inspection; });
+  return out;
+}
 
 void evolve_portions(lot::StateT& state, const line_list& stock_before,
                      const lot::EventUnion& event, timestamp at) {
