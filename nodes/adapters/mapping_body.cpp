@@ -93,6 +93,9 @@ result<void> check_undamaged(record_scope& scope, std::string_view field,
     return error{"mapping.bad_value", pointer + ": \"" + text + "\" " + how};
   };
   if (const auto damage = tables::spreadsheet_damage(text); !damage.empty()) return damaged(damage);
+  if (scope.form.origin == record_origin::row && field == "batch" && is_whole &&
+      tables::names_sum(text))
+    return damaged("labels a sum, and is no lot; delete the row");
   const bool names_object = is_listed(objects, field);
   if (!names_object && !is_listed(references, field)) return {};
   const bool is_null = (is_whole || names_object) && documents::is_null_marker(text);
@@ -207,6 +210,10 @@ class body_renderer {
       pointer = node.text("or");
       found = other;
     }
+    if (field.name() == "quantity" &&
+        tables::find_column(scope_.form.merged_columns, member_name(pointer)))
+      return error{"mapping.bad_value",
+                   pointer + ": the cell is merged with the row above, which has this quantity"};
     if (field.name() == "unit" && !is_blank_value(found)) scope_.has_read_unit = true;
     const auto options = {"as", "table", "format", "pad", "number"};
     if (!out || !*out || is_blank_value(found) ||

@@ -25,11 +25,12 @@ struct record_form {
   record_origin origin = record_origin::json;
   char separator = 0;                     // of a delimited file
   std::vector<std::string> columns = {};  // of the header, since a row leaves out its empty cells
-  std::vector<std::string> typed_columns = {};  // already in the notation of the API
-  std::vector<std::string> harmless = {};       // top-level members that need not be read
-  std::string fault = {};                       // rejects the record; only its stops are sent
-  bool may_be_shifted = false;                  // with `fault`: a cell may be in the wrong column
-  bool lacks_key = false;                       // ask for `mapped_record::likeness`
+  std::vector<std::string> typed_columns = {};   // already in the notation of the API
+  std::vector<std::string> harmless = {};        // top-level members that need not be read
+  std::string fault = {};                        // rejects the record; only its stops are sent
+  bool may_be_shifted = false;                   // with `fault`: a cell may be in the wrong column
+  bool lacks_key = false;                        // ask for `mapped_record::likeness`
+  std::vector<std::string> merged_columns = {};  // whose number belongs to the row above as well
 };
 
 class mapped_endpoint;

@@ -20,10 +20,12 @@ struct candidate {
   std::vector<raw_row> rows = {};
   std::optional<std::size_t> best = {};  // in `rows`
   std::vector<std::string> missing = {};
+  std::size_t score = 0;  // of `best`, by `layout::is_heading`
 
   [[nodiscard]] const std::vector<std::string>& columns() const { return rows[*best].cells; }
   [[nodiscard]] bool beats(const candidate& other) const {
     if (!best || !other.best) return best.has_value();
+    if (score != other.score) return score > other.score;
     if (missing.size() != other.missing.size()) return missing.size() < other.missing.size();
     return columns().size() > other.columns().size();
   }
@@ -34,17 +36,39 @@ error bad_header(std::string detail) { return {"csv.invalid", std::move(detail)}
 /// "Supplier Lot" and "supplier_lot" are the same column.
 std::string column_key(std::string_view name) {
   auto key = fold_case(trim_blanks(name));
-  std::ranges::replace(key, ' ', '_');
+  const auto is_gap = [](char c) { return c == ' ' || c == '\n' || c == '\r'; };
+  key.erase(
+      std::unique(key.begin(), key.end(), [&](char a, char b) { return is_gap(a) && is_gap(b); }),
+      key.end());
+  std::ranges::replace_if(key, is_gap, '_');
   return key;
 }
 
 std::string separator_name(char c) { return c == '\t' ? "a tab" : std::string{'"', c, '"'}; }
+
+/// Known headings count most. Where there are none, it is the row with the most words.
+std::size_t heading_score(const raw_row& row, const layout& expected) {
+  constexpr std::size_t known_weight = 4;
+  std::set<std::string_view> seen;
+  std::size_t score = 0;
+  for (const auto& cell : row.cells)
+    if (!cell.empty() && seen.insert(cell).second)
+      score += expected.is_heading(cell)                               ? known_weight
+               : cell.find_first_of("0123456789") == std::string::npos ? 1
+                                                                       : 0;
+  return seen.size() > 1 ? score : 0;
+}
 
 candidate try_separator(std::string_view text, char separator, const layout& expected) {
   candidate out{separator};
   while (!text.empty() && out.rows.size() < rows_searched) {
     const auto& one = out.rows.emplace_back(split_row(text, separator));
     text.remove_prefix(one.size);
+    if (expected.is_heading != nullptr && !one.is_blank())
+      if (const auto score = heading_score(one, expected); score > out.score) {
+        out.best = out.rows.size() - 1;
+        out.score = score;
+      }
     if (one.is_blank() || (out.best && out.missing.empty())) continue;
     auto missing = expected.required;
     std::erase_if(missing, [&](const auto& n) { return find_column(one.cells, n).has_value(); });
@@ -85,6 +109,7 @@ result<void> check_columns(const candidate& found, const layout& expected) {
     return bad_header("the header is not UTF-8" + std::string(encoding_advice));
   if (const auto fault = found.rows[*found.best].fault; !fault.empty())
     return bad_header("the header: " + std::string(fault));
+  if (expected.is_heading != nullptr) return {};
   if (!found.missing.empty())
     return bad_header((found.missing.size() == expected.required.size()
                            ? "no header with the required columns "
@@ -135,10 +160,12 @@ bool rows_are_padded(const candidate& found, const layout& expected) {
 }  // namespace
 
 bool is_same_column(std::string_view a, std::string_view b) {
-  const auto is_ascii = [](std::string_view name) {
-    return std::all_of(name.begin(), name.end(), [](char c) { return (c & 0x80) == 0; });
+  const auto is_plain = [](std::string_view name) {
+    return std::all_of(name.begin(), name.end(),
+                       [](char c) { return (c & 0x80) == 0 && c >= ' '; }) &&
+           name.find("  ") == std::string_view::npos;
   };
-  if (!is_ascii(a) || !is_ascii(b)) return column_key(a) == column_key(b);
+  if (!is_plain(a) || !is_plain(b)) return column_key(a) == column_key(b);
   const auto folded = [](char c) { return c == ' ' ? '_' : c >= 'A' && c <= 'Z' ? c + 32 : c; };
   a = trim_blanks(a);
   b = trim_blanks(b);
@@ -172,8 +199,11 @@ result<header> find_header(std::string_view text, const layout& given) {
   if (named != 0 && found.separator != named && found.missing.size() < expected.required.size())
     return bad_header("the separator seems to be " + separator_name(found.separator) + ", not " +
                       separator_name(named) + "; correct or remove the `separator` setting");
+  auto first_adjoining = *found.best;  // a blank row sets a title apart, and sorting leaves none
+  while (first_adjoining > 0 && !found.rows[first_adjoining - 1].is_blank()) --first_adjoining;
   for (std::size_t i = 0; i <= *found.best; ++i) {
-    if (i < *found.best && found.missing.empty() && looks_like_data(found.rows[i], found, expected))
+    if (i >= first_adjoining && i < *found.best && found.missing.empty() &&
+        looks_like_data(found.rows[i], found, expected))
       return bad_header("line " + std::to_string(out.lines + 1) +
                         " looks like data but is above the header; move or delete it");
     out.size += found.rows[i].size;

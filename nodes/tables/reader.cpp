@@ -85,6 +85,10 @@ struct reader::state {
           head.columns.size());
     for (std::size_t i = 0; i < out.cells.size(); ++i) {
       auto& cell = out.cells[i];
+      if (from_workbook && cell.ends_with(merged_mark) && cell != merged_mark) {
+        cell.resize(cell.size() - merged_mark.size());
+        out.merged.push_back(i);
+      }
       auto fault = cell_fault(cell, i);
       cell = fault.empty() ? to_nfc(cell) : "";
       if (fault.empty() || !out.fault.empty()) continue;
@@ -110,7 +114,7 @@ struct reader::state {
   std::size_t at = 0, line = 1;
   header head;                   // without the unnamed columns at its end
   std::size_t header_cells = 0;  // with them
-  bool reject_unknown = false, ended = false;
+  bool reject_unknown = false, from_workbook = false, ended = false;
 };
 
 reader::reader(std::unique_ptr<state> opened) : state_(std::move(opened)) {}
@@ -125,6 +129,7 @@ result<reader> reader::open(std::istream& in, const layout& expected) {
     auto text = std::make_unique<std::istringstream>(std::exchange(sheet->text, {}));
     auto as_text = expected;
     as_text.separator = sheet_separator;
+    as_text.from_workbook = true;
     auto out = open(*text, as_text);
     if (!out) return out;
     out->state_->sheet_stream = std::move(text);
@@ -141,7 +146,8 @@ result<reader> reader::open(std::istream& in, const layout& expected) {
   s->at = s->head.size;
   s->line += s->head.lines;
   s->header_cells = s->head.columns.size();
-  while (s->head.columns.back().empty()) s->head.columns.pop_back();
+  s->from_workbook = expected.from_workbook;
+  while (!s->from_workbook && s->head.columns.back().empty()) s->head.columns.pop_back();
   s->reject_unknown = expected.reject_unknown;
   return reader(std::move(s));
 }

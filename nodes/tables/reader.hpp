@@ -23,6 +23,9 @@ struct layout {
   bool reject_unknown = false;  // a column in neither list makes the file invalid
   std::string sheet = {};       // of a workbook; empty = the only one with cells
   bool decimal_comma = false;   // how a workbook's numeric cells are written
+  bool from_workbook = false;   // the text is that of a sheet, so no cell has shifted
+  /// If given, the header is the row with the most such cells, and names may repeat.
+  bool (*is_heading)(std::string_view) = nullptr;
 };
 
 struct row {
@@ -31,6 +34,7 @@ struct row {
   std::string fault;               // why the row cannot be read; empty = it can
   std::string fault_column;        // empty = the whole row
   bool has_other_cells = false;    // despite the fault; the unreadable cells are then empty
+  std::vector<std::size_t> merged = {};  // the numbers that only repeat a merged cell above
 };
 
 /// Reads one row at a time in bounded memory. A faulty row does not affect the following ones.

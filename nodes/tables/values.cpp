@@ -301,12 +301,26 @@ result<decimal> read_number(std::string_view cell, decimal_sign sign) {
   return bad_value("decimal.scale", cell, "has more than six decimal places");
 }
 
+std::string_view as_shown(std::string_view cell) {
+  const auto end = cell.find_first_not_of("-0123456789.,");
+  return end > 4 && end != no_position && cell.substr(end) == "E+00" ? cell.substr(0, end) : cell;
+}
+
+bool names_sum(std::string_view cell) {
+  constexpr std::array<std::string_view, 8> words{"total",       "totals", "sum",    "subtotal",
+                                                  "grand total", "summe",  "gesamt", "gesamtsumme"};
+  if (cell.ends_with(':')) cell.remove_suffix(1);
+  return cell.size() <= words.back().size() && std::ranges::count(words, fold_case(cell)) != 0;
+}
+
 std::string spreadsheet_damage(std::string_view cell) {
   constexpr std::array<std::string_view, 11> errors{"#N/A",  "#REF!",  "#VALUE!", "#NAME?",
                                                     "#NUM!", "#NULL!", "#DIV/0!", "#FORMULA!",
                                                     "#NV",   "#WERT!", "#BEZUG!"};
   if (cell.starts_with('#') && std::ranges::count(errors, cell) > 0)
     return "is a formula without a result; calculate and correct the sheet";
+  if (as_shown(cell) != cell)
+    return "is stored as a number with decimals; format the column as text and enter it again";
   const auto exponent = cell.find("E+");
   if (exponent != no_position && exponent + 4 == cell.size() &&
       cell.find_first_not_of("0123456789.,") == exponent &&
@@ -345,12 +359,24 @@ result<std::string> read_date(std::string_view cell, date_order order) {
                   : "is not a day of the calendar");
 }
 
+/// An expiry month, "01/2041" or "2041-01", lasts to its end.
+static std::optional<std::string> last_day_of_month(const std::string& text) {
+  const auto mark = text.find_first_of("/.-");
+  if (text.size() != 7 || (mark != 2 && mark != 4)) return std::nullopt;
+  const auto month = mark == 4 ? text.substr(0, 4) + '-' + text.substr(5)
+                               : text.substr(3) + '-' + text.substr(0, 2);
+  for (const auto* day : {"-31", "-30", "-29", "-28"})
+    if (is_iso_date(month + day)) return month + day;
+  return std::nullopt;
+}
+
 result<timestamp> read_time(std::string_view cell, std::string_view zone, date_means date_only,
                             date_order order) {
   auto text = with_ascii_marks(cell);
   if (text.empty()) return timestamp();
   if (auto at = epoch_notation(text)) return *std::move(at);
   if (text.size() == 14 && all_digits(text)) text.insert(8, " ");
+  if (date_only == date_means::end_of_day) text = last_day_of_month(text).value_or(text);
   const auto gap = date_end(text);
   if (!gap) return not_a_time(cell);
   const auto date = read_date(text.substr(0, *gap), order);

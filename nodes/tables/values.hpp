@@ -34,6 +34,11 @@ struct rounded_number {
 /// The same without rounding. Further error: decimal.scale.
 [[nodiscard]] result<decimal> read_number(std::string_view cell, decimal_sign sign);
 
+/// A workbook's number without the "E+00" that keeps three decimals from being read as thousands.
+[[nodiscard]] std::string_view as_shown(std::string_view cell);
+/// Whether the cell is the label of a sum row, such as "Total".
+[[nodiscard]] bool names_sum(std::string_view cell);
+
 /// Why a cell cannot be an id, because a spreadsheet has made "4,00123E+11" or "#N/A" of it. Empty
 /// if it can.
 [[nodiscard]] std::string spreadsheet_damage(std::string_view cell);

@@ -41,6 +41,8 @@ class cell_reader : public xml_handler {
                     std::size_t /*line*/) override {
     in_value_ = in_cell_ && !in_phonetics_ && (name == "v" || name == "t");
     in_phonetics_ = in_phonetics_ || name == "rPh";
+    if (name == "is" && in_cell_) value.clear();  // some writers repeat the text as a value
+    if (name == "v" && type == "inlineStr" && !value.empty()) in_value_ = false;
     has_formula_ = has_formula_ || name == "f";
     has_value_ = has_value_ || in_value_;
     if (name == "sheetData") in_data_ = true;
@@ -134,7 +136,8 @@ class sheet_writer final : public cell_reader {
   /// A merged cell also stands for the rows below it.
   struct column_value {
     std::string text;
-    std::size_t last_row = 0;
+    std::size_t last_row = 0, first_row = 0;
+    bool is_number = false;
   };
 
   result<std::string> cell_text() {
@@ -157,7 +160,10 @@ class sheet_writer final : public cell_reader {
     if (!read) return read.error();
     row_bytes_ += read->size() + 1;
     const auto merged = survey_.last_merged_row.find(at);
-    column = {*std::move(read), merged != survey_.last_merged_row.end() ? merged->second : at.row};
+    column = {*std::move(read), merged != survey_.last_merged_row.end() ? merged->second : at.row,
+              at.row,
+              (type.empty() || type == "n") &&
+                  package_.format_of(style).what == cell_format::meaning::number};
     return check_size();
   }
 
@@ -181,7 +187,9 @@ class sheet_writer final : public cell_reader {
     rows_written_ = at.row;
     row_bytes_ = 0;
     for (const auto& column : columns_) {
-      if (column.last_row >= at.row) write_cell(column.text);
+      const bool repeats = column.is_number && column.first_row != at.row;
+      if (column.last_row >= at.row)
+        write_cell(repeats ? column.text + std::string(merged_mark) : column.text);
       out.text += &column == &columns_.back() ? '\n' : sheet_separator;
       if (auto within = check_size(); !within) return within;
     }
@@ -213,7 +221,23 @@ std::size_t sheet_text::row_at(std::size_t line) const {
                                          continued_lines.begin());
 }
 
+result<std::vector<std::string>> visible_sheets(std::string_view bytes) {
+  const auto package = workbook_package::open(bytes);
+  if (!package) return package.error();
+  std::vector<std::string> out;
+  for (const auto& one : package->sheets())
+    if (!one.hidden) out.push_back(one.name);
+  return out;
+}
+
 result<sheet_text> read_sheet(std::string_view bytes, const std::string& name, bool decimal_comma) {
+  auto out = read_any_sheet(bytes, name, decimal_comma);
+  if (out && out->text.empty()) return bad_sheet("the workbook's sheet is empty");
+  return out;
+}
+
+result<sheet_text> read_any_sheet(std::string_view bytes, const std::string& name,
+                                  bool decimal_comma) {
   auto package = workbook_package::open(bytes);
   if (!package) return package.error();
   std::vector<workbook_package::sheet> chosen;
@@ -232,7 +256,7 @@ result<sheet_text> read_sheet(std::string_view bytes, const std::string& name, b
   if (chosen.empty() && !name.empty())
     return bad_sheet("the workbook has no sheet \"" + name + "\", only " +
                      sheet_names(package->sheets()) + "; correct `sheet`");
-  if (found.width == 0) return bad_sheet("the workbook's sheet is empty");
+  if (found.width == 0) return sheet_text();
   sheet_writer writer(*package, found, decimal_comma);
   if (const auto read = package->read_part(chosen[0].part, writer); !read) return read.error();
   return std::move(writer.out);

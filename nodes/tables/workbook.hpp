@@ -11,6 +11,8 @@
 namespace millrace::tables {
 
 inline constexpr char sheet_separator = ';';
+/// Follows a number that only repeats a merged cell of the row above: a ditto mark.
+inline constexpr std::string_view merged_mark = "\xe3\x80\x83";
 
 /// True for every ZIP archive; `read_sheet` explains those that are no workbook.
 [[nodiscard]] inline bool is_workbook(std::string_view bytes) {
@@ -30,5 +32,9 @@ struct sheet_text {
 /// written with that decimal sign. Error: csv.invalid.
 [[nodiscard]] result<sheet_text> read_sheet(std::string_view bytes, const std::string& name,
                                             bool decimal_comma);
+/// The same, but an empty sheet is no error, and has no text.
+[[nodiscard]] result<sheet_text> read_any_sheet(std::string_view bytes, const std::string& name,
+                                                bool decimal_comma);
+[[nodiscard]] result<std::vector<std::string>> visible_sheets(std::string_view bytes);
 
 }  // namespace millrace::tables

@@ -39,6 +39,14 @@ std::string date_text(std::int64_t seconds, bool from_1904) {
          (seconds % seconds_per_day == 0 ? "" : ' ' + clock_text(seconds % seconds_per_day));
 }
 
+std::string compact(const std::string& iso_date, std::string format) {
+  for (const auto& [mark, at] :
+       {std::pair<std::string_view, std::size_t>{"yyyy", 0}, {"yy", 2}, {"mm", 5}, {"dd", 8}})
+    if (const auto found = format.find(mark); found != std::string::npos)
+      format.replace(found, mark.size(), iso_date, at, mark.size());
+  return format;
+}
+
 /// From 16 digits on, the exponent stays and shows that digits were lost.
 std::string number_text(double value, bool decimal_comma) {
   std::array<char, 40> buffer{};
@@ -49,7 +57,8 @@ std::string number_text(double value, bool decimal_comma) {
   std::ranges::replace(text, 'e', 'E');
   const auto point = text.find('.');
   if (point == std::string::npos) return text;
-  if (text.size() - point == 4) text += '0';
+  const auto whole = std::abs(value);
+  if (text.size() - point == 4 && whole >= 1 && whole < 1000) text += "E+00";
   if (decimal_comma) text[point] = ',';
   return text;
 }
@@ -66,10 +75,14 @@ cell_format built_in_format(std::size_t id) {
 }
 
 cell_format custom_format(std::string_view code) {
-  std::string marks;  // without literals, colours and locales
+  std::string marks;                    // without literals, colours and locales
+  std::array<std::string, 2> literals;  // before and after the first mark
   for (std::size_t at = 0; at < code.size() && code[at] != ';'; ++at) {
     const auto c = static_cast<char>(std::tolower(static_cast<unsigned char>(code[at])));
     if (code.substr(at).starts_with("[h")) marks += 'h';
+    if (c == '"')
+      literals.at(marks.empty() ? 0 : 1) += code.substr(at + 1, code.find('"', at + 1) - at - 1);
+    if (c == '\\') literals.at(marks.empty() ? 0 : 1) += code.substr(at + 1, 1);
     if (c == '"' || c == '[')
       at = std::min(code.find(c == '"' ? '"' : ']', at + 1), code.size());
     else if (c == '\\' || c == '_' || c == '*')
@@ -79,12 +92,22 @@ cell_format custom_format(std::string_view code) {
   }
   const auto has = [&](const char* any) { return marks.find_first_of(any) != std::string::npos; };
   if (marks == "standard") return {};  // "General" in German
+  const auto has_letter = [](const std::string& text) {
+    return std::ranges::any_of(text, [](unsigned char c) { return std::isalpha(c) != 0; });
+  };
+  constexpr std::size_t literal_bytes_max = 80;
+  const bool has_literals = !(literals[0] + literals[1]).empty();
+  if (!has_letter(literals[0] + literals[1]) || code.size() > literal_bytes_max) literals = {};
+  if ((marks == "yymmdd" || marks == "ddmmyy" || marks == "mmddyy" || marks == "ddmmyyyy" ||
+       marks == "yyyymmdd") &&
+      (!has_literals || !literals[0].empty()))
+    return {meaning::date, 0, literals[0], literals[1], marks};
   if (has("dy")) return {meaning::date};
   if (has("hs")) return {meaning::clock};
   if (has("%")) return {meaning::percent};
   constexpr std::size_t digits_max = 80;
   const bool pads = marks.size() <= digits_max && marks.find_first_not_of('0') == std::string::npos;
-  return {meaning::number, pads ? marks.size() : 0};
+  return {meaning::number, pads ? marks.size() : 0, literals[0], literals[1]};
 }
 
 std::string numeric_cell_text(std::string_view stored, cell_format format, cell_notation notation) {
@@ -94,6 +117,9 @@ std::string numeric_cell_text(std::string_view stored, cell_format format, cell_
     return std::string(stored);
   const bool is_serial = value >= 0 && value < serial_day_max;
   const auto seconds = is_serial ? std::llround(value * seconds_per_day) : 0;
+  if (is_serial && !format.compact_date.empty())
+    return format.prefix + compact(date_text(seconds, notation.from_1904), format.compact_date) +
+           format.suffix;
   if (is_serial && format.what == meaning::date) return date_text(seconds, notation.from_1904);
   if (is_serial && format.what == meaning::clock) return clock_text(seconds);
   if (format.what == meaning::percent)
@@ -104,8 +130,9 @@ std::string numeric_cell_text(std::string_view stored, cell_format format, cell_
   const bool has_all_digits =
       is_whole && stored.size() > kept_digits && stored.find_last_not_of('0') >= kept_digits;
   auto text = has_all_digits ? std::string(stored) : number_text(value, notation.decimal_comma);
-  if (text.find_first_not_of("0123456789") != std::string::npos) return text;
-  return zero_padded(std::move(text), format.digits);
+  if (text.find_first_not_of("0123456789") == std::string::npos)
+    text = zero_padded(std::move(text), format.digits);
+  return format.prefix + text + format.suffix;
 }
 
 }  // namespace millrace::tables

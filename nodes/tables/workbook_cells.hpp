@@ -11,7 +11,9 @@ namespace millrace::tables {
 struct cell_format {
   enum class meaning : std::uint8_t { number, date, clock, percent };
   meaning what = meaning::number;
-  std::size_t digits = 0;  // of a format such as "000000"
+  std::size_t digits = 0;                // of a format such as "000000"
+  std::string prefix = {}, suffix = {};  // its literal text, if that has a letter
+  std::string compact_date = {};         // a format such as "yymmdd", which lot numbers use
 };
 
 /// A format that a workbook names only by its number.
@@ -24,8 +26,8 @@ struct cell_notation {
   bool from_1904 = false;  // the workbook's first day
 };
 
-/// Dates are in ISO form. A number has the 15 digits that spreadsheets keep, and never three
-/// decimals, which could be taken for a group of thousands.
+/// Dates are in ISO form. A number has the 15 digits that spreadsheets keep, and its format's text.
+/// If its three decimals could be taken for a group of thousands, it ends with "E+00".
 [[nodiscard]] std::string numeric_cell_text(std::string_view stored, cell_format format,
                                             cell_notation notation);
 

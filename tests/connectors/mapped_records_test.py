@@ -5,7 +5,7 @@ import unittest
 
 from document_fixture import DocumentCase, drop
 from millrace_cluster import eventually, run
-from workbooks import DATE, PADDED, PERCENT, TIME, workbook
+from workbooks import COMPACT_DATE, DATE, PADDED, PERCENT, POUNDS, PREFIXED, TIME, workbook
 
 END_OF_JANUARY = "2040-01-31T22:59:59.999999Z"
 
@@ -180,6 +180,27 @@ class Mapped(MappedCase):
         self.expect("batches/TEXT", arrived="1200", expires="2040-01-31T11:00:00Z")
         self.post(workbook({"Lots": [rows[2], ["MAC", 4711, 1, (51166 - 1462, DATE)]]}, properties='date1904="1"'))
         self.expect("batches/MAC", expires=END_OF_JANUARY)
+
+    def test_a_lot_number_is_what_the_sheet_shows(self):
+        self.read_with()
+        rows = [["Lot", "Material", "Quantity"], [2611.004, 4711, 1], [(417, PREFIXED), 4711, 2], [(46384, COMPACT_DATE), 4711, 3],
+                [26.004, 4711, 4]]
+        self.assertIn("format the column as text", self.post(workbook({"Lots": rows}), *["committed"] * 3, "rejected")["reason"])
+        self.assertEqual([self.state(f"batches/{lot}").get("arrived") for lot in ("2611.004", "L-00417", "261228")], ["1", "2", "3"])
+
+    def test_a_quantity_is_posted_once_and_in_its_unit(self):
+        self.read_with()
+        rows = [["Lot", "Material", "Quantity"], ["A", 4711, 100], ["B", 4711, None], ["C", 4711, (2000, POUNDS)], ["Total", 4711, 2100]]
+        self.post(workbook({"Lots": rows}, '<mergeCells><mergeCell ref="C2:C3"/></mergeCells>'), "committed", *["rejected"] * 3)
+        self.assertEqual([self.state(f"batches/{row[0]}").get("arrived") for row in rows[1:]], ["100", None, None, None])
+        self.assertIn("labels a sum", self.post("Lot,Material,Quantity\nTotal,4711,5\n", "rejected")["reason"])
+
+    def test_titles_notes_wrapped_headings_and_expiry_months_are_read(self):
+        self.read_with()
+        rows = [["Goods in", "Week", 52, "Hamburg"], [], ["Lot", "Material", "Quantity", "Expiry", "Supplier\nlot"],
+                ["A", 4711, 5, "01/2040", "S-1", None, "dented"]]
+        self.assertIn("Not read", self.post(workbook({"Lots": rows}))["reason"])
+        self.expect("batches/A", expires=END_OF_JANUARY, supplier_lot="S-1")
 
     def test_an_unusable_workbook_is_refused_with_its_cause(self):
         self.read_with()

@@ -6,10 +6,12 @@ from xml.sax.saxutils import escape
 
 MAIN = "http://schemas.openxmlformats.org/spreadsheetml/2006/main"
 TYPES = "http://schemas.openxmlformats.org/officeDocument/2006/relationships"
-DATE, TIME, PADDED, PERCENT = 1, 2, 3, 4
+DATE, TIME, PADDED, PERCENT, PREFIXED, COMPACT_DATE, POUNDS = range(1, 8)
 STYLES = (f'<styleSheet xmlns="{MAIN}"><numFmts><numFmt numFmtId="164" formatCode="[$-407]dd\\.mm\\.yyyy\\ hh:mm"/>'
-          '<numFmt numFmtId="165" formatCode="000000"/></numFmts><cellStyleXfs><xf numFmtId="14"/></cellStyleXfs><cellXfs>'
-          + "".join(f'<xf numFmtId="{number}"/>' for number in (0, 14, 164, 165, 9)) + "</cellXfs></styleSheet>")
+          '<numFmt numFmtId="165" formatCode="000000"/><numFmt numFmtId="166" formatCode="&quot;L-&quot;00000"/>'
+          '<numFmt numFmtId="167" formatCode="yymmdd"/><numFmt numFmtId="168" formatCode="#,##0&quot; lb&quot;"/>'
+          '</numFmts><cellStyleXfs><xf numFmtId="14"/></cellStyleXfs><cellXfs>'
+          + "".join(f'<xf numFmtId="{number}"/>' for number in (0, 14, 164, 165, 9, 166, 167, 168)) + "</cellXfs></styleSheet>")
 
 Cell = str | float | tuple[float | str, int] | None  # text, a number, a stored number with a style, or nothing
 

@@ -107,6 +107,7 @@ result<void> split_csv(const std::string& content, const tables::layout& given,
     sheet = *std::move(read);
     in.str(std::exchange(sheet.text, {}));
     layout.separator = tables::sheet_separator;
+    layout.from_workbook = true;
   } else if (content.starts_with("\xFF\xFE") || content.starts_with("\xFE\xFF") ||
              fold_case(layout.encoding).starts_with("utf-16")) {  // lines cannot be cut bytewise
     const auto text = decode_text(content, layout.encoding);
@@ -123,10 +124,11 @@ result<void> split_csv(const std::string& content, const tables::layout& given,
   const std::string header(row ? lines.take_until(row->line) : "");
   while (row) {
     auto next = table->next();
-    connectors::input_record record{{},
-                                    header,
-                                    place + std::to_string(sheet.row_at(row->line)),
-                                    std::string("csv") + table->separator()};
+    connectors::input_record record{
+        {},
+        header,
+        place + std::to_string(sheet.row_at(row->line)),
+        std::string(layout.from_workbook ? "csv-sheet" : "csv") + table->separator()};
     record.content += lines.take_until(next ? next->line : SIZE_MAX);
     const auto cells = row->fault.empty() ? cells_by_name(*table, layout, *row) : json_value();
     if (auto taken = handler(std::move(record), cells); !taken) return taken;
@@ -139,6 +141,7 @@ result<csv_row> read_csv_record(const connectors::input_record& record, tables::
                                 const connectors::setting_values& settings,
                                 std::string_view time_zone) {
   layout.separator = record.format.back();
+  layout.from_workbook = record.format.starts_with("csv-sheet");
   std::istringstream in(record.content);
   auto table = tables::reader::open(in, layout);
   if (!table) return table.error();
@@ -159,6 +162,7 @@ result<csv_row> read_csv_record(const connectors::input_record& record, tables::
   record_form form{record_origin::row, table->separator(), table->columns()};
   if (!row->fault.empty()) form.fault = invalid(row->fault_column, row->fault).detail;
   form.may_be_shifted = is_uneven;
+  for (const auto column : row->merged) form.merged_columns.push_back(table->columns()[column]);
   auto cells = cells_by_name(*table, layout, *row).members();
   const connectors::value_reader values(settings, table->separator());
   for (const auto type : typed_columns)
