@@ -21,6 +21,7 @@ namespace {
 constexpr std::size_t documents_per_request = 200;
 constexpr std::size_t ingest_request_bytes = 4U << 20U;
 constexpr long ingest_attempt_ms = 120'000;
+constexpr std::size_t ingest_bytes_per_ms_min = 10;
 constexpr std::chrono::milliseconds ingest_progress_interval{500};
 constexpr const char* ingest_statuses[] = {"committed", "duplicate", "filtered", "waiting",
                                            "rejected"};
@@ -165,7 +166,9 @@ class ingest_run {
   result<json_value::array> post(const std::string& file, std::string body, bool is_split) {
     api_call upload{
         "POST", url_for(file), std::move(body), {{"Content-Type", "application/octet-stream"}}};
-    upload.attempt_ms = ingest_attempt_ms;
+    // A large file takes the node longer, and sending it again would only add to its work.
+    upload.attempt_ms = std::max(ingest_attempt_ms, 1000L * options_.timeout_s) +
+                        static_cast<long>(upload.body.size() / ingest_bytes_per_ms_min);
     const bool counts = shows_progress_ && !is_split && !options_.dry_run;
     const auto response = document_of(counts ? exchange_and_count(upload) : api_.exchange(upload));
     if (shows_progress_) std::fputs("\r\033[K", stderr);

@@ -107,6 +107,16 @@ class Forms(StockedCase):
         self.send("\r".join(records + restricted) + "\r", "duplicate", "duplicate")
         self.assertIn("cut off", self.send(padded[:-9], "rejected")["reason"])
 
+    def test_a_flat_material_keeps_its_serial_number_profile(self):
+        self.send("\n".join(flat_idoc("MATMAS", ("E2MARAM009", 0, {3: "SENSOR", 109: "PCE"}), ("E2MARCM008", 1, {3: "1000", 500: "0001"}))))
+        self.expect("materials/SENSOR", serial_managed=True)
+        long_number = flat_idoc("MATMAS", ("E2MARAM009", 0, {109: "PCE"}))
+        self.assertIn("segment_definitions", self.send("\n".join(long_number), "rejected")["reason"])
+
+    def test_edi_files_are_named(self):
+        for name, content in (("X12", "ISA*00*          *00*~GS*SH~"), ("EDIFACT", "UNA:+.? 'UNB+UNOC:3'")):
+            self.assertIn(f"This is {name}", self.send(content, "rejected")["reason"])
+
     def test_a_flat_order_needs_its_segment_definitions(self):
         order = "\n".join(flat_idoc("LOIPRO", ("E2AFKOL004", 0, {0: "000000000048", 12: PRODUCT, 30: "7.000", 44: "PCE"})))
         self.assertIn("segment_definitions", self.send(order, "rejected")["reason"])

@@ -71,7 +71,8 @@ json_value::array conversions_of(translation& t, element header, const std::stri
 
 std::string read_material(translation& t, element header) {
   auto id = material_of(t, header);
-  if (id.empty()) t.reject(header, "MATNR is missing.");
+  if (id.empty())
+    t.reject(header, "MATNR is missing. In a flat file, MATNR_LONG needs `segment_definitions`.");
   auto fields = json_value::make_object();
   set_given(fields, "base_unit", t.unit(field(header, "MEINS")));
   set_given(fields, "description", description_of(t, header, "E1MAKTM", "MAKTX"));

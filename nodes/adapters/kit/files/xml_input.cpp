@@ -94,6 +94,11 @@ class xml_input final : public drop_folder_input {
                        ", not XML. Tables need a `file` endpoint with a mapping."};
     const auto text = decode_text(content, endpoint().settings.text("encoding"));
     if (!text) return text.error();
+    if (const auto start = trim_blanks(*text).substr(0, 3);
+        start == "ISA" || start == "UNA" || start == "UNB")
+      return error{"document.invalid",
+                   std::string("This is ") + (start == "ISA" ? "X12" : "EDIFACT") +
+                       ", which Millrace does not read. Convert it to EPCIS, JSON or CSV."};
     const auto found =
         std::ranges::find_if(notations_, [&](const notation& one) { return one.matches(*text); });
     const auto* written_in = found == notations_.end() ? nullptr : &*found;
