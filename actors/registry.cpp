@@ -39,6 +39,8 @@ void register_kinds(kind_registry& kinds) {
   registry.add(make_kind<batch_run>());
   registry.add(make_kind<batch>());
   registry.add(make_kind<stock_reconciliation>());
+  registry.add(make_kind<history_import>());
+  registry.add(make_kind<recall_drill>());
   registry.add(make_kind<inspection>());
   registry.add(make_kind<hold>());
   registry.add(make_kind<batch_release>());

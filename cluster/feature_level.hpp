@@ -51,6 +51,8 @@ enum class feature : level_number {
   order_holds = 5,
   quality_portions = 5,
   handling_units = 5,
+  history = 5,
+  recall_records = 5,
 };
 
 struct feature_note {
@@ -100,6 +102,9 @@ inline constexpr std::array features{
     feature_note{feature::quality_portions,
                  "quality decisions cover a portion of stock, follow it, and can precede it"},
     feature_note{feature::handling_units, "pallets and cases, and several allocations of one lot"},
+    feature_note{feature::history, "imported history"},
+    feature_note{feature::recall_records,
+                 "kept drills, informed customers, and the documents of receipts"},
 };
 
 struct program_levels {

@@ -5,12 +5,14 @@
 #include <algorithm>
 
 #include "actors/common/id_lists.hpp"
+#include "actors/common/lot_number.hpp"
 #include "actors/common/paging.hpp"
 #include "actors/inventory/batch_postings.hpp"
 #include "actors/inventory/facts/facts.hpp"
 #include "actors/inventory/held/automatic_holds.hpp"
 #include "actors/inventory/held/held_stock.hpp"
 #include "actors/inventory/held/standing_holds.hpp"
+#include "actors/inventory/history/lot_past.hpp"
 #include "actors/inventory/packing/packing.hpp"
 #include "actors/inventory/portions/decisions.hpp"
 #include "actors/inventory/unit_places.hpp"
@@ -145,6 +147,7 @@ made dispatch_facts(step& s, const lot::CommandUnion& c) {
   if (const auto* m = c.AsFollowQuality()) return follow_quality(s, *m);
   if (const auto* m = c.AsHandleUnits()) return handle_units(s, *m);
   if (const auto* m = c.AsCorrectLocation()) return correct_location(s, *m);
+  if (const auto* m = c.AsRecordPast()) return record_past(s, *m);
   return made::fault("a batch has no such command");
 }
 
@@ -257,7 +260,7 @@ std::optional<made> too_many_locations(const step& s) {
 void note_shared_number(step& s) {
   if (!s.before.material.empty() || s.next.material.empty() || !s.next.erp_id.empty()) return;
   lot::ReferenceSetT event;
-  event.erp_id = number_of(std::string(s.ctx.id()), s.next.material);
+  event.erp_id = number_of_lot(std::string(s.ctx.id()), s.next.material);
   if (event.erp_id != s.ctx.id() && in_force(s.ctx, feature::quality_portions))
     s.emit(std::move(event));
 }

@@ -5,6 +5,7 @@
 
 #include "actors/common/written_off_inputs.hpp"
 #include "actors/inventory/facts/facts.hpp"
+#include "actors/inventory/history/lot_past.hpp"
 #include "actors/inventory/packing/packing.hpp"
 #include "actors/inventory/portions/portions.hpp"
 #include "actors/inventory/units.hpp"
@@ -43,6 +44,7 @@ bool received(lot::StateT& state, const lot::ReceivedT& e, timestamp at) {
   if (e.in_plant_since.given()) state.in_plant_since = e.in_plant_since;
   if (e.unknown_origin) state.returned = e.material;
   state.opening_stock |= e.opening_stock;
+  if (e.opening_stock) state.opening += e.quantity;
   state.counted_in |= e.counted_in;
   if (e.customer_return) state.last_return = at;
   if (e.arrived_at > state.last_arrival) state.last_arrival = e.arrived_at;
@@ -51,6 +53,7 @@ bool received(lot::StateT& state, const lot::ReceivedT& e, timestamp at) {
   if (state.places_units && e.stock == lot::StockType::returns && unnamed)
     state.unnamed_returns += e.quantity;
   add_source(state, e);
+  if (e.documented) set_once(state.document, e.document);
   set_once(state.erp_id, e.erp_id);
   set_once(state.mes_id, e.mes_id);
   set_once(state.qms_id, e.qms_id);
@@ -232,6 +235,7 @@ void inspection_started(lot::StateT& state, const lot::InspectionStartedT& e) {
   if (e.entry && known != state.lots.end()) {  // more of its stock has arrived
     if (known->open) {
       known->scope->quantity += e.scope->quantity;
+      for (const auto& line : e.scope->places) deposit(known->scope->places, line);
       known->scope->elsewhere -= std::min(known->scope->elsewhere, e.scope->quantity);
       return;
     }
@@ -442,6 +446,8 @@ bool evolve_state(lot::StateT& state, const lot::EventUnion& event, timestamp at
     case Event::DifferenceExplained:
     case Event::SupplierLotAdded:
       return evolve_stock(state, event, at);
+    case Event::PastRecorded:
+      return evolve_past(state, *event.AsPastRecorded(), at);
     case Event::MovementPosted:
     case Event::MovementReversed:
     case Event::StockSent:
@@ -496,7 +502,9 @@ bool evolve_state(lot::StateT& state, const lot::EventUnion& event, timestamp at
 }  // namespace
 
 result<void> apply(lot::StateT& state, const lot::EventUnion& event, timestamp at) {
-  const auto stock_before = state.portions.empty() ? decltype(state.stock)() : state.stock;
+  const bool is_followed = !state.portions.empty() || event.AsInspectionStarted() ||
+                           std::ranges::any_of(state.lots, &lot::LotT::open);
+  const auto stock_before = is_followed ? state.stock : decltype(state.stock)();
   if (!evolve_state(state, event, at))
     return error{"kind.fault", std::string("event ") + EnumNameEvent(event.type) +
                                    " contradicts the lot's stock"};
@@ -504,7 +512,7 @@ result<void> apply(lot::StateT& state, const lot::EventUnion& event, timestamp a
   forget_unrecognised(state);
   note_last_left(state, event, at);
   if (state.indexed) {
-    evolve_scopes(state, event);
+    evolve_scopes(state, stock_before, event);
     state.stocked = state.stock.empty() ? std::string() : state.material;
   }
   state.allocatable = allocatable_of(state);

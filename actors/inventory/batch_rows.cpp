@@ -1,6 +1,7 @@
 // What of a lot grows without bound and is kept as child rows: postings, links,
 // serials, shipments, holds past.
 #include "actors/inventory/facts/facts.hpp"
+#include "actors/inventory/history/lot_past.hpp"
 #include "actors/inventory/packing/packing.hpp"
 #include "actors/inventory/units.hpp"
 
@@ -159,6 +160,10 @@ void put_received(const lot::StateT& state, evolution& evo, const lot::ReceivedT
   row.at = evo.stamp();
   row.number = e.movement;
   row.customer = e.customer;
+  if (e.documented) {
+    row.document = e.document;
+    row.occurred_at = e.occurred_at.given() ? e.occurred_at : e.in_plant_since;
+  }
   add_customer_return(evo, e.customer, e.quantity);
   if (e.indexed) {
     row.expires = e.named_expiry;
@@ -264,6 +269,8 @@ void put_rows(const lot::StateT& state, const lot::EventUnion& event, evolution&
       return put_holds(state, event, evo);
     case lot::Event::PackingChanged:
       return put_packing(*event.AsPackingChanged(), evo);
+    case lot::Event::PastRecorded:
+      return put_past_rows(state, *event.AsPastRecorded(), evo);
     case lot::Event::NONE:
     case lot::Event::Announced:
     case lot::Event::PartsNotified:

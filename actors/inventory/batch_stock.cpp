@@ -7,6 +7,7 @@
 #include "actors/inventory/facts/facts.hpp"
 #include "actors/inventory/facts/without_lot.hpp"
 #include "actors/inventory/held/held_stock.hpp"
+#include "actors/inventory/history/lot_past.hpp"
 #include "cluster/base/sha256.hpp"
 #include "schemas/text.hpp"
 
@@ -160,6 +161,7 @@ static void note_unknown_past(const step& s, const lot::ReceiveT& c, lot::Receiv
   event.customer = c.customer;
   event.opening_stock = c.opening_stock;
   event.counted_in = c.counted_in;
+  event.documented = in_force(s.ctx, feature::recall_records);
 }
 
 made receive(step& s, const lot::ReceiveT& c) {
@@ -235,6 +237,7 @@ std::optional<made> take_receipt(step& s, lot::ReceiveT c) {
   const auto expires = event.expires;
   const auto arrived = stock_line_of(c.location, event.stock, *quantity);
   s.emit(std::move(event));
+  if (c.opening_stock) follow_opening_stock(s);
   if (c.stock == lot::Into::returns && c.serials.empty()) hold_found_stock(s, arrived);
   expect_early_uses(s);
   follow_origins(s, c, *quantity, returned);

@@ -464,6 +464,8 @@ decision<shipment::schema> shipment::decide(const schema::state& state,
       return shipments::report_departure(s, *command.AsReportDeparture());
     case Command::Reverse:
       return shipments::reverse(s, *command.AsReverse());
+    case Command::RecordPast:
+      return shipments::record_past(s, *command.AsRecordPast());
     case Command::NoteIssue:
       return shipments::post_later_issue(s, command.AsNoteIssue()->batch,
                                          *command.AsNoteIssue()->issued);

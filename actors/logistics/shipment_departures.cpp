@@ -460,6 +460,17 @@ made report_departure(step& s, const goods::ReportDepartureT& report) {
   return record(s, c);
 }
 
+made record_past(step& s, const goods::RecordPastT& c) {
+  if (!in_force(s.ctx, feature::history)) return needs_upgrade("History");
+  if (s.ctx.sequence() != 0 && !s.next.from_history) return s.done();  // its lots list them
+  if (c.departures.size() > departures_max)
+    return made::refuse(Refusal::too_many, "A shipment has at most 10,000 departures.");
+  goods::PastRecordedT event;
+  event.departures = c.departures;
+  s.emit(std::move(event));
+  return s.done();
+}
+
 bool left_before_hold(const goods::StateT& state, timestamp occurred_at) {
   if (state.life == Life::cancelled || state.life == Life::shipped ||
       std::ranges::none_of(state.revoked,

@@ -24,6 +24,8 @@ using goods::Refusal;
   return std::string(item) + '\x1f' + std::string(batch);
 }
 
+[[nodiscard]] made record_past(step& s, const goods::RecordPastT& c);
+
 /// True while a pick, ship, addition, departure or reversal waits for its lots.
 [[nodiscard]] inline bool is_busy(const goods::StateT& state) {
   return state.operation || state.reversal || state.addition || awaits_departure(state);

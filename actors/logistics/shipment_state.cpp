@@ -282,6 +282,24 @@ void apply_addition(goods::StateT& state, const goods::EventUnion& event, timest
   if (const auto* e = event.AsUnloaded()) unloaded(state, *e);
 }
 
+void past_recorded(goods::StateT& state, const goods::PastRecordedT& e) {
+  state = {};
+  state.from_history = true;
+  state.departures = e.departures;
+  state.life = e.departures.empty() ? Life::cancelled : Life::shipped;
+  for (const auto& one : e.departures) {
+    if (find_item(state, one.item) == nullptr) {
+      auto& item = state.items.emplace_back();
+      item.item = item.material = one.item;
+      item.unit = one.unit;
+    }
+    add_departed(state, one.item, one.quantity);
+    state.customer = one.customer;
+    state.shipped_at = std::max<timestamp>(state.shipped_at, one.occurred_at);
+  }
+  for (auto& item : state.items) item.quantity = item.departed;
+}
+
 void apply_departure(goods::StateT& state, const goods::EventUnion& event) {
   if (const auto* e = event.AsDepartureReported()) departure_reported(state, *e);
   if (const auto* e = event.AsDepartureAnswered()) departure_answered(state, *e);
@@ -355,9 +373,12 @@ bool all_reached(const goods::StateT& state, goods::AllocationStatus status) {
 }
 
 void apply(goods::StateT& state, const goods::EventUnion& event, timestamp at) {
+  state.from_history = false;
   switch (event.type) {
     case goods::Event::NONE:
       return;
+    case goods::Event::PastRecorded:
+      return past_recorded(state, *event.AsPastRecorded());
     case goods::Event::Planned:
       planned(state, *event.AsPlanned(), at);
       break;

@@ -7,6 +7,7 @@
 
 #include "actors/common/percent.hpp"
 #include "actors/common/written_off_inputs.hpp"
+#include "actors/inventory/history/past.hpp"
 #include "actors/inventory/made_from.hpp"
 #include "actors/inventory/stock.hpp"
 #include "schemas/production/order_generated.h"
@@ -136,6 +137,10 @@ lot_past::lot_past(const millrace::batch::State& state)
       has_found_stock(counted_in || value_of(state.counted()).is_positive()),
       is_made(state.inputs() != 0 || !flatbuffers::GetStringView(state.order()).empty()) {
   if (!arrived_at.given()) arrived_at = booked_at;
+  const auto* imported = state.past();
+  if (imported == nullptr || !imported->has_movements()) return;
+  entered_in_history = imported->has_origin();
+  is_made |= imported->made();
 }
 
 lot_account::lot_account(const millrace::batch::State& state, timestamp stamp)
@@ -151,6 +156,14 @@ lot_account::lot_account(const millrace::batch::State& state, timestamp stamp)
       changed_at(stamp),
       has_explanations(state.explanations() != 0) {
   if (!received_at.given()) received_at = value_of(state.received_at());
+  if (state.past() != nullptr) {
+    imported.reset(state.past()->UnPack());
+    arrived -= past_totals(*imported).excess;
+    scrap = imported->scrapped;
+    samples = imported->samples;
+    returned = imported->returned;
+    made_into = -imported->linked;  // these links have issued their stock
+  }
   if (state.transits() != nullptr)
     for (const auto* transit : *state.transits())
       if (!transit->back()) in_transit += value_of(transit->quantity());
@@ -309,6 +322,28 @@ balance_judgement judge_unit(unit_fate fate, const std::string& used_by,
   for (const auto& gap : whole.gaps)
     if (fate == unit_fate::in_stock || (!used_by.empty() && gap.order == used_by))
       out.gaps.push_back(gap);
+  return out;
+}
+
+doubts::reasons history_gaps(const millrace::batch::PastT& past, const genealogy_node& node,
+                             decimal tolerance_percent) {
+  doubts::reasons out;
+  const auto add = [&](doubts::cause why, decimal quantity) {
+    out.push_back({.why = why,
+                   .plant = node.plant,
+                   .batch = node.batch,
+                   .material = node.material,
+                   .quantity = quantity,
+                   .unit = node.unit});
+  };
+  const auto tolerance = percent_of(past.entered, tolerance_percent);
+  if (past.untraced.is_positive()) add("history_untraced", past.untraced);
+  if (const auto excess = past_totals(past).excess; excess > tolerance)
+    add("history_excess", excess);
+  if (past.carried > tolerance && !past.may_be_in.empty()) {
+    add("history_unconfirmed", past.carried);
+    for (const auto& other : past.may_be_in) out.back().lots.push_back({node.plant, other});
+  }
   return out;
 }
 

@@ -41,6 +41,8 @@ struct lot_past {
   bool opening_stock = false, counted_in = false;
   bool has_found_stock = false;  // it was counted in, or counts have found more than they missed
   bool is_made = false;          // by an order, or from another lot
+  /// Of a lot in the imported history: whether that has its receipt or production.
+  std::optional<bool> entered_in_history;
 
   lot_past() = default;
   explicit lot_past(const millrace::batch::State& state);
@@ -63,6 +65,7 @@ struct lot_account {
   std::vector<millrace::batch::StockLineT> stock;
   std::vector<order_use> orders;  // sorted by order
   bool has_explanations = false;
+  std::shared_ptr<const millrace::batch::PastT> imported;
 
   lot_account() = default;
   lot_account(const millrace::batch::State& state, timestamp stamp);
@@ -143,6 +146,9 @@ using outcome_lookup = std::function<order_outcome(const std::string& order)>;
 [[nodiscard]] balance_judgement judge_unit(unit_fate fate, const std::string& used_by,
                                            const balance_judgement& whole);
 
+/// What the lot's imported history leaves open, apart from missing stock.
+[[nodiscard]] doubts::reasons history_gaps(const millrace::batch::PastT& past,
+                                           const genealogy_node& node, decimal tolerance_percent);
 /// Without the time of its evidence.
 [[nodiscard]] doubts::reason reason_of(const stock_gap& gap, const genealogy_node& node);
 /// The reason for `incomplete`, with the action that removes it.

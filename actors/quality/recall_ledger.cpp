@@ -97,6 +97,10 @@ std::set<std::string> recall_ledger::settle(
     };
     auto& account = accounts[nodes[0]];
     const auto whole = judge_lot(account, outcome_of, tolerances.at(first.plant).count_percent);
+    if (account.imported)
+      std::ranges::move(
+          history_gaps(*account.imported, first, tolerances.at(first.plant).count_percent),
+          std::back_inserter(reasons));
     period stocked{account.received_at, account.emptied_at()};
     if (may_be_left_over(account, first, orders, tolerances.at(first.plant).input_percent))
       stocked.to = {};

@@ -38,14 +38,20 @@ enum class readers : std::uint8_t {
 [[nodiscard]] inline bool is_runtime_command(std::string_view kind, const table_model& command) {
   using name = std::pair<std::string_view, std::string_view>;
   constexpr std::array names{
+      name{"batch", "record-past"},
       name{"branch", "report"},
       name{"endpoint_set", "report-node"},
+      name{"history_import", "commit"},
+      name{"history_import", "report-progress"},
+      name{"history_import", "store-page"},
       name{"hold", "report-doubts"},
       name{"supplier_containment", "report-doubts"},
       name{"ownership", "note-violation"},
       name{"plant", "adopt-rules"},
+      name{"recall_drill", "keep"},
       name{"service_level", "clear-alert"},
       name{"service_level", "raise-alert"},
+      name{"shipment", "record-past"},
   };
   return kind == "endpoint_input" || std::ranges::count(names, name{kind, command.wire_name}) != 0;
 }

@@ -168,7 +168,7 @@ void declare_audit(description& out) {
            .summary = "Read a plant's audit trail, oldest first",
            .needs = access::operator_read,
            .plants = scope::query,
-           .query = "...AuditQuery",
+           .query = R"(...AuditQuery, clients?: boolean "Only commands that clients have sent")",
            .response = "{items: AuditRecord[], next: string|null, truncated?: Truncation}"});
   out.add({.route = "GET /v1/audit/entries",
            .summary = "Read journal entries with their hash chain",

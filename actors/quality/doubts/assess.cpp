@@ -40,8 +40,9 @@ assessment assess(records& known, const recall_evidence& evidence) {
                              inputs == evidence.starts.end() ? history_start() : inputs->second);
     searched.push_back(plant);
   }
-  auto past =
-      unknown_pasts(known, {traced, ledger, evidence.origin_count, evidence.starts, searched});
+  const history_query history{traced, ledger, evidence.origin_count, evidence.starts, searched};
+  auto past = unknown_pasts(known, history);
+  append(past, unread_history(known, history));
 
   auto all = misnamed_outputs(known, evidence.trace);
   for (const auto& query : evidence.plants) {

@@ -84,7 +84,24 @@ inline constexpr auto rows = std::to_array<cause_row>({
      "lot {lot} may be older than the history of plant {site}[, which starts at {time}], so its "
      "earlier uses and shipments there are unknown[ and it may be in {lots}]",
      "trace it in the earlier records, then sign explain-difference with doubt {id} at that lot"},
+    {"history_changing", unread, waiting, "an import of the history of plant {plant} is under way",
+     "repeat the recall after it"},
+    {"history_unread", unread, doubt,
+     "the history of plant {plant} lacks {quantity} rows[ of import {subject}] that could not be "
+     "read or applied",
+     "import the corrected files, or sign explain-difference with doubt {id} at lot {lot}"},
 
+    {"history_untraced", unknown_destination, doubt,
+     "the history issues {amount} of lot {lot} without naming what was made from it",
+     "import the missing production, or sign explain-difference with doubt {id} at that lot"},
+    {"history_excess", unknown_destination, doubt,
+     "the history has {amount} more of lot {lot} leaving or in stock than entering, so a receipt "
+     "or production is missing, or a lot number is wrong",
+     "import the missing rows, or sign explain-difference with doubt {id} at that lot"},
+    {"history_unconfirmed", unknown_destination, doubt,
+     "no stock list confirms the {amount} that the history leaves in lot {lot}, and the sources of "
+     "other lots are incomplete, such as {lots}",
+     "import a stock list, or sign explain-difference with doubt {id} at that lot"},
     {"count_loss", unknown_destination, doubt, "a count found {amount} of lot {lot} missing",
      "report where the stock went with made-from, or sign explain-difference at that lot"},
     {"count_gain", unknown_destination, doubt,

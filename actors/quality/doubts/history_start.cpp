@@ -1,9 +1,11 @@
-// Opening stock from below feature level 5 has no flag. Onboarding gave its receipts ids that start
-// with "onboard~", and this file alone knows that.
+// A lot in the imported history is judged by that. Any other lot is judged by the time from which
+// the plant's own systems have reported.
 #include "actors/quality/doubts/history_start.hpp"
 
 #include <algorithm>
 
+#include "actors/inventory/history/history_import.hpp"
+#include "actors/inventory/history/past.hpp"
 #include "actors/quality/doubts/counts.hpp"
 #include "schemas/masterdata/material_generated.h"
 #include "schemas/platform/onboarding_generated.h"
@@ -11,7 +13,6 @@
 namespace millrace::actors::doubts {
 namespace {
 
-constexpr std::string_view onboarded_receipts = "receipt\x1fonboard~";
 /// A posting date is a day in the plant's zone, and the start may be any time in another.
 constexpr std::int64_t posting_day_ms = 86'400'000;
 
@@ -32,6 +33,7 @@ stock_import import_of(records& known, const std::string& plant) {
 
 /// What the lot's state shows, without its rows.
 bool seems_older(const lot_past& lot, const history_start& start) {
+  if (lot.entered_in_history) return !*lot.entered_in_history;
   if (lot.opening_stock) return true;
   if (!start.from.given()) return false;
   if (lot.counted_in) return true;
@@ -45,13 +47,20 @@ class plant_history {
   plant_history(records& known, const std::string& plant, const history_start& inputs)
       : known_(known), plant_(plant), start_(inputs), import_(import_of(known, plant)) {
     if (!start_.from.given()) start_ = {import_.begun_at, import_.begun_at};
+    first_ = start_.from;
+    if (const auto* found = known.actor(history_import::in_plant(plant)))
+      for (const auto& one : found->as<history_import::schema::state>().imports)
+        if (one.first_at.given() && (!first_.given() || one.first_at < first_))
+          first_ = one.first_at;
   }
 
-  [[nodiscard]] timestamp start() const { return start_.from; }
+  [[nodiscard]] timestamp start() const { return first_; }
+  [[nodiscard]] timestamp live_start() const { return start_.from; }
 
   bool is_older(const std::string& id, const lot_past& lot) {
     if (seems_older(lot, start_)) return true;
-    return lot.is_undated_receipt() && lot.booked_at <= import_.ended_at &&
+    return !lot.entered_in_history && lot.is_undated_receipt() &&
+           lot.booked_at <= import_.ended_at &&
            !known_.rows({plant_, "batch", id}, "movements", std::string(onboarded_receipts))
                 .empty();
   }
@@ -110,6 +119,7 @@ class plant_history {
   std::string plant_;
   history_start start_;
   stock_import import_;
+  timestamp first_;
   std::optional<std::multimap<std::string_view, std::string_view>> where_used_;
 };
 
@@ -117,6 +127,39 @@ class plant_history {
 
 timestamp start_of_history(records& known, const std::string& plant, const history_start& inputs) {
   return plant_history(known, plant, inputs).start();
+}
+
+timestamp start_of_reports(records& known, const std::string& plant, const history_start& inputs) {
+  return plant_history(known, plant, inputs).live_start();
+}
+
+reasons unread_history(records& known, const history_query& query) {
+  reasons out;
+  for (const auto& [plant, start] : query.starts) {
+    const auto* found = known.actor(history_import::in_plant(plant));
+    if (found == nullptr) continue;
+    const auto& state = found->as<history_import::schema::state>();
+    if (history_import::is_changing(state))
+      out.push_back({.why = "history_changing", .plant = plant});
+    const auto add = [&, site = plant](std::uint32_t rows, const std::string& number,
+                                       const std::vector<std::string>& materials) {
+      const auto& nodes = query.traced.nodes();
+      const auto met = std::ranges::find_if(nodes, [&](const auto& node) {
+        return node.plant == site &&
+               (materials.empty() || std::ranges::count(materials, node.material) != 0);
+      });
+      if (rows != 0 && met != nodes.end())
+        out.push_back({.why = "history_unread",
+                       .plant = site,
+                       .batch = met->batch,
+                       .subject = number,
+                       .quantity = decimal::from_units(rows)});
+    };
+    for (const auto& one : state.imports)
+      add(one.unread, std::to_string(one.number), one.unread_materials);
+    add(state.failed, {}, {});
+  }
+  return out;
 }
 
 reasons unknown_pasts(records& known, const history_query& query) {

@@ -21,6 +21,11 @@ struct history_query {
 /// Not given if the plant's history has no known start.
 [[nodiscard]] timestamp start_of_history(records& known, const std::string& plant,
                                          const history_start& inputs);
+/// The same without imported history: from when on the plant's own systems have reported.
+[[nodiscard]] timestamp start_of_reports(records& known, const std::string& plant,
+                                         const history_start& inputs);
+/// Imports that are under way, or that lack rows which may concern the traced lots.
+[[nodiscard]] reasons unread_history(records& known, const history_query& query);
 /// One reason for each origin and plant. It names the stock with an unknown past that may have been
 /// made from the origin, by the bills of materials.
 [[nodiscard]] reasons unknown_pasts(records& known, const history_query& query);

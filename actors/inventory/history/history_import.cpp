@@ -1,0 +1,141 @@
+// One change is under way at a time, so the lots always move from one known history to another.
+#include "actors/inventory/history/history_import.hpp"
+
+#include "actors/common/by_whom.hpp"
+#include "cluster/feature_level.hpp"
+
+namespace millrace::actors {
+namespace imports {
+namespace {
+
+namespace log = millrace::history_import;
+using made = decision<log::schema>;
+
+constexpr std::size_t failures_listed_max = 20;
+
+made busy() {
+  return made::refuse(log::Refusal::busy,
+                      "Another import or removal is under way. Repeat this when it has finished.");
+}
+
+made store_page(const log::StateT& state, const log::StorePageT& c) {
+  if (history_import::is_changing(state) ||
+      std::ranges::count(state.imports, c.digest, &log::ImportT::digest) != 0 ||
+      (c.page != 0 && (c.digest != state.upload || c.page > state.uploaded)))
+    return busy();
+  log::PageStoredT event;
+  event.digest = c.digest;
+  event.page = c.page;
+  event.movements = c.movements;
+  event.customers = c.customers;
+  return std::move(made().emit(std::move(event)));
+}
+
+made commit(const log::StateT& state, const log::CommitT& c, const context& ctx) {
+  if (c.revision != state.revision || c.entry->digest != state.upload ||
+      c.entry->pages != state.uploaded)
+    return busy();
+  if (state.imports.size() - c.replaces.size() >= history_import::imports_max)
+    return made::refuse(log::Refusal::too_many,
+                        "A plant keeps at most 200 imports. Import the files of several together.");
+  log::StartedT event;
+  event.entry = std::make_unique<log::ImportT>(*c.entry);
+  event.entry->number = state.revision + 1;
+  event.entry->status = log::Status::adding;
+  event.entry->by = by_whom(ctx);
+  event.entry->at = ctx.now();
+  event.removes = c.replaces;
+  return std::move(made().emit(std::move(event)));
+}
+
+made remove(const log::StateT& state, const log::RemoveT& c) {
+  if (std::ranges::count(state.imports, c.number, &log::ImportT::number) == 0)
+    return made::refuse(log::Refusal::import_unknown,
+                        "There is no import " + std::to_string(c.number) + '.');
+  if (history_import::is_changing(state)) return busy();
+  log::StartedT event;
+  event.removes = {c.number};
+  event.reason = c.reason;
+  return std::move(made().emit(std::move(event)));
+}
+
+made report_progress(const log::StateT& state, const log::ReportProgressT& c) {
+  if (c.revision != state.revision || !history_import::is_changing(state)) return {};
+  log::ProgressedT event;
+  event.done = c.done;
+  event.total = c.total;
+  event.failures = c.failures;
+  return std::move(made().emit(std::move(event)));
+}
+
+void erase_pages(const std::string& digest, std::uint32_t pages, evolution& evo) {
+  for (std::uint32_t page = 0; page < pages; ++page)
+    evo.erase_row("pages", history_import::page_key(digest, page));
+}
+
+void page_stored(log::StateT& state, const log::PageStoredT& e, evolution& evo) {
+  if (state.upload != e.digest) erase_pages(state.upload, std::exchange(state.uploaded, 0), evo);
+  state.upload = e.digest;
+  state.uploaded = std::max(state.uploaded, e.page + 1);
+  log::PageRowT page;
+  page.movements = e.movements;
+  evo.put_row("pages", history_import::page_key(e.digest, e.page), page);
+  for (const auto& one : e.customers) {
+    log::CustomerRowT row;
+    row.customer = std::make_unique<log::CustomerT>(one);
+    evo.put_row("customers", one.customer, row);
+  }
+}
+
+void started(log::StateT& state, const log::StartedT& e) {
+  for (auto& one : state.imports)
+    if (std::ranges::count(e.removes, one.number) != 0) one.status = log::Status::removing;
+  ++state.revision;
+  state.done = state.total = 0;
+  if (!e.entry) return;
+  state.imports.push_back(*e.entry);
+  state.upload.clear();
+  state.uploaded = 0;
+}
+
+void progressed(log::StateT& state, const log::ProgressedT& e, evolution& evo) {
+  state.done = e.done;
+  state.total = e.total;
+  state.failed += static_cast<std::uint32_t>(e.failures.size());
+  for (const auto& one : e.failures)
+    if (state.failures.size() < failures_listed_max) state.failures.push_back(one);
+  if (e.done < e.total) return;
+  for (const auto& one : state.imports)
+    if (one.status == log::Status::removing) erase_pages(one.digest, one.pages, evo);
+  std::erase_if(state.imports, [](const auto& one) { return one.status == log::Status::removing; });
+  for (auto& one : state.imports) one.status = log::Status::imported;
+  if (!state.imports.empty()) return;
+  state.failures.clear();
+  state.failed = 0;
+}
+
+}  // namespace
+}  // namespace imports
+
+decision<history_import::schema> history_import::decide(const schema::state& state,
+                                                        const schema::command& command,
+                                                        context& ctx) {
+  if (!in_force(ctx, feature::history))
+    return decision<schema>::refuse_with(
+        "command.unknown", "History needs feature level 5. Finish the cluster upgrade first.");
+  if (const auto* c = command.AsStorePage()) return imports::store_page(state, *c);
+  if (const auto* c = command.AsCommit()) return imports::commit(state, *c, ctx);
+  if (const auto* c = command.AsReportProgress()) return imports::report_progress(state, *c);
+  if (const auto* c = command.AsRemove()) return imports::remove(state, *c);
+  return decision<schema>::fault("a history has no such command");
+}
+
+result<void> history_import::evolve(schema::state& state, const schema::event& event,
+                                    evolution& evo) {
+  if (const auto* e = event.AsPageStored()) imports::page_stored(state, *e, evo);
+  if (const auto* e = event.AsStarted()) imports::started(state, *e);
+  if (const auto* e = event.AsProgressed()) imports::progressed(state, *e, evo);
+  return {};
+}
+
+}  // namespace millrace::actors

@@ -1,0 +1,203 @@
+// History is not judged and not posted: it has happened, and its source has booked it. Its links,
+// departures and supplier lots are the ordinary ones, so holds and recalls follow them.
+#include "actors/inventory/history/lot_past.hpp"
+
+#include "actors/inventory/facts/facts.hpp"
+#include "actors/inventory/history/past.hpp"
+#include "actors/inventory/made_from.hpp"
+#include "actors/inventory/picture/stock_picture.hpp"
+
+namespace millrace::actors::batches {
+
+namespace {
+
+lot::PastT past_of(const lot::StateT& state) { return state.past ? *state.past : lot::PastT(); }
+
+decimal opening_of(step& s) {
+  if (s.next.opening.is_positive() || has_only_history(s.next)) return s.next.opening;
+  decimal sum;
+  for (const auto& [key, row] :
+       s.ctx.rows<lot::MovementRowT>("movements", onboarded_receipts, {}, s.page()))
+    if (!row.reversed) sum += row.quantity;
+  return sum;
+}
+
+/// Stock that has moved since it was carried over stays where it is, and only its total changes.
+void carry_stock(const step& s, lot::PastRecordedT& event) {
+  const auto before = past_of(s.next);
+  auto& past = *event.past;
+  const bool carries = past.opening.is_zero() && (event.alone || before.carried.is_positive());
+  auto wanted = carries ? past.stock : std::vector<lot::StockLineT>();
+  if (before.carried == quantity_in(before.stock) &&
+      surplus_of(before.stock, s.next.stock).empty()) {
+    event.taken = surplus_of(before.stock, wanted);
+    event.put = surplus_of(wanted, before.stock);
+  } else if (const auto more = quantity_in(wanted) - before.carried; more.is_positive()) {
+    event.put = take_last(wanted, more);
+  } else {
+    event.taken = stock_picture(s.next).choose({claim_kind::departure, -more});
+  }
+  as_restricted(s.next, event.put);
+  past.carried = before.carried + quantity_in(event.put) - quantity_in(event.taken);
+}
+
+lot::PastRecordedT event_for(step& s, const lot::PastT& past) {
+  lot::PastRecordedT event;
+  event.material = s.next.material;
+  event.unit = s.next.unit;
+  event.alone = has_only_history(s.next);
+  event.past = std::make_unique<lot::PastT>(past);
+  event.past->opening = opening_of(s);
+  carry_stock(s, event);
+  return event;
+}
+
+void follow_added(step& s, const lot::PastRowT& row) {
+  if (row.what == lot::PastKind::receipt) {
+    lot::ReceiveT receipt;
+    receipt.supplier = row.partner;
+    receipt.supplier_lot = row.supplier_lot;
+    receipt.receipt = row.key;
+    receipt.occurred_at = row.at;
+    heed_supplier(s, receipt, row.quantity);
+  } else if (row.what == lot::PastKind::link) {
+    lot::LinkT link;
+    link.batch = row.output;
+    link.quantity = row.quantity;
+    link.unit = s.next.unit;
+    link.order = made_from_order(row.output);
+    link.report = row.key;
+    link.basis = lot::Basis::reported;
+    link.at = row.at;
+    link_to_output(s, link);
+  } else if (row.what == lot::PastKind::departure && any_hold(s.next)) {
+    s.d.continue_with(task::escapes, key_of(number_key(row.number), "held"), Lane::hold);
+  }
+}
+
+void add_totals(lot::StateT& state, const lot::PastT& past, int sign) {
+  const past_totals totals(past);
+  const auto with_sign = [sign](decimal quantity) { return sign < 0 ? -quantity : quantity; };
+  state.arrived += with_sign(totals.arrived);
+  state.issued += with_sign(totals.issued);
+  state.counted += with_sign(totals.counted);
+  state.consumed += with_sign(past.consumed);
+  state.shipped += with_sign(past.shipped);
+}
+
+bool names_other_source(const lot::StateT& state, const lot::PastRowT& row) {
+  return row.what == lot::PastKind::receipt &&
+         ((!row.partner.empty() && row.partner != state.supplier) ||
+          (!row.supplier_lot.empty() && row.supplier_lot != state.supplier_lot));
+}
+
+void put_departure(const lot::StateT& state, const lot::PastRowT& row, timestamp reversed_at,
+                   evolution& evo) {
+  lot::ShippedRowT shipped;
+  shipped.shipment = row.document;
+  shipped.item = state.material;
+  shipped.report = row.key;
+  shipped.customer = row.partner;
+  shipped.quantity = row.quantity;
+  shipped.at = row.at;
+  shipped.reversed_at = reversed_at;
+  evo.put_row("shipped", number_key(row.number), shipped);
+}
+
+}  // namespace
+
+made record_past(step& s, const lot::RecordPastT& c) {
+  if (auto no = needs(s, feature::history, "History")) return std::move(*no);
+  const auto* known = s.ctx.look_up<material>(c.material);
+  if (!known)
+    return made::refuse(lot::Refusal::material_unknown,
+                        "Material " + c.material + " is not defined at this plant.");
+  if (!s.next.material.empty() && s.next.material != c.material)
+    return made::refuse(lot::Refusal::material_mismatch,
+                        "This lot is of material " + s.next.material + '.');
+  auto event = event_for(s, *c.past);
+  event.material = c.material;
+  event.unit = known->base_unit;
+  event.serial_managed = known->serial_managed;
+  auto departures = s.next.shipments;
+  for (auto row : c.added) {
+    if (s.ctx.has_row("past", row.key)) continue;
+    if (row.what == lot::PastKind::departure) row.number = ++departures;
+    event.added.push_back(std::move(row));
+  }
+  for (const auto& key : c.withdrawn)
+    if (auto row = s.ctx.row<lot::PastRowT>("past", key))
+      event.withdrawn.push_back(std::move(*row));
+  const auto added = event.added, withdrawn = event.withdrawn;
+  if (added.empty() && withdrawn.empty() && s.next.past &&
+      pack_table(*s.next.past) == pack_table(*event.past))
+    return s.done();
+  s.emit(std::move(event));
+  for (const auto& row : withdrawn)
+    if (row.what == lot::PastKind::link)
+      unlink_outputs(s, made_from_order(row.output), row.key, "the history was corrected", true);
+  for (const auto& row : added) follow_added(s, row);
+  if (!s.next.stock.empty()) watch_expiry(s);
+  return s.done();
+}
+
+void follow_opening_stock(step& s) {
+  if (s.next.past) s.emit(event_for(s, *s.next.past));
+}
+
+bool evolve_past(lot::StateT& state, const lot::PastRecordedT& e, timestamp at) {
+  const auto& past = *e.past;
+  const auto before = past_of(state);
+  arrive(state, e.material, e.unit, lot::Quality::released, {}, e.serial_managed, at);
+  state.indexed = true;
+  // What the history has set, it may correct. What others have set stays.
+  const auto follow = [](auto& field, const auto& old_value, const auto& value) {
+    if (field == old_value) field = value;
+  };
+  if (past.several_sources) state.sources = "several";
+  follow(state.supplier, before.supplier, past.supplier);
+  follow(state.supplier_lot, before.supplier_lot, past.supplier_lot);
+  if (e.alone || !state.past) follow(state.expires, before.expires, past.expires);
+  state.expired &= state.expires.given() && state.expires <= at;
+  if (e.alone || (past.first_at.given() &&
+                  (!state.in_plant_since.given() || past.first_at < state.in_plant_since)))
+    state.in_plant_since = past.first_at;
+  for (const auto& row : e.added) {
+    if (row.what == lot::PastKind::receipt && state.document.empty()) state.document = row.document;
+    state.shipments = std::max(state.shipments, row.number);
+    if (row.what == lot::PastKind::customer_return)
+      state.last_return = std::max<timestamp>(state.last_return, row.at);
+    if (!names_other_source(state, row)) continue;
+    state.sources = "several";
+    if (!row.partner.empty() && row.partner != state.supplier &&
+        std::ranges::count(state.other_suppliers, row.partner) == 0)
+      state.other_suppliers.push_back(row.partner);
+  }
+  add_totals(state, before, -1);
+  add_totals(state, past, 1);
+  state.past = std::make_unique<lot::PastT>(past);
+  return add(state, e.taken, -1) && add(state, e.put, 1);
+}
+
+void put_past_rows(const lot::StateT& state, const lot::PastRecordedT& e, evolution& evo) {
+  for (const auto& row : e.withdrawn) {
+    evo.erase_row("past", row.key);
+    if (row.what == lot::PastKind::departure) put_departure(state, row, evo.stamp(), evo);
+    if (row.what == lot::PastKind::customer_return)
+      add_customer_return(evo, row.partner, -row.quantity);
+  }
+  for (const auto& row : e.added) {
+    evo.put_row("past", row.key, row);
+    if (row.what == lot::PastKind::departure) put_departure(state, row, {}, evo);
+    if (row.what == lot::PastKind::customer_return)
+      add_customer_return(evo, row.partner, row.quantity);
+    if (row.what != lot::PastKind::receipt) continue;
+    // The first source gets a row too, because a later import can put an earlier one in its place.
+    lot::SupplierLotRowT source;
+    source.supplier = row.partner;
+    source.supplier_lot = row.supplier_lot;
+    evo.put_row("supplier_lots", key_of(row.supplier_lot, row.partner), source);
+  }
+}
+
+}  // namespace millrace::actors::batches
