@@ -37,7 +37,7 @@ endforeach()
 file(GENERATE OUTPUT "${PROJECT_BINARY_DIR}/gen/nodes/kind_templates.inc" CONTENT "${built_in}")
 include("${PROJECT_SOURCE_DIR}/cmake/console.cmake")
 string(JOIN "|" cold_paths adapters/authoring/ adapters/odoo/ adapters/opcua/ adapters/sap/ adapters/tryton/ assembly/ audit/ backup/ cli/ client/ config/ console/ demo/
-       fallback/ gateway/access/ gateway/admin/ gateway/lookup/ gateway/upkeep/ health/ joining/ onboarding/ services/secrets/
+       fallback/ gateway/access/ gateway/admin/ gateway/history/ gateway/lookup/ gateway/upkeep/ health/ joining/ onboarding/ services/secrets/
        setup/ simulators/)
 millrace_layer(millrace_nodes SOURCES ${SOURCES} COLD "^gen/|^nodes/(${cold_paths})"
                PRECOMPILE ../cluster/api/engine.hpp ../cluster/api/cluster_api.hpp adapters/connector.hpp common/json_value.hpp

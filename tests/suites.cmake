@@ -14,7 +14,7 @@ set(LONG_TESTS  # the slowest first, because CTest starts them in this order
   endpoint_inputs_test bit_flips_test authorization_test mapped_doubts_test tutorial restore_guide_test rest_contract_test
   rest_outcomes_test released_data_test doctor_test sole_replica_test event_feed_test clients_test posting_order_test
   quality_limits_test recall_doubts_test recall_balance_test lookup_views_test message_log_test mapped_records_test
-  less_evidence_test reworded_test stock_without_lot_test cluster_nodes_test cluster_backup_test)
+  less_evidence_test reworded_test stock_without_lot_test history_import_test cluster_nodes_test cluster_backup_test)
 get_directory_property(scenario_tests TESTS)
 list(FILTER scenario_tests INCLUDE REGEX "^scenario_")
 list(APPEND LONG_TESTS ${scenario_tests})
@@ -38,6 +38,7 @@ millrace_excerpt(connectors/kafka_feed_test.py Contract.test_messages_are_struct
 millrace_excerpt(connectors/sparkplug_connector_test.py Sparkplug.test_counter_with_reset_gap_and_sequence_wrap)
 millrace_excerpt(connectors/sql_feed_test.py PostgresContract.test_through_odbc MariaDbContract.test_views_equal_the_api)
 millrace_excerpt(monitoring/monitoring_test.py Rules Live.test_prometheus_serves_every_panel_and_sees_real_faults)
+millrace_excerpt(history/history_import_test.py Gaps LivePlant)
 millrace_excerpt(e2e/plant_model/plant_model_test.py Histories.test_seeds_on_one_node)
 add_test(NAME simulation_excerpt COMMAND simulation --seeds 20)
 add_test(NAME simulation_cluster_excerpt COMMAND simulation --nodes 3 --seeds 8)
@@ -48,4 +49,4 @@ set_tests_properties(input_limits_test simulation simulation_cluster simulation_
   simulation_cluster_mutants plant_model_coverage_test PROPERTIES PROCESSORS 2)
 # The slowest of the quick suite start first. On its first run, Tryton needs a minute to create its database.
 set_tests_properties(input_limits_test tryton_demo_test_excerpt console_jobs_test console_pages_test console_quality_test
-  monitoring_test_excerpt console_connect_test live_demo_test sap_users_test PROPERTIES COST 500)
+  monitoring_test_excerpt console_connect_test console_history_test live_demo_test sap_users_test PROPERTIES COST 500)

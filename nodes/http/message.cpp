@@ -45,6 +45,7 @@ std::size_t limits::body_limit(std::string_view header_block) const {
   constexpr std::string_view prefix = "POST /v1/plants/";
   if (!header_block.starts_with(prefix)) return body_bytes_max;
   const auto path = header_block.substr(0, header_block.find_first_of("? ", prefix.size()));
+  if (path.ends_with("/history")) return 4 * document_bytes_max;  // all that uploads may take
   const bool upload = path.ends_with("/documents") || path.ends_with("/records");
   return upload ? document_bytes_max : body_bytes_max;
 }

@@ -38,7 +38,8 @@ body_budget::reserve_slot reserve_slot_of(const request& r) {
 
 bool is_upload(const request& r) {
   const auto path = path_without_query(r);
-  return r.method == "POST" && (path.ends_with("/documents") || path.ends_with("/records"));
+  return r.method == "POST" &&
+         (path.ends_with("/documents") || path.ends_with("/records") || path.ends_with("/history"));
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include "nodes/gateway/admin/secret_routes.hpp"
 #include "nodes/gateway/admin/supervision.hpp"
 #include "nodes/gateway/endpoints/endpoint_routes.hpp"
+#include "nodes/gateway/history/history_service.hpp"
 #include "nodes/gateway/lookup/lookup_routes.hpp"
 #include "nodes/gateway/messages/message_search.hpp"
 #include "nodes/gateway/quality/doubt_json.hpp"
@@ -30,6 +31,8 @@ route_table all_routes(const schema_model& model, const settings& options) {
   add_hold_list_route(routes);
   add_hold_view_routes(routes);
   add_recall_drill_route(routes);
+  add_trace_records_route(routes);
+  add_history_routes(routes);
   add_order_timeline_route(routes);
   bind_endpoint_routes(routes);
   add_message_routes(routes);

@@ -81,6 +81,7 @@ void upkeep::stop() {
   stopping_ = true;
   engine_.stop();
   schedule_.stop();
+  history_.stop();
   resend_task_.join();
   review_task_.join();
   standby_task_.join();

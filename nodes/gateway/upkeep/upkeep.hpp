@@ -3,6 +3,7 @@
 #pragma once
 
 #include "nodes/backup/backup_records.hpp"
+#include "nodes/gateway/history/history_service.hpp"
 #include "nodes/gateway/upkeep/backup_schedule.hpp"
 #include "nodes/gateway/upkeep/hold_review.hpp"
 #include "nodes/gateway/upkeep/internal_call.hpp"
@@ -81,6 +82,7 @@ class upkeep {
   peer_calls peers_;
   endpoints::hold_resender resender_;
   hold_review review_;
+  history_service history_{g_, [this] { return led_plants(); }};
   endpoints::repeating_task resend_task_, review_task_;
   endpoints::repeating_task standby_task_;
 };

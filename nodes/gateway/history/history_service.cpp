@@ -1,0 +1,46 @@
+// The imports themselves say what is left to do, so a new leader needs no hand-over.
+#include "nodes/gateway/history/history_service.hpp"
+
+#include <spdlog/spdlog.h>
+
+#include "nodes/history/store.hpp"
+
+namespace millrace::gateway {
+
+history_service::history_service(core& g, std::function<std::vector<std::string>()> led_plants) {
+  engine_.attach(g.engine);
+  g.services.set(this);
+  applier_.start([this, &g, plants = std::move(led_plants)] {
+    constexpr std::chrono::milliseconds pause{1'000};
+    if (g.in_force && !g.in_force(feature::history)) return pause;
+    for (const auto& site : plants()) {
+      past::text_pool texts;
+      if (const auto done = past::history_store(engine_, site, texts).apply(); !done)
+        spdlog::debug("the history of {} waits: {}", site, done.error().detail);
+    }
+    return pause;
+  });
+}
+
+void history_service::stop() {
+  engine_.stop();
+  applier_.join();
+  requests_.stop();
+}
+
+void history_service::run(const call_ptr& c, work task) {
+  constexpr std::size_t waiting_max = 8;
+  if (++waiting_ > waiting_max) {
+    --waiting_;
+    return c->fail({"node.not_ready", "This node is busy with other imports or reviews."}, {}, 5);
+  }
+  requests_.post([this, c, task = std::move(task)] {
+    const auto outcome = task(engine_);
+    auto text = outcome ? result<std::string>(outcome->dump()) : outcome.error();
+    --waiting_;
+    applier_.wake();
+    c->later([c, text = std::move(text)] { text ? c->json(200, *text) : c->fail(text.error()); });
+  });
+}
+
+}  // namespace millrace::gateway

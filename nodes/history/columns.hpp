@@ -1,0 +1,111 @@
+// What a table of history can contain, which fields each content has, and which columns probably
+// are those fields. Pure.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace millrace::past {
+
+enum class content : std::uint8_t {
+  none,
+  materials,
+  receipts,
+  production,
+  shipments,
+  stock,
+  blocks,
+  movements
+};
+inline constexpr std::array<std::string_view, 8> content_names{
+    "none", "materials", "receipts", "production", "shipments", "stock", "blocks", "movements"};
+
+/// In the order in which they take columns, so the specific ones come first.
+enum class field : std::uint8_t {
+  input_lot,
+  input_quantity,
+  input_unit,
+  input_material,
+  supplier_lot,
+  customer_name,
+  address,
+  expires,
+  until,
+  shelf_life,
+  inspection,
+  blocked,
+  restricted,
+  returns,
+  movement,
+  from,
+  to,
+  sign,
+  status,
+  description,
+  material,
+  lot,
+  quantity,
+  unit,
+  date,
+  time,
+  supplier,
+  customer,
+  partner,
+  purchase_order,
+  order,
+  document,
+  reference,
+  location,
+  plant,
+  reason,
+  stock_type
+};
+inline constexpr std::size_t field_count = static_cast<std::size_t>(field::stock_type) + 1;
+
+struct field_row {
+  std::string_view name, title;
+  std::string_view
+      contents;  // the first letters of those that have it; `h` = shipments, `v` = movements
+  std::string_view headings;  // without blanks and punctuation, the best first
+};
+[[nodiscard]] const field_row& row_of(field which);
+[[nodiscard]] std::vector<field> fields_of(content what);
+
+struct column {
+  std::string heading;
+  std::vector<std::string> samples;  // some of its distinct values
+};
+
+/// By field: the position of its column.
+class column_choice {
+ public:
+  std::optional<std::size_t>& operator[](field which) {
+    return columns_.at(static_cast<std::size_t>(which));
+  }
+  const std::optional<std::size_t>& operator[](field which) const {
+    return columns_.at(static_cast<std::size_t>(which));
+  }
+  [[nodiscard]] bool uses(std::size_t position) const;
+
+ private:
+  std::array<std::optional<std::size_t>, field_count> columns_ = {};
+};
+
+/// "Qty in Un. of Entry" as "qtyinunofentry". A unit in brackets is left out.
+[[nodiscard]] std::string plain_name(std::string_view heading);
+/// Whether `word` is one of the words in `list`, which blanks separate.
+[[nodiscard]] bool is_among(std::string_view word, std::string_view list);
+[[nodiscard]] bool is_known_heading(std::string_view heading);
+
+/// `title` is the name of the sheet or file.
+[[nodiscard]] content propose_content(std::string_view title, std::span<const column> columns);
+[[nodiscard]] column_choice propose_columns(content what, std::span<const column> columns);
+/// A sentence if the content cannot be read with these columns; else empty.
+[[nodiscard]] std::string lacking_columns(content what, const column_choice& chosen);
+
+}  // namespace millrace::past

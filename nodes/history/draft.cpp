@@ -1,0 +1,385 @@
+// A row becomes one or two movements. What depends on other rows, such as the table's signs, its
+// sums and its repeated outputs, is settled after the last row, so their order does not matter.
+#include "nodes/history/draft.hpp"
+
+#include <algorithm>
+
+#include "nodes/adapters/kit/erp_commands.hpp"
+#include "nodes/history/movement_types.hpp"
+#include "nodes/history/row_cells.hpp"
+
+namespace millrace::past {
+namespace {
+
+using level = remarks::level;
+using form = movement_type::form;
+
+constexpr std::size_t description_bytes_max = 500;
+
+/// A movement whose sign is still as it is written.
+struct typed_row {
+  movement row;
+  typed_movement type;
+
+  /// The sign of its effect on the stock; 0 if only the quantity says that.
+  [[nodiscard]] int direction() const {
+    const auto what = type.type->what;
+    return (is_arrival(what)   ? 1
+            : is_outflow(what) ? -1
+                               : type.type->direction) *
+           (type.reverses ? -1 : 1);
+  }
+};
+
+typed_movement type_named(std::string_view meaning) {
+  constexpr std::string_view suffix = "_reversal";
+  const bool reverses = meaning.ends_with(suffix);
+  if (reverses) meaning.remove_suffix(suffix.size());
+  const auto types = movement_types();
+  const auto known = std::ranges::find(types, meaning, &movement_type::name);
+  return {known == types.end() ? nullptr : &*known, reverses};
+}
+
+class table_reader {
+ public:
+  table_reader(const sheet& table, std::uint32_t number, const std::string& zone, text_pool& texts,
+               draft& to)
+      : table_(table), number_(number), cells_(table, zone, texts), texts_(texts), out_(to) {}
+
+  void take(const tables::row& row) {
+    cells_.start(row);
+    base_ = {.source = number_, .line = static_cast<std::uint32_t>(row.line)};
+    found_.clear();
+    if (cells_.meaning(field::plant) == "ignore") return leave_out("Other plants");
+    if (is_sum_row()) return leave_out("Sums");
+    read_common();
+    read_content();
+    if (!cells_.fault.empty())
+      out_.noted.add(level::unread, number_, base_.line, cells_.fault,
+                     table_.what == content::production ? "" : base_.material);
+    else if (found_.empty() && table_.what != content::materials)
+      leave_out("No change of a lot's quantity");
+    else
+      rows_.insert(rows_.end(), found_.begin(), found_.end());
+  }
+
+  void finish() {
+    std::ptrdiff_t signed_rows = 0;
+    for (const auto& one : rows_)
+      if (one.direction() < 0) signed_rows += one.row.quantity.is_negative() ? 1 : -1;
+    if (table_.what == content::stock) drop_subtotals();
+    if (table_.chosen[field::input_quantity]) drop_repeated_outputs();
+    const bool is_signed = signed_rows > 0 || table_.chosen[field::sign];
+    std::map<std::array<std::string_view, 3>, movement> transfers;  // by document, lot and material
+    const bool has_negative =
+        std::ranges::any_of(rows_, [](const auto& one) { return one.row.quantity.is_negative(); });
+    for (auto& one : rows_) {
+      auto& row = one.row;
+      if (!is_signed && one.direction() < 0) row.quantity = -row.quantity;
+      if (one.direction() == 0 && row.what < action::stock && !has_negative &&
+          !table_.chosen[field::from]) {
+        out_.noted.add(level::unread, number_, row.line,
+                       "No quantity has a sign, so the direction of this movement is unknown",
+                       row.material);
+      } else if (one.type.type->is != form::transfer) {
+        add_signed(one);
+      } else if (const auto [entry, is_new] = transfers.try_emplace(
+                     {row.document.empty() ? texts_.keep(row.at.to_string()) : row.document,
+                      row.lot, row.material},
+                     row);
+                 !is_new) {
+        entry->second.quantity += row.quantity;
+      }
+    }
+    for (auto& [key, row] : transfers) add_transfer(row, key[0]);
+  }
+
+ private:
+  void leave_out(std::string cause) {
+    out_.noted.add(level::left_out, number_, base_.line, std::move(cause));
+  }
+
+  bool is_sum_row() {
+    const auto is_sum = [](std::string_view text) {
+      return text.empty() || tables::names_sum(text);
+    };
+    const auto is_empty = [this](field which) { return cells_.text(which).empty(); };
+    if (!cells_.fault.empty() || !is_sum(cells_.text(field::lot))) return false;
+    if (table_.chosen[field::movement]) return is_empty(field::movement) && is_empty(field::date);
+    return is_sum(cells_.text(field::material)) && is_sum(cells_.text(field::date)) &&
+           is_sum(cells_.text(field::supplier_lot)) && is_empty(field::input_lot) &&
+           is_empty(field::input_material);
+  }
+
+  std::string_view read_material(field which, std::string_view description) {
+    const auto [id, own] = cells_.material(which);
+    if (description.empty()) description = own;
+    if (!id.empty() && !description.empty() && description.size() <= description_bytes_max)
+      if (auto& known = out_.materials[std::string(id)].description;
+          known.empty() || table_.what == content::materials)
+        known = description;
+    return id;
+  }
+
+  void read_common() {
+    base_.material = read_material(field::material, cells_.text(field::description));
+    base_.lot = cells_.id({field::lot});
+    if (base_.lot.empty() && table_.what != content::movements)
+      base_.lot = cells_.id({field::supplier_lot});
+    base_.document = cells_.id({field::document});
+    base_.until = cells_.time(field::expires, tables::date_means::end_of_day);
+    cells_.when(base_);
+    if (base_.lot.empty() && base_.material.empty() && cells_.text(field::order).empty())
+      cells_.fail(field::lot, "is empty, and the row names no material either");
+    if (table_.chosen[field::date] && !base_.at.given() && table_.what != content::stock)
+      cells_.fail(field::date, "is empty");
+  }
+
+  void read_content() {
+    switch (table_.what) {
+      case content::none:
+        return;
+      case content::materials:
+        return read_material_row();
+      case content::receipts:
+        return add(type_named("receipt"));
+      case content::shipments:
+        return add(type_named("shipment"));
+      case content::production:
+        return read_production();
+      case content::stock:
+        return read_stock();
+      case content::blocks:
+        return read_block();
+      case content::movements:
+        return read_movement();
+    }
+  }
+
+  void read_material_row() {
+    auto& known = out_.materials[std::string(base_.material)];
+    known.unit = cells_.meaning(field::unit);
+    const auto days = tables::read_number(cells_.text(field::shelf_life), table_.sign);
+    if (days && days->is_positive() && *days < decimal::from_units(40'000))
+      known.shelf_life_days = static_cast<std::uint32_t>(days->micros() / decimal::scale);
+    else if (!cells_.text(field::shelf_life).empty() && !(days && days->is_zero()))
+      cells_.fail(field::shelf_life, "is no number of days");
+  }
+
+  void note_customer(std::string_view id) {
+    const auto name = cells_.text(field::customer_name), address = cells_.text(field::address);
+    if (id.empty() || name.size() + address.size() > 2 * description_bytes_max) return;
+    auto& known = out_.customers[std::string(id)];
+    known.customer = id;
+    if (!name.empty()) known.name = name;
+    if (!address.empty()) known.address = address;
+  }
+
+  /// The row's own quantity, with the partner and the reference that its type has.
+  void add(typed_movement type, int sign = 1) {
+    auto row = base_;
+    if (cells_.is_merged(field::quantity)) return;  // the row above has this quantity
+    if (!cells_.amount(field::quantity, field::unit, row)) cells_.fail(field::quantity, "is empty");
+    if (const auto mark = cells_.text(field::sign); !mark.empty())
+      sign = row.quantity.is_positive() && (mark == "H" || mark == "C") ? -1 : 1;
+    if (sign < 0) row.quantity = -row.quantity;
+    row.what = type.type->what;
+    if (type.type->is == form::goods_receipt && !cells_.id({field::order}).empty() &&
+        cells_.id({field::purchase_order}).empty())
+      row.what = action::output;
+    if (row.what == action::receipt || row.what == action::supplier_return) {
+      row.partner = cells_.id({field::supplier, field::partner});
+      row.supplier_lot =
+          table_.chosen[field::supplier_lot] ? cells_.id({field::supplier_lot}) : row.lot;
+      row.reference = table_.what == content::receipts
+                          ? cells_.id({field::reference, field::purchase_order})
+                          : cells_.id({field::purchase_order, field::reference});
+    } else if (row.what == action::departure || row.what == action::customer_return) {
+      row.partner = cells_.id({field::customer, field::partner, field::customer_name});
+      row.reference = cells_.id({field::reference});
+      note_customer(row.partner);
+    } else if (row.what == action::issue || row.what == action::output) {
+      row.reference = table_.chosen[field::order] ? cells_.id({field::order, field::purchase_order})
+                                                  : cells_.id({field::reference});
+    }
+    if (!row.quantity.is_zero()) found_.push_back({row, type});
+  }
+
+  void read_production() {
+    if (!cells_.text(field::quantity).empty() || !table_.chosen[field::input_quantity])
+      add(type_named("output"));
+    auto row = base_;
+    row.what = action::issue;
+    row.until = {};
+    row.output = base_.lot;
+    row.product = base_.material;
+    row.reference = cells_.id({field::order});
+    row.lot = cells_.id({field::input_lot});
+    row.material = read_material(field::input_material, {});
+    const bool has_input = !row.lot.empty() || !row.material.empty();
+    // A sheet's only unit is the product's, unless the sheet has only ingredients.
+    const auto unit = table_.chosen[field::quantity] || table_.chosen[field::input_unit]
+                          ? field::input_unit
+                          : field::unit;
+    if (cells_.is_merged(field::input_quantity) ||
+        cells_.amount(field::input_quantity, unit, row) != has_input)
+      cells_.fail(has_input ? field::input_quantity : field::input_lot, "is empty");
+    if (!row.quantity.is_zero()) found_.push_back({row, type_named("issue")});
+  }
+
+  void read_stock() {
+    using batch::StockType;
+    const auto stated = plain_name(cells_.text(field::stock_type));
+    const bool is_free =
+        stated.empty() || is_among(stated, "unrestricted free available released ok frei");
+    const auto own = is_free ? StockType::unrestricted
+                     : is_among(stated, "qualityinspection inspection quarantine")
+                         ? StockType::quality_inspection
+                         : StockType::blocked;
+    for (const auto& [which, type] : {std::pair{field::quantity, own},
+                                      {field::inspection, StockType::quality_inspection},
+                                      {field::blocked, StockType::blocked},
+                                      {field::restricted, StockType::restricted},
+                                      {field::returns, StockType::returns}}) {
+      auto row = base_;
+      row.what = action::stock;
+      row.type = type;
+      row.location = cells_.id({field::location});
+      if (cells_.is_merged(which) || !cells_.amount(which, field::unit, row)) continue;
+      if (row.quantity.is_negative()) cells_.fail(which, "is negative");
+      if (row.quantity.is_positive()) found_.push_back({row, type_named("count")});
+    }
+  }
+
+  void read_block() {
+    auto row = base_;
+    row.what = action::block;
+    row.until = cells_.time(field::until, tables::date_means::start_of_day);
+    row.reference = texts_.keep(cells_.text(field::reason));
+    if (row.reference.size() > description_bytes_max)
+      cells_.fail(field::reason, "has more than 500 bytes");
+    if (row.until.given() && row.until.plus_ms(day_ms) <= row.at)
+      cells_.fail(field::until, "is before the block");
+    found_.push_back({row, type_named("count")});
+  }
+
+  void read_movement() {
+    if (is_among(plain_name(cells_.text(field::status)),
+                 "new draft cancel cancelled waiting waitinganothermove confirmed assigned "
+                 "available partiallyavailable ready neu abgebrochen"))
+      return;
+    if (table_.chosen[field::movement]) {
+      const auto type = type_named(cells_.meaning(field::movement));
+      if (type.type == nullptr) return cells_.fail(field::movement, "is no type of movement");
+      if (type.type->is != form::ignored) add(type);
+      return;
+    }
+    for (const auto side : {field::from, field::to}) {
+      auto kind = cells_.meaning(side);
+      if (kind.empty()) return cells_.fail(side, "is empty");
+      if (kind == "count" && cells_.text(field::reference).starts_with("SP/"))
+        kind = "scrap";  // Odoo 19
+      if (kind != location_kinds.front())
+        add(movement_with(kind, side == field::from),
+            kind == "other_plant" && side == field::to ? -1 : 1);
+    }
+  }
+
+  /// A row without a lot or a location is a sum if the more specific rows add up to it.
+  void drop_subtotals() {
+    std::map<std::tuple<std::string_view, batch::StockType, std::string_view, std::string_view>,
+             decimal>
+        sums;
+    for (const auto& [row, type] : rows_) {
+      if (!row.lot.empty() && !row.location.empty()) {
+        sums[{row.material, row.type, row.lot, {}}] += row.quantity;
+        sums[{row.material, row.type, {}, row.location}] += row.quantity;
+      }
+      if (!row.lot.empty()) sums[{row.material, row.type, {}, {}}] += row.quantity;
+    }
+    for (const auto& [row, type] : rows_)
+      if (row.lot.empty() && !row.location.empty() &&
+          !sums.contains({row.material, row.type, {}, row.location}))
+        sums[{row.material, row.type, {}, {}}] += row.quantity;
+    std::erase_if(rows_, [&](const typed_row& one) {
+      const auto& row = one.row;
+      const auto sum = sums.find({row.material, row.type, row.lot, row.location});
+      if (sum == sums.end()) return false;
+      if (sum->second == row.quantity) out_.noted.add(level::left_out, number_, row.line, "Sums");
+      return sum->second == row.quantity;
+    });
+  }
+
+  /// In a sheet with one row for each ingredient, each row repeats what the batch has made.
+  void drop_repeated_outputs() {
+    std::ranges::stable_sort(rows_, std::greater(), [](const auto& one) { return one.row.at; });
+    std::map<std::array<std::string_view, 3>, std::set<decimal>> made;
+    std::erase_if(rows_, [&](const typed_row& one) {
+      const auto& row = one.row;
+      if (row.what != action::output) return false;
+      auto& quantities = made[{row.lot, row.material,
+                               row.lot.empty() ? texts_.keep(row.at.to_string()) : row.reference}];
+      if (!quantities.insert(row.quantity).second) return true;
+      if (quantities.size() > 1 && !row.lot.empty() && row.quantity.is_positive())
+        out_.noted.add(
+            level::ambiguous, number_, row.line,
+            "Another row gives lot " + std::string(row.lot) + " another quantity. Both count");
+      return false;
+    });
+  }
+
+  /// `row.quantity` is its effect on the stock.
+  void add_signed(typed_row one) {
+    auto& row = one.row;
+    if (one.type.type->is == form::other_plant) {
+      row.what =
+          row.quantity.is_negative() != one.type.reverses ? action::departure : action::receipt;
+      row.partner = texts_.keep(std::string(connectors::other_site_prefix) + "other");
+    }
+    if (is_outflow(row.what)) row.quantity = -row.quantity;
+    out_.rows.push_back(row);
+  }
+
+  void add_transfer(movement row, std::string_view document) {
+    if (row.quantity.is_zero())
+      return out_.noted.add(level::left_out, number_, row.line, "Transfers within a lot");
+    row.what = row.quantity.is_negative() ? action::issue : action::output;
+    row.quantity = std::max(row.quantity, -row.quantity);
+    row.reference = document;
+    out_.rows.push_back(row);
+  }
+
+  const sheet& table_;
+  std::uint32_t number_;
+  row_cells cells_;
+  text_pool& texts_;
+  draft& out_;
+  movement base_;
+  std::vector<typed_row> found_, rows_;
+};
+
+}  // namespace
+
+void remarks::add(level is, std::uint32_t table, std::uint32_t line, std::string cause,
+                  std::string_view material) {
+  if (is == level::left_out) {
+    ++left_out[cause];
+    return;
+  }
+  if (is == level::unread) unread_materials.emplace(material);
+  if (rows_.at(static_cast<std::size_t>(is)).emplace(table, line).second &&
+      listed.size() < listed_max)
+    listed.push_back({is, table, line, std::move(cause)});
+}
+
+void read_rows(const sheet& table, std::uint32_t number, const std::string& zone, text_pool& texts,
+               draft& to) {
+  table_reader reader(table, number, zone, texts, to);
+  static_cast<void>(table.each_row([&](const tables::row& row) {  // it has been opened before
+    reader.take(row);
+    return true;
+  }));
+  reader.finish();
+}
+
+}  // namespace millrace::past

@@ -1,0 +1,273 @@
+// An issue goes into the lot that it names, else into every output of its order. What a lot has not
+// given away is its remainder, which a stock list or the plant's opening stock has to confirm.
+#include "nodes/history/ledger.hpp"
+
+#include <algorithm>
+#include <set>
+
+#include "actors/common/row_keys.hpp"
+#include "actors/inventory/history/past.hpp"
+#include "actors/inventory/stock_lines.hpp"
+#include "cluster/base/sha256.hpp"
+
+namespace millrace::past {
+namespace {
+
+constexpr std::size_t suspects_named_max = 5, key_digits = 20;
+
+/// The lower, the better `original` fits; nullopt if the reversal cannot mean it.
+std::optional<int> distance(const movement& reversal, const movement& original) {
+  const auto differs = [&](auto field) {
+    return !(reversal.*field).empty() && reversal.*field != original.*field;
+  };
+  const bool is_whole = original.quantity == -reversal.quantity;
+  if (original.what != reversal.what || !original.quantity.is_positive() ||
+      differs(&movement::partner) || differs(&movement::output) || differs(&movement::supplier_lot))
+    return std::nullopt;
+  // Cancelling another order's issue, or another shipment, would hide a link that exists.
+  const bool is_link = reversal.what == action::issue || reversal.what == action::departure;
+  if (differs(&movement::reference) && (is_link || !is_whole)) return std::nullopt;
+  if (is_link && reversal.reference.empty() && reversal.output.empty() && !is_whole)
+    return std::nullopt;
+  return (differs(&movement::reference) ? 4 : 0) + (is_whole ? 0 : 2) +
+         (original.at <= reversal.at ? 0 : 1);
+}
+
+void cancel(movement& reversal, std::span<movement> of_lot) {
+  while (reversal.quantity.is_negative()) {
+    movement* best = nullptr;
+    std::optional<int> nearest;
+    for (auto& original : of_lot)
+      if (const auto fit = distance(reversal, original); fit && (!nearest || *fit <= *nearest)) {
+        best = &original;
+        nearest = fit;
+      }
+    if (best == nullptr) break;
+    const auto part = std::min(best->quantity, -reversal.quantity);
+    best->quantity -= part;
+    reversal.quantity += part;
+  }
+  // What it reverses is not in the history, so it stands as a movement in the other direction.
+  if (reversal.what != action::output) reversal.quantity = -reversal.quantity;
+  reversal.what = reversal.what == action::departure         ? action::customer_return
+                  : reversal.what == action::receipt         ? action::supplier_return
+                  : reversal.what == action::customer_return ? action::departure
+                                                             : action::count;
+}
+
+decimal effect_of(const movement& m) {
+  return m.what >= action::stock ? decimal() : is_outflow(m.what) ? -m.quantity : m.quantity;
+}
+
+template <class Visit>
+void each_lot(movements& all, Visit visit) {
+  for (auto first = all.begin(); first != all.end();) {
+    const auto last =
+        std::find_if(first, all.end(), [&](const auto& m) { return m.lot != first->lot; });
+    visit(std::span(first, last));
+    first = last;
+  }
+}
+
+}  // namespace
+
+ledger::ledger(movements all, bool opened) : all_(std::move(all)), opened_(opened) {
+  keep_latest_stock_list();
+  drop_repeats(all_);
+  std::ranges::stable_sort(all_, {}, [](const auto& m) { return std::tie(m.lot, m.at); });
+  cancel_reversals();
+  counted_ = listed_at_ && *listed_at_ >= span_of(all_).second;
+  each_lot(all_, [this](std::span<movement> moved) {
+    lots_.emplace_hint(lots_.end(), moved[0].lot, lot_history{moved[0].material, moved});
+  });
+  index_outputs();
+  for (auto& [id, lot] : lots_) {
+    add_up(id, lot);
+    if (!opened_) close(lot);
+  }
+  if (!opened_ && !counted_) doubt_remainders();
+}
+
+void ledger::keep_latest_stock_list() {
+  std::map<std::uint32_t, timestamp> lists;  // by import. Its lines may have dates of their own
+  for (const auto& m : all_)
+    if (m.what == action::stock) lists[m.source] = std::max(lists[m.source], m.at);
+  if (lists.empty()) return;
+  const auto latest = std::ranges::max_element(
+      lists, {}, [](const auto& one) { return std::pair(one.second, one.first); });
+  listed_at_ = latest->second;
+  std::erase_if(
+      all_, [&](const auto& m) { return m.what == action::stock && m.source != latest->first; });
+}
+
+void ledger::cancel_reversals() {
+  each_lot(all_, [](std::span<movement> moved) {
+    for (auto& m : moved)
+      if (m.quantity.is_negative() && m.what < action::count) cancel(m, moved);
+  });
+  std::erase_if(all_,
+                [](const auto& m) { return m.quantity.is_zero() && m.what != action::block; });
+}
+
+/// A subcontractor's output is received against the purchase order to which its inputs were issued.
+void ledger::index_outputs() {
+  for (const auto what : {action::output, action::receipt}) {
+    decltype(outputs_) found;
+    for (const auto& m : all_)
+      if (m.what == what && !m.reference.empty())
+        if (auto& lots = found[m.reference]; lots.empty() || lots.back() != m.lot)
+          lots.push_back(m.lot);
+    outputs_.merge(found);
+  }
+  for (const auto& m : all_)
+    if (!m.output.empty()) lots_.try_emplace(m.output, lot_history{m.product, {}});
+}
+
+std::span<const std::string_view> ledger::outputs_of(const movement& issue) const {
+  if (!issue.output.empty()) return {&issue.output, 1};
+  const auto found = outputs_.find(issue.reference);
+  return found == outputs_.end() ? std::span<const std::string_view>() : found->second;
+}
+
+void ledger::add_up(std::string_view id, lot_history& lot) const {
+  auto& t = lot.totals;
+  const movement* source = nullptr;
+  t.has_movements = true;
+  for (const auto& m : lot.moved) {
+    if (m.what == action::block) continue;
+    if (!t.first_at.given()) t.first_at = m.at;
+    if (m.until.given() && id != lot.material && (!t.expires.given() || m.until < t.expires))
+      t.expires = m.until;
+    t.made |= m.what == action::output;
+    if (m.what == action::receipt) {
+      if (source == nullptr) source = &m;
+      t.several_sources |= m.partner != source->partner || m.supplier_lot != source->supplier_lot;
+    }
+    if (is_arrival(m.what)) t.entered += m.quantity;
+    if (m.what == action::departure) t.shipped += m.quantity;
+    if (m.what == action::scrap) t.scrapped += m.quantity;
+    if (m.what == action::sample) t.samples += m.quantity;
+    if (m.what == action::supplier_return) t.returned += m.quantity;
+    if (m.what == action::count) t.counted += m.quantity;
+    if (m.what != action::issue) continue;
+    t.consumed += m.quantity;
+    if (outputs_of(m).empty()) t.untraced += m.quantity;
+    for (const auto output : outputs_of(m))
+      if (output != id) t.linked += m.quantity;
+  }
+  t.has_origin = t.made || source != nullptr;
+  if (source == nullptr) return;
+  t.supplier = source->partner;
+  t.supplier_lot = source->supplier_lot;
+}
+
+void ledger::close(lot_history& lot) const {
+  auto& stock = lot.totals.stock;
+  decimal later;
+  bool is_blocked = false;
+  for (const auto& m : lot.moved) {
+    if (m.what == action::stock)
+      actors::deposit(stock, actors::stock_line_of(std::string(m.location), m.type, m.quantity));
+    if (!listed_at_ || m.at > *listed_at_) later += effect_of(m);
+    is_blocked |= m.what == action::block && !m.until.given();
+  }
+  if (later.is_positive()) actors::deposit(stock, actors::stock_line_of({}, {}, later));
+  if (later.is_negative()) actors::take_last(stock, -later);
+  for (auto line : std::exchange(stock, {})) {
+    if (is_blocked) line.type = batch::StockType::blocked;
+    actors::deposit(stock, line);
+  }
+  lot.totals.carried = actors::quantity_in(stock);
+}
+
+/// A row that is missing or names the wrong lot leaves stock in one lot, and a hole in another.
+void ledger::doubt_remainders() {
+  using names = std::set<std::string_view>;
+  std::map<std::string_view, names> used_for;  // by lot: the materials of its inputs
+  for (const auto& m : all_)
+    if (m.what == action::issue)
+      for (const auto output : outputs_of(m)) used_for[output].insert(m.material);
+  std::map<std::string_view, std::map<std::string_view, std::size_t>>
+      recipes;  // lots with each input
+  std::map<std::string_view, std::size_t> made;
+  names bought;
+  for (const auto& [id, lot] : lots_) {
+    if (lot.totals.has_origin && !lot.totals.made) bought.insert(lot.material);
+    if (!used_for.contains(id)) continue;
+    ++made[lot.material];
+    for (const auto input : used_for[id]) ++recipes[lot.material][input];
+  }
+  // By the material that they may have taken, or "" for any.
+  std::map<std::string_view, std::set<std::pair<timestamp, std::string_view>, std::greater<>>>
+      holes;
+  for (const auto& [id, lot] : lots_) {
+    const auto& t = lot.totals;
+    const auto last = lot.moved.empty() || !lot.moved.back().at.given()
+                          ? timestamp::from_micros(timestamp::last_us)
+                          : lot.moved.back().at;
+    const bool lacks_source = !t.has_origin || actors::past_totals(t).excess.is_positive();
+    const auto inputs = used_for.find(id);
+    if (lacks_source) holes[lot.material].emplace(last, id);
+    if (!t.made && t.has_origin) continue;
+    if (!made.contains(lot.material) &&
+        (t.made || (t.shipped.is_positive() && !bought.contains(lot.material))))
+      holes[{}].emplace(last, id);
+    for (const auto& [input, lots] : recipes[lot.material])
+      if (inputs == used_for.end() ||
+          (!inputs->second.contains(input) && 2 * lots > made[lot.material]))
+        holes[input].emplace(t.made && t.first_at.given() ? timestamp(t.first_at) : last, id);
+  }
+  for (auto& [id, lot] : lots_) {
+    names suspects;
+    for (const auto material_id : {lot.material, std::string_view()})
+      for (const auto& [at, other] : holes[material_id]) {
+        if (lot.totals.stock.empty() || at < lot.totals.first_at ||
+            suspects.size() == suspects_named_max)
+          break;
+        if (other != id) suspects.insert(other);
+      }
+    lot.totals.may_be_in.assign(suspects.begin(), suspects.end());
+  }
+}
+
+std::map<std::string, batch::PastRowT> ledger::rows_of(std::string_view lot) const {
+  std::map<std::string, batch::PastRowT> out;
+  std::map<std::string, std::size_t> repeats;
+  const auto add = [&](const movement& m, batch::PastKind what, std::string_view output = {}) {
+    batch::PastRowT row;
+    row.what = what;
+    row.quantity = m.quantity;
+    row.at = m.at;
+    row.document = what == batch::PastKind::departure ? shipment_of(m) : std::string(m.reference);
+    row.partner = m.partner;
+    row.supplier_lot = m.supplier_lot;
+    row.output = output;
+    const auto text = actors::key_of(
+        EnumNamePastKind(what), row.quantity.to_string(), std::to_string(m.at.micros()),
+        actors::key_of(row.document, row.partner, row.supplier_lot, row.output));
+    row.key = "history-" + sha256_hex(actors::key_of(lot, text, std::to_string(repeats[text]++)))
+                               .substr(0, key_digits);
+    out.emplace(row.key, row);
+  };
+  const auto found = lots_.find(lot);
+  for (const auto& m : found == lots_.end() ? std::span<const movement>() : found->second.moved) {
+    if (m.what == action::receipt) add(m, batch::PastKind::receipt);
+    if (m.what == action::output) add(m, batch::PastKind::output);
+    if (m.what == action::departure) add(m, batch::PastKind::departure);
+    if (m.what == action::customer_return) add(m, batch::PastKind::customer_return);
+    if (m.what != action::issue) continue;
+    for (const auto output : outputs_of(m))
+      if (output != lot) add(m, batch::PastKind::link, output);
+  }
+  return out;
+}
+
+std::string shipment_of(const movement& departure) {
+  if (!departure.reference.empty()) return std::string(departure.reference);
+  if (!departure.document.empty()) return std::string(departure.document);
+  return "history-" +
+         sha256_hex(actors::key_of(departure.partner, std::to_string(departure.at.micros())))
+             .substr(0, key_digits / 2);
+}
+
+}  // namespace millrace::past

@@ -1,0 +1,119 @@
+// Two exports of one system may have different columns, so a field that one of them lacks does not
+// tell their rows apart.
+#include "nodes/history/movement.hpp"
+
+#include <algorithm>
+#include <array>
+#include <tuple>
+
+namespace millrace::past {
+namespace {
+
+constexpr std::array details{&movement::reference,    &movement::document, &movement::partner,
+                             &movement::supplier_lot, &movement::location, &movement::output,
+                             &movement::product};
+
+auto core_of(const movement& m) { return std::tie(m.lot, m.what, m.quantity, m.type); }
+
+auto order_of(const movement& m) {
+  return std::tuple_cat(
+      core_of(m), std::tie(m.at, m.reference, m.document, m.partner, m.supplier_lot, m.location,
+                           m.output, m.until, m.source, m.line));
+}
+
+/// `earlier` is not after `later`.
+bool may_be_same(const movement& earlier, const movement& later) {
+  return (earlier.at == later.at || earlier.day_only) &&
+         std::ranges::all_of(details, [&](const auto field) {
+           return (earlier.*field).empty() || (later.*field).empty() ||
+                  earlier.*field == later.*field;
+         });
+}
+
+void complete(movement& kept, const movement& repeat) {
+  for (const auto field : details)
+    if ((kept.*field).empty()) kept.*field = repeat.*field;
+  if (!kept.until.given()) kept.until = repeat.until;
+}
+
+}  // namespace
+
+history_import::MovementT stored_form(const movement& one) {
+  history_import::MovementT out;
+  out.action = one.what;
+  out.batch = one.lot;
+  out.material = one.material;
+  out.quantity = one.quantity;
+  out.at = one.at;
+  out.until = one.until;
+  out.reference = one.reference;
+  out.document = one.document;
+  out.partner = one.partner;
+  out.supplier_lot = one.supplier_lot;
+  out.location = one.location;
+  out.type = one.type;
+  out.output = one.output;
+  out.product = one.product;
+  out.day_only = one.day_only;
+  return out;
+}
+
+movement from_stored(const history_import::Movement& stored, text_pool& texts) {
+  history_import::MovementT m;
+  stored.UnPackTo(&m);
+  return {.what = m.action,
+          .type = m.type,
+          .day_only = m.day_only,
+          .quantity = m.quantity,
+          .at = m.at,
+          .until = m.until,
+          .lot = texts.keep(m.batch),
+          .material = texts.keep(m.material),
+          .reference = texts.keep(m.reference),
+          .document = texts.keep(m.document),
+          .partner = texts.keep(m.partner),
+          .supplier_lot = texts.keep(m.supplier_lot),
+          .location = texts.keep(m.location),
+          .output = texts.keep(m.output),
+          .product = texts.keep(m.product)};
+}
+
+std::pair<timestamp, timestamp> span_of(const movements& all) {
+  timestamp first, last;
+  for (const auto& row : all) {
+    if (row.what >= action::stock || !row.at.given()) continue;
+    first = first.given() ? std::min(first, row.at) : row.at;
+    last = std::max(last, row.at);
+  }
+  return {first, last};
+}
+
+void drop_repeats(movements& all,
+                  const std::function<void(const movement&, const movement&)>& on_repeat) {
+  std::ranges::sort(all, {}, order_of);
+  constexpr std::int64_t shortest_day_ms = day_ms - 3'600'000;
+  std::size_t kept = 0, first = 0;                  // `first` to `kept` are the candidates
+  std::vector<std::vector<std::uint32_t>> sources;  // that have each candidate
+  for (const auto& one : all) {
+    if (first == kept || core_of(all[first]) != core_of(one) ||
+        all[first].at.plus_ms(shortest_day_ms) <= one.at) {
+      first = kept;
+      sources.clear();
+    }
+    auto at = first;
+    while (at < kept &&
+           (std::ranges::count(sources[at - first], one.source) != 0 || !may_be_same(all[at], one)))
+      ++at;
+    if (at == kept) {
+      sources.push_back({one.source});
+      all[kept++] = one;
+      continue;
+    }
+    sources[at - first].push_back(one.source);
+    if (on_repeat) on_repeat(all[at], one);
+    complete(all[at], one);
+  }
+  all.resize(kept);
+}
+
+}  // namespace millrace::past

@@ -1,0 +1,64 @@
+// One movement of a plant's past. A history has up to a million, so their texts are shared.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <string_view>
+#include <unordered_set>
+#include <vector>
+
+#include "schemas/inventory/history_import_generated.h"
+
+namespace millrace::past {
+
+using action = history_import::Action;
+
+inline constexpr std::int64_t day_ms = 86'400'000;
+
+/// Keeps each text once, at an address that does not change.
+class text_pool {
+ public:
+  std::string_view keep(std::string_view text) {
+    if (text.empty()) return {};
+    const auto known = texts_.find(text);
+    return known != texts_.end() ? *known : *texts_.emplace(text).first;
+  }
+
+ private:
+  struct hash : std::hash<std::string_view> {
+    using is_transparent = void;
+  };
+  std::unordered_set<std::string, hash, std::equal_to<>> texts_;
+};
+
+/// The fields of history_import.Movement, and the row that it was read from.
+struct movement {
+  action what = action::receipt;
+  batch::StockType type = batch::StockType::unrestricted;
+  bool day_only = false;
+  std::uint32_t source = 0;  // its table in an upload, or its import
+  std::uint32_t line = 0;    // 0 if it is stored
+  decimal quantity = {};
+  timestamp at = {}, until = {};
+  std::string_view lot = {}, material = {}, unit = {}, reference = {}, document = {};
+  std::string_view partner = {}, supplier_lot = {}, location = {}, output = {};
+  std::string_view product = {};
+};
+using movements = std::vector<movement>;
+
+[[nodiscard]] constexpr bool is_arrival(action what) { return what <= action::customer_return; }
+[[nodiscard]] constexpr bool is_outflow(action what) {
+  return what >= action::issue && what <= action::supplier_return;
+}
+
+[[nodiscard]] history_import::MovementT stored_form(const movement& one);
+[[nodiscard]] movement from_stored(const history_import::Movement& stored, text_pool& texts);
+
+/// The times of the first and the last movement that changes stock.
+[[nodiscard]] std::pair<timestamp, timestamp> span_of(const movements& all);
+/// Sorts the movements by their content, and keeps one of those that several sources have. Equal
+/// rows of one source all stay. `on_repeat` gets the movement that stays and its repeat.
+void drop_repeats(movements& all,
+                  const std::function<void(const movement&, const movement&)>& on_repeat = {});
+
+}  // namespace millrace::past

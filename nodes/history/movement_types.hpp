@@ -1,0 +1,42 @@
+// What the movement types of SAP, the locations of Odoo and people's own words mean. Pure.
+#pragma once
+
+#include <optional>
+#include <span>
+#include <string_view>
+
+#include "nodes/history/movement.hpp"
+
+namespace millrace::past {
+
+struct movement_type {
+  enum class form : std::uint8_t {
+    plain,
+    goods_receipt,  // an output if the row names a production order, else a receipt
+    transfer,       // the lines of one document move stock between locations, or between lots
+    other_plant,    // its sign says whether the stock leaves or arrives
+    ignored
+  };
+  std::string_view name;   // as a user chooses it
+  std::string_view words;  // its codes. SAP's next number reverses it
+  action what = action::count;
+  form is = form::plain;
+  int direction = 0;  // of a count that has no sign
+};
+[[nodiscard]] std::span<const movement_type> movement_types();
+
+struct typed_movement {
+  const movement_type* type;
+  bool reverses = false;
+};
+/// By a code, a word, or the name of a type.
+[[nodiscard]] std::optional<typed_movement> movement_type_named(std::string_view text);
+
+inline constexpr std::array<std::string_view, 7> location_kinds{
+    "internal", "supplier", "customer", "production", "count", "scrap", "other_plant"};
+/// One of `location_kinds`, for a location as Odoo names it.
+[[nodiscard]] std::string_view kind_of_location(std::string_view name);
+/// The movement between an internal location and one of that kind.
+[[nodiscard]] typed_movement movement_with(std::string_view kind, bool into_stock);
+
+}  // namespace millrace::past

@@ -1,0 +1,79 @@
+// What a user sees before an import: the totals to compare with the source, and each row in doubt.
+#include <algorithm>
+
+#include "nodes/history/upload.hpp"
+
+namespace millrace::past {
+namespace {
+
+json_value::array totals_of(const upload& read, const plant_picture& site) {
+  struct total {
+    std::size_t movements = 0;
+    std::set<std::string_view> lots = {};
+    std::map<std::string_view, decimal> by_unit = {};
+  };
+  std::map<action, total> totals;
+  for (const auto& row : read.rows) {
+    auto& one = totals[row.what];
+    ++one.movements;
+    one.lots.insert(one.lots.end(), row.lot);
+    const auto known = site.materials.find(row.material);
+    if (row.what != action::block)
+      one.by_unit[known != site.materials.end()
+                      ? known->second.base_unit
+                      : read.new_materials.at(std::string(row.material)).base_unit] += row.quantity;
+  }
+  json_value::array out;
+  for (const auto& [what, one] : totals) {
+    auto quantities = json_value::make_array();
+    for (const auto& [unit, quantity] : one.by_unit)
+      quantities.push(
+          json_value::make_object({{"quantity", quantity.to_string()}, {"unit", unit}}));
+    out.push_back(json_value::make_object({{"action", EnumNameAction(what)},
+                                           {"movements", one.movements},
+                                           {"lots", one.lots.size()},
+                                           {"quantities", std::move(quantities)}}));
+  }
+  return out;
+}
+
+json_value::array remarks_of(const upload& read) {
+  auto sorted = read.noted.listed;
+  std::ranges::sort(sorted, {},
+                    [](const auto& one) { return std::tie(one.is, one.table, one.line); });
+  json_value::array out;
+  for (const auto& one : sorted)
+    out.push_back(json_value::make_object(
+        {{"level", one.is == remarks::level::unread ? "unread" : "ambiguous"},
+         {"table", read.sheets[one.table].name()},
+         {"row", one.line},
+         {"cause", one.cause}}));
+  return out;
+}
+
+}  // namespace
+
+json_value preview_of(const upload& read, const plant_picture& site) {
+  json_value::array tables, left_out, materials;
+  for (const auto& one : read.sheets) tables.push_back(description_of(one));
+  for (const auto& [cause, rows] : read.noted.left_out)
+    left_out.push_back(json_value::make_object({{"cause", cause}, {"rows", rows}}));
+  for (const auto& [id, define] : read.new_materials)
+    materials.push_back(json_value::make_object({{"material", id}, {"unit", define.base_unit}}));
+  auto out = json_value::make_object(
+      {{"tables", std::move(tables)},
+       {"totals", totals_of(read, site)},
+       {"movements", read.rows.size()},
+       {"known", read.known},
+       {"replaces", json_value::array(read.replaces.begin(), read.replaces.end())},
+       {"new_materials", std::move(materials)},
+       {"unread", read.noted.count(remarks::level::unread)},
+       {"ambiguous", read.noted.count(remarks::level::ambiguous)},
+       {"remarks", remarks_of(read)},
+       {"left_out", std::move(left_out)}});
+  if (const auto [first, last] = span_of(read.rows); first.given())
+    out.set("first_at", first.to_string()).set("last_at", last.to_string());
+  return out;
+}
+
+}  // namespace millrace::past

@@ -1,0 +1,59 @@
+// One table of an upload, and how it is read: as proposed from its headings and values, or as the
+// user has chosen.
+#pragma once
+
+#include <functional>
+#include <map>
+
+#include "nodes/common/json_value.hpp"
+#include "nodes/history/columns.hpp"
+#include "nodes/tables/reader.hpp"
+#include "nodes/tables/values.hpp"
+#include "nodes/tables/workbook.hpp"
+
+namespace millrace::past {
+
+struct uploaded_file {
+  std::string name;
+  std::string_view bytes;
+};
+
+/// A value of a column that stands for something: a movement type, a location, a unit or a plant.
+struct coded_value {
+  std::string meaning;  // empty if it is unknown
+  std::size_t rows = 0;
+};
+
+struct sheet {
+  std::string file, title;  // `title` is the sheet's name, or the file's
+  std::string problem;      // why none of it can be read
+  std::vector<column> columns;
+  std::size_t rows = 0;
+
+  content what = content::none;
+  column_choice chosen;
+  std::string encoding, as_of;
+  tables::decimal_sign sign = tables::decimal_sign::unknown;
+  tables::date_order order = tables::date_order::unknown;
+  std::map<field, std::map<std::string, coded_value, std::less<>>> codes;
+
+  std::string_view bytes;   // of a CSV file
+  tables::sheet_text text;  // of a workbook
+
+  [[nodiscard]] std::string name() const { return file == title ? file : file + ", " + title; }
+  [[nodiscard]] std::string_view cell(const tables::row& row, field which) const;
+  [[nodiscard]] std::string_view meaning(field which, std::string_view value) const;
+  /// Stops when `visit` returns false. Error: csv.invalid.
+  [[nodiscard]] result<void> each_row(const std::function<bool(const tables::row&)>& visit) const;
+};
+
+/// The tables of a file. `choices` lists tables in the form that `choices_of` gives. The file's
+/// bytes must outlive the result.
+[[nodiscard]] std::vector<sheet> sheets_of(const uploaded_file& file, const std::string& plant_id,
+                                           const json_value::array& choices);
+/// What a user can change about the table, in a form that can be saved.
+[[nodiscard]] json_value choices_of(const sheet& one);
+/// The same with what a user needs to change it.
+[[nodiscard]] json_value description_of(const sheet& one);
+
+}  // namespace millrace::past

@@ -1,0 +1,350 @@
+// Rows name lots by number, and often only one sheet says which material a number is. So all rows
+// are matched together, oldest first, and in no order that the files give them.
+#include "nodes/history/upload.hpp"
+
+#include <algorithm>
+
+#include "actors/common/lot_number.hpp"
+#include "actors/inventory/history/history_import.hpp"
+#include "actors/masterdata/material.hpp"
+#include "nodes/adapters/kit/value_reader.hpp"
+#include "schemas/text.hpp"
+#include "schemas/time_zone.hpp"
+
+namespace millrace::past {
+namespace {
+
+using level = remarks::level;
+
+/// Between units of mass, or of volume.
+std::optional<decimal> convert_standard(decimal quantity, std::string_view from,
+                                        std::string_view to) {
+  struct unit {
+    std::string_view code;
+    bool is_mass;
+    std::int64_t size;
+  };
+  constexpr auto units = std::to_array<unit>({{"MGM", true, 100},
+                                              {"GRM", true, 100'000},
+                                              {"KGM", true, 100'000'000},
+                                              {"TNE", true, 100'000'000'000},
+                                              {"LBR", true, 45'359'237},
+                                              {"MLT", false, 1},
+                                              {"LTR", false, 1'000},
+                                              {"HLT", false, 100'000},
+                                              {"MTQ", false, 1'000'000}});
+  const auto* a = std::ranges::find(units, from, &unit::code);
+  const auto* b = std::ranges::find(units, to, &unit::code);
+  if (a == units.end() || b == units.end() || a->is_mass != b->is_mass) return std::nullopt;
+  return decimal::scaled(quantity, a->size, b->size);
+}
+
+class matcher {
+ public:
+  matcher(draft& read, const plant_picture& site, text_pool& texts, upload& out)
+      : draft_(read), site_(site), texts_(texts), out_(out) {}
+
+  void run() {
+    auto& rows = draft_.rows;
+    std::ranges::sort(rows, {}, [](const auto& m) {
+      return std::tie(m.at, m.material, m.lot, m.source, m.line);
+    });
+    name_materials();
+    index_lots();
+    std::erase_if(rows, [this](auto& row) { return !find_lot(row); });
+    define_materials();
+    std::erase_if(rows, [this](auto& row) { return !to_base_unit(row) || is_reported(row); });
+    std::erase_if(out_.new_materials, [](const auto& one) { return one.first.empty(); });
+  }
+
+ private:
+  using lot_name = std::pair<std::string_view, std::string_view>;  // number and material
+
+  bool unread(const movement& row, std::string cause) {
+    draft_.noted.add(level::unread, row.source, row.line, std::move(cause), row.material);
+    return false;
+  }
+
+  /// A sheet may name a material by its description, and SAP pads numbers in only some exports.
+  void name_materials() {
+    std::multimap<std::string, std::string_view> described;
+    for (const auto& [id, facts] : draft_.materials)
+      described.emplace(fold_case(facts.description), id);
+    for (const auto& [id, state] : site_.materials)
+      if (!draft_.materials.contains(id)) described.emplace(fold_case(state.description), id);
+    const auto exists = [this](const std::string& id) { return site_.materials.contains(id); };
+    std::map<std::string_view, std::string_view> ids{{{}, {}}};
+    const auto rename = [&](std::string_view& name) {
+      const auto [entry, is_new] = ids.try_emplace(name);
+      if (is_new) {
+        auto id = connectors::value_reader().known_id("material", std::string(name), exists);
+        if (const auto key = fold_case(id);
+            !exists(id) && !draft_.materials.contains(id) && described.count(key) == 1)
+          id = described.find(key)->second;
+        entry->second = texts_.keep(id);
+      }
+      name = entry->second;
+    };
+    for (auto& row : draft_.rows) {
+      rename(row.material);
+      rename(row.product);
+    }
+    std::erase_if(draft_.materials, [&](const auto& one) {
+      return exists(connectors::value_reader().known_id("material", one.first, exists));
+    });
+  }
+
+  /// The first material takes the number as its lot's id, and each other one gets a longer id.
+  void add_lot(std::string_view number, std::string_view material_id) {
+    if (material_id.empty() || ids_.contains({number, material_id})) return;
+    std::string id(number.empty() ? material_id : number);
+    for (; taken_.contains(id) || site_.lots.contains(id); id += '@' + std::string(material_id))
+      if (const auto lot = site_.lots.find(id);
+          lot != site_.lots.end() && lot->second.material == material_id)
+        break;
+    taken_.insert(ids_[{number, material_id}] = texts_.keep(id));
+  }
+
+  void index_lots() {
+    for (const auto& [id, lot] : site_.lots)
+      ids_[{texts_.keep(actors::number_of_lot(id, lot.material)), lot.material}] = id;
+    for (const auto& row : draft_.rows)
+      if (is_arrival(row.what)) add_lot(row.lot, row.material);
+    for (const auto& row : site_.stored)
+      if (row.what == action::receipt)
+        deliveries_.emplace(lot_name{row.supplier_lot, row.material}, row.lot);
+    for (const auto& row : draft_.rows)
+      if (row.what == action::receipt && !row.material.empty())
+        deliveries_.emplace(lot_name{row.supplier_lot, row.material},
+                            ids_.at({row.lot, row.material}));
+    for (const auto& row : draft_.rows) {
+      if (row.what != action::block && lots_named(row.lot, row.material).empty())
+        add_lot(row.lot, row.material);
+      if (!row.output.empty()) add_lot(row.output, row.product);
+    }
+  }
+
+  /// Ids and materials. A number that no lot has may be a supplier's.
+  [[nodiscard]] std::vector<lot_name> lots_named(std::string_view number,
+                                                 std::string_view material_id) const {
+    std::vector<lot_name> out;
+    const auto fits = [&](const lot_name& name) {
+      return name.first == number && (material_id.empty() || name.second == material_id);
+    };
+    for (auto at = ids_.lower_bound({number, material_id}); at != ids_.end() && fits(at->first);
+         ++at)
+      out.emplace_back(at->second, at->first.second);
+    if (!out.empty() || number.empty()) return out;
+    for (auto at = deliveries_.lower_bound({{number, material_id}, {}});
+         at != deliveries_.end() && fits(at->first); ++at)
+      out.emplace_back(at->second, at->first.second);
+    return out;
+  }
+
+  bool name_one_lot(const movement& row, std::string_view& number, std::string_view& material_id) {
+    const auto found = number.empty() && material_id.empty() ? std::vector<lot_name>()
+                                                             : lots_named(number, material_id);
+    const auto name = "lot " + std::string(number);
+    if (found.empty())
+      return unread(row, "No row says which material " + name +
+                             " is. Add its receipt, or a column with the material");
+    if (found.size() > 1)
+      return unread(row, "Several lots have the number of " + name +
+                             ". Add a column with the material, or use the plant's own lot number");
+    if (!is_actor_id(found[0].first))
+      return unread(row, "The number and material of " + name + " are too long for an id");
+    std::tie(number, material_id) = found[0];
+    return true;
+  }
+
+  bool find_lot(movement& row) {
+    if (row.what == action::block) {  // it stops every lot that it may mean
+      for (const auto& [id, material_id] : lots_named(row.lot, row.material)) {
+        out_.rows.push_back(row);
+        std::tie(out_.rows.back().lot, out_.rows.back().material) = std::pair(id, material_id);
+      }
+      if (lots_named(row.lot, row.material).empty())
+        draft_.noted.add(
+            level::ambiguous, row.source, row.line,
+            "No movement names lot " + std::string(row.lot) + ", so this block is not checked");
+      return false;
+    }
+    if (row.what != action::stock && row.at > site_.now)
+      return unread(row, "The date is in the future");
+    if (row.what == action::issue && row.output.empty() && row.reference.empty() &&
+        !row.product.empty()) {
+      add_lot({}, row.product);
+      row.output = ids_.at({{}, row.product});
+    } else if (!row.output.empty() && !name_one_lot(row, row.output, row.product)) {
+      return false;
+    }
+    return name_one_lot(row, row.lot, row.material);
+  }
+
+  void define_materials() {
+    std::map<std::string_view, std::map<std::string_view, std::size_t>> units;
+    std::set<std::string_view> with_lots;
+    for (const auto& row : draft_.rows) {
+      auto& counts = units[row.material];
+      if (!row.unit.empty()) ++counts[row.unit];
+      if (!row.product.empty()) units[row.product];
+      if (row.lot != row.material) with_lots.insert(row.material);
+    }
+    for (const auto& one : draft_.materials) units[one.first];
+    for (const auto& [id, counts] : units) {
+      if (site_.materials.contains(id)) continue;
+      const auto facts = draft_.materials.find(id);
+      auto& define = out_.new_materials[std::string(id)];
+      define.revision = "1";
+      if (facts != draft_.materials.end()) {
+        define.description = facts->second.description;
+        define.base_unit = facts->second.unit;
+        define.shelf_life_days = facts->second.shelf_life_days;
+      }
+      if (!is_unit_code(define.base_unit))
+        define.base_unit =
+            counts.empty() ? "EA" : std::ranges::max_element(counts, {}, [](const auto& one) {
+                                      return one.second;
+                                    })->first;
+      define.batch_managed = with_lots.contains(id) || !ids_.contains({{}, id});
+    }
+  }
+
+  bool to_base_unit(movement& row) {
+    const auto known = site_.materials.find(row.material);
+    const bool is_new = known == site_.materials.end();
+    const auto* define = is_new ? &out_.new_materials.at(std::string(row.material)) : nullptr;
+    const auto& base = is_new ? define->base_unit : known->second.base_unit;
+    const auto days = is_new ? define->shelf_life_days : known->second.shelf_life_days;
+    if (!row.until.given() && row.at.given() && days != 0 && row.what <= action::output)
+      row.until = row.at.plus_ms(day_ms * (days + (row.day_only ? 1 : 0)) - 1);
+    if (row.unit.empty() || row.unit == base) return true;
+    auto quantity =
+        is_new ? std::nullopt : actors::convert(known->second, row.quantity, row.unit, base);
+    if (!quantity) quantity = convert_standard(row.quantity, row.unit, base);
+    if (!quantity)
+      return unread(row, "Material " + std::string(row.material) + " is kept in " + base +
+                             ", and has no conversion from " + std::string(row.unit));
+    row.quantity = *quantity;
+    return true;
+  }
+
+  /// What the plant's own systems have reported must not count twice.
+  bool is_reported(const movement& row) {
+    const auto lot = site_.lots.find(row.lot);
+    const auto from = site_.reports_from.given() || lot == site_.lots.end()
+                          ? site_.reports_from
+                          : lot->second.reported_at;
+    const bool is_stock = row.what == action::stock;
+    if (!from.given() || (is_stock ? !site_.reports_from.given() : row.at < from)) return false;
+    draft_.noted.add(level::left_out, row.source, row.line,
+                     is_stock ? "Stock, because the plant has its opening stock"
+                              : "Movements since " + local_date(from, site_.zone) +
+                                    ", which the plant's own systems report");
+    return true;
+  }
+
+  draft& draft_;
+  const plant_picture& site_;
+  text_pool& texts_;
+  upload& out_;
+  std::map<lot_name, std::string_view> ids_;
+  std::set<std::string_view> taken_;
+  std::set<std::pair<lot_name, std::string_view>>
+      deliveries_;  // a supplier's number, and the lot's id
+};
+
+/// A stock list without a date shows the end of the history that is known with it.
+void date_stock_lists(movements& rows, const movements& stored) {
+  const auto last = std::max(span_of(rows).second, span_of(stored).second);
+  for (auto& row : rows)
+    if (row.what == action::stock && !row.at.given()) row.at = last;
+}
+
+void compare_with_stored(upload& out, const movements& stored) {
+  constexpr std::uint32_t own = 0;  // imports count from 1
+  auto all = stored;
+  std::map<std::uint32_t, std::size_t> lacking;  // by import: its movements that the upload lacks
+  for (const auto& row : stored) ++lacking[row.source];
+  if (stored.empty()) return;
+  for (std::uint32_t i = 0; i < out.rows.size(); ++i) {
+    all.push_back(out.rows[i]);
+    all.back().source = own;
+    all.back().line = i + 1;
+  }
+  std::vector<std::vector<std::uint32_t>> repeats(all.size());  // their sources
+  drop_repeats(all, [&](const movement& kept, const movement& repeat) {
+    repeats[static_cast<std::size_t>(&kept - all.data())].push_back(repeat.source);
+  });
+  using subject =
+      std::tuple<action, std::string_view, std::string_view, std::string_view, timestamp>;
+  std::map<subject, std::uint32_t> only_stored;
+  movements only_new;
+  for (auto next = repeats.begin(); const auto& row : all) {
+    auto sources = std::move(*next++);
+    sources.push_back(row.source);
+    const bool is_uploaded = std::ranges::count(sources, own) != 0;
+    if (!is_uploaded)
+      only_stored[{row.what, row.lot, row.reference, row.output, row.at}] = row.source;
+    if (is_uploaded && sources.size() == 1) only_new.push_back(out.rows[row.line - 1]);
+    for (const auto source : sources)
+      if (is_uploaded && source != own) --lacking[source];
+  }
+  out.known = out.rows.size() - only_new.size();
+  for (const auto& [number, count] : lacking)
+    if (count == 0) out.replaces.push_back(number);
+  for (const auto& row : only_new)
+    if (const auto other = only_stored.find({row.what, row.lot, row.reference, row.output, row.at});
+        other != only_stored.end() && row.what != action::stock && row.quantity.is_positive())
+      out.noted.add(level::ambiguous, row.source, row.line,
+                    "Import " + std::to_string(other->second) +
+                        " has a different movement of this lot, date and "
+                        "reference. Both count. If this row corrects it, remove that import first");
+}
+
+error too_many_rows(std::size_t rows, const std::string& what) {
+  return {"request.too_large", "A plant's history has at most 1,000,000 rows and movements, but " +
+                                   what + ' ' + std::to_string(rows) +
+                                   ". Import a shorter period."};
+}
+
+}  // namespace
+
+result<upload> read_upload(const std::vector<uploaded_file>& files,
+                           const json_value::array& choices, const plant_picture& site,
+                           text_pool& texts) {
+  constexpr auto most = actors::history_import::movements_max;
+  upload out;
+  draft read;
+  std::size_t rows = 0;
+  for (const auto& file : files)
+    for (auto& one : sheets_of(file, site.id, choices)) {
+      const bool is_read = one.problem.empty() && one.what != content::none;
+      if (rows += is_read ? one.rows : 0; rows > most)
+        return too_many_rows(rows, "with " + one.name() + " the files have");
+      if (is_read)
+        read_rows(one, static_cast<std::uint32_t>(out.sheets.size()), site.zone, texts, read);
+      one.text = {};
+      out.sheets.push_back(std::move(one));
+    }
+  matcher(read, site, texts, out).run();
+  read.rows.insert(read.rows.end(), out.rows.begin(), out.rows.end());
+  out.rows = std::move(read.rows);
+  out.noted = std::move(read.noted);
+  out.customers = std::move(read.customers);
+  date_stock_lists(out.rows, site.stored);
+  drop_repeats(out.rows, [&](const movement&, const movement& repeat) {
+    out.noted.add(level::left_out, repeat.source, repeat.line,
+                  "Movements that another of these tables has too");
+  });
+  compare_with_stored(out, site.stored);
+  const auto stays = [&](const movement& row) {
+    return std::ranges::count(out.replaces, row.source) == 0;
+  };
+  if (rows = out.rows.size() + static_cast<std::size_t>(std::ranges::count_if(site.stored, stays));
+      rows > most)
+    return too_many_rows(rows, "with these files it would have");
+  return out;
+}
+
+}  // namespace millrace::past

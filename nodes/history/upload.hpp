@@ -1,0 +1,41 @@
+// Turns the files of an upload into the movements of one import, for a plant as it is now. Pure.
+#pragma once
+
+#include "nodes/history/draft.hpp"
+#include "schemas/masterdata/material_generated.h"
+
+namespace millrace::past {
+
+struct known_lot {
+  std::string material;
+  decimal opening, carried;  // as in its `past`
+  timestamp reported_at;     // since when others than the history have reported stock of it
+};
+
+struct plant_picture {
+  std::string id, zone;
+  timestamp now;
+  timestamp reports_from;  // since then the plant's own systems report, after its opening stock
+  std::map<std::string, material::StateT, std::less<>> materials;
+  std::map<std::string, known_lot, std::less<>> lots;
+  movements stored;  // `source` is the number of their import
+};
+
+struct upload {
+  std::vector<sheet> sheets;
+  movements rows;  // with lots' ids, in base units, sorted, and each once
+  std::map<std::string, material::DefineT> new_materials;
+  std::map<std::string, history_import::CustomerT, std::less<>> customers;
+  remarks noted;
+  std::size_t known = 0;                // of `rows`, those that earlier imports have
+  std::vector<std::uint32_t> replaces;  // the imports whose movements it has all
+};
+
+/// Error: request.too_large.
+[[nodiscard]] result<upload> read_upload(const std::vector<uploaded_file>& files,
+                                         const json_value::array& choices,
+                                         const plant_picture& site, text_pool& texts);
+/// The type HistoryPreview of the API.
+[[nodiscard]] json_value preview_of(const upload& read, const plant_picture& site);
+
+}  // namespace millrace::past
