@@ -221,6 +221,15 @@ void lift(process::StateT& state, rows& lots, const std::string& plant, const st
   no_longer_awaited(state, lot.acknowledger(System::none));
 }
 
+void recall_closed(process::StateT& state, const process::RecallClosedT& e, timestamp at) {
+  state.recall = false;
+  if (!e.kept) return;
+  state.recall_closed = std::make_unique<process::ClosingT>();
+  state.recall_closed->reason = e.reason;
+  state.recall_closed->by = e.person.empty() ? e.by : e.person;
+  state.recall_closed->at = at;
+}
+
 void release_requested(process::StateT& state, const process::ReleaseRequestedT& e, timestamp at,
                        rows& lots) {
   lot_change(state, lots, {}, e.batch).member().origin = false;
@@ -260,6 +269,7 @@ void apply(process::StateT& state, const process::EventUnion& event, timestamp a
   take_over(state, lots);
   switch (event.type) {
     case process::Event::NONE:
+    case process::Event::CustomerInformed:
       return;
     case process::Event::Requested:
       return note_requested(state, *event.AsRequested(), at);
@@ -294,8 +304,7 @@ void apply(process::StateT& state, const process::EventUnion& event, timestamp a
       state.recall = true;
       return;
     case process::Event::RecallClosed:
-      state.recall = false;
-      return;
+      return recall_closed(state, *event.AsRecallClosed(), at);
     case process::Event::ReleaseRequested:
       return release_requested(state, *event.AsReleaseRequested(), at, lots);
     case process::Event::MemberLifted:

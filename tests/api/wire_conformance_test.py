@@ -10,6 +10,7 @@ import unittest
 
 from access_tools import make_certificate
 from api_conformance import document, validate
+from history_files import load
 from millrace_cluster import ROOT, Cluster, Stub, eventually, run
 
 PLANT = "/v1/plants/hamburg"
@@ -147,6 +148,13 @@ class WireConformance(unittest.TestCase):
         self.send("DELETE", "endpoints/in", WHY)
         self.post("documents?dry_run=true", (ROOT / "tests/connectors/files/master-data.idoc.xml").read_bytes(), "erp")
 
+    def import_history(self):
+        self.cluster.commission("past")
+        load(self.cluster, "past", {"sample.xlsx": self.send("GET", "/v1/history-sample").body})
+        self.send("GET", "/v1/plants/past/history/review")
+        for query in ("hold=H&plant=hamburg", "plant=past&batch=SE-107", "plant=hamburg&batch=OUT&direction=up&format=xlsx"):
+            self.send("GET", f"/v1/views/trace-records?{query}")
+
     def administer(self):
         backup = run("cluster", "backup", self.traffic / "backup", "--url", self.cluster.url)
         self.assertEqual(backup.returncode, 0, backup.stderr)
@@ -202,6 +210,7 @@ class WireConformance(unittest.TestCase):
             self.handle_dead_letters()
             self.ingest()
             self.read_everything()
+            self.import_history()
             self.administer()
         self.assertTrue(self.erp.requests)
         self.record({"delivery": request.json, "headers": request.headers} for request in self.erp.requests)

@@ -39,12 +39,6 @@ decimal percent_rule(const core& g, const plant::StateT& site, std::string_view 
   return percent ? *percent : decimal();
 }
 
-actors::recall_tolerances tolerances_of(const core& g, const plant::StateT& site) {
-  return {percent_rule(g, site, actors::count_tolerance_rule),
-          percent_rule(g, site, actors::input_tolerance_rule),
-          rule_value(g, site, actors::backflush_doubt_rule)};
-}
-
 bool is_searched(const recall_origin& from, const std::string& site) {
   return from.lot.batch.empty() && !from.supplier_lot.empty() &&
          (from.lot.plant.empty() || site == from.lot.plant);
@@ -571,6 +565,12 @@ class recall : public std::enable_shared_from_this<recall> {
 };
 
 }  // namespace
+
+actors::recall_tolerances tolerances_of(const core& g, const plant::StateT& site) {
+  return {percent_rule(g, site, actors::count_tolerance_rule),
+          percent_rule(g, site, actors::input_tolerance_rule),
+          rule_value(g, site, actors::backflush_doubt_rule)};
+}
 
 void trace_compact_recall(core& g, const call_ptr& c, const recall_origin& from,
                           recall_handler then) {

@@ -11,6 +11,10 @@
 #include "nodes/gateway/domain/lot_packing.hpp"
 #include "nodes/gateway/domain/tracing.hpp"
 
+namespace millrace::plant {
+struct StateT;
+}
+
 namespace millrace::gateway {
 
 struct recall_origin {
@@ -52,6 +56,7 @@ struct hold_reach {
 
 using recall_handler = std::function<void(recall_result)>;
 
+[[nodiscard]] actors::recall_tolerances tolerances_of(const core& g, const plant::StateT& site);
 /// Reads the parameters plant, supplier and supplier_lot.
 [[nodiscard]] recall_origin supplier_lot_in(const target& query);
 /// Reads the same parameters, or else plant, batch and serial. Error: request.invalid.

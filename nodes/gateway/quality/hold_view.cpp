@@ -11,6 +11,7 @@
 #include "nodes/gateway/quality/hold_search.hpp"
 #include "nodes/gateway/quality/quality_routes.hpp"
 #include "nodes/gateway/upkeep/internal_call.hpp"
+#include "schemas/quality/supplier_containment_generated.h"
 #include "schemas/text.hpp"
 
 namespace millrace::gateway {
@@ -66,6 +67,33 @@ json_value lot_json(const held_lot& one, const actors::doubts::plant_systems& kn
                                   {"systems", std::move(systems)}});
 }
 
+json_value informed_json(const std::string& site, const millrace::hold::CustomerRowT& row) {
+  auto out = json_value::make_object({{"plant", site},
+                                      {"customer", row.customer},
+                                      {"informed_at", row.informed_at.to_string()},
+                                      {"by", row.by}});
+  if (row.returned) out.set("returned", row.returned->to_string()).set("unit", row.unit);
+  set_text(out, "note", row.note);
+  return out;
+}
+
+void add_decisions(json_value::array& to, const std::string& site,
+                   const millrace::hold::StateT& state) {
+  const auto add = [&](std::string_view what, timestamp at, const std::string& by,
+                       const std::string& reason) {
+    if (at.given())
+      to.push_back(json_value::make_object({{"plant", site},
+                                            {"decision", what},
+                                            {"at", at.to_string()},
+                                            {"by", by},
+                                            {"reason", reason}}));
+  };
+  add("placed", state.asked_at, state.placed_by, state.reason);
+  add("released", state.release_requested_at, state.released_by, state.release_reason);
+  if (const auto& closed = state.recall_closed)
+    add("recall_closed", closed->at, closed->by, closed->reason);
+}
+
 class hold_view : public std::enable_shared_from_this<hold_view> {
  public:
   hold_view(core& g, call_ptr c, whole_hold whole, found_holds found)
@@ -79,10 +107,7 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
     const auto reads = read_lots();
     for (const auto& part : whole_.parts)
       if (part.covers == hold_part::role::lots && may_read(part.plant))
-        reads->rows({part.plant, "hold", part.id}, "escaped", {}, [this, &part](const row_view& r) {
-          if (const auto stored = unpack_table<millrace::hold::EscapeRowT>(r.row); stored.escape)
-            take_escape(part.plant, *stored.escape);
-        });
+        read_recall(*reads, {part.plant, "hold", part.id});
     reads->run([self = shared_from_this()] { self->read_units(); });
   }
 
@@ -104,7 +129,10 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
   std::shared_ptr<read_group> read_lots() {
     auto reads = new_reads();
     for (const auto& part : whole_.parts) {
-      if (part.covers != hold_part::role::lots) continue;
+      if (part.covers != hold_part::role::lots) {
+        read_withdrawal(*reads, {part.plant, "supplier_containment", part.id});
+        continue;
+      }
       const auto take = [this, &part](const row_view& r) {
         auto stored = unpack_table<millrace::hold::LotRowT>(r.row);
         if (stored.member && stored.member->plant.empty())
@@ -116,6 +144,35 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
                    [this](const actor_view& v) { take_state_without_rows(v); });
     }
     return reads;
+  }
+
+  void read_withdrawal(read_group& reads, const address& process) {
+    reads.actor(process, [this](const actor_view& v) {
+      if (auto by = unpack_table<supplier_containment::StateT>(v.state).withdrawn_by; !by.empty())
+        withdrawn_by_[v.where.plant] = std::move(by);
+    });
+  }
+
+  /// A withdrawn containment releases its lots in the name of the supplier's actor.
+  void name_releasing_persons() {
+    for (auto& one : decisions_)
+      if (const auto site = one.text("plant"); one.text("decision") == "released" &&
+                                               one.text("by").starts_with(site + "/supplier/") &&
+                                               withdrawn_by_.contains(site))
+        one.set("by", withdrawn_by_[site]);
+  }
+
+  void read_recall(read_group& reads, const address& process) {
+    reads.rows(process, "escaped", {}, [this, site = process.plant](const row_view& r) {
+      if (const auto stored = unpack_table<millrace::hold::EscapeRowT>(r.row); stored.escape)
+        take_escape(site, *stored.escape);
+    });
+    reads.rows(process, "customers", {}, [this, site = process.plant](const row_view& r) {
+      customers_.push_back(informed_json(site, unpack_table<millrace::hold::CustomerRowT>(r.row)));
+    });
+    reads.actor(process, [this](const actor_view& v) {
+      add_decisions(decisions_, v.where.plant, unpack_table<millrace::hold::StateT>(v.state));
+    });
   }
 
   /// An early version kept all lots in the state. They become rows with the hold's next event.
@@ -304,6 +361,8 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
     for (auto& one : escaped_)
       set_text(one, "unit", units_[{one.text("plant"), one.text("batch")}]);
     out.set("containments", std::move(containments)).set("escaped", std::move(escaped_));
+    name_releasing_persons();
+    out.set("customers", std::move(customers_)).set("decisions", std::move(decisions_));
     add_lots(out);
     add_unread_parts();
     const auto missing = actors::doubts::texts_of(reasons_);
@@ -418,7 +477,8 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
   /// The plant to search, or empty for all, by supplier and supplier lot.
   std::map<std::pair<std::string, std::string>, std::string> supplier_lots_;
   std::vector<held_lot> lots_;
-  json_value::array escaped_;
+  json_value::array escaped_, customers_, decisions_;
+  std::map<std::string, std::string> withdrawn_by_;                   // by plant
   std::map<std::pair<std::string, std::string>, std::string> units_;  // by plant and lot
   std::map<std::string, json_value::array> proofs_;                   // by plant
 };
@@ -463,6 +523,9 @@ void add_hold_view_routes(route_table& routes) {
              systems: {system, status, document?, reason?}[]}[] "One page, origins first",
       origins: {plant, batch}[],
       escaped: {plant, shipment, batch, quantity: DecimalString, unit?, customer?, at?: Time}[],
+      customers: {plant, customer, informed_at: Time, by, returned?: DecimalString, unit?,
+                  note?}[] "Those that were informed",
+      decisions: {plant, decision: `placed`|`released`|`recall_closed`, at: Time, by, reason}[],
       unavailable: string[], next?,
       complete?: boolean "Never true on a later page, or with reasons=false",
       doubts: Doubt[], incomplete: string[] "Why the hold may not reach everything"})");

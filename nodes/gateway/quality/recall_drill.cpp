@@ -12,6 +12,8 @@
 #include "nodes/gateway/quality/quality_routes.hpp"
 #include "nodes/gateway/upkeep/upkeep.hpp"
 #include "nodes/services/secrets/secret_store.hpp"
+#include "schemas/quality/recall_drill_kind.hpp"
+#include "schemas/text.hpp"
 
 namespace millrace::gateway {
 namespace {
@@ -169,14 +171,67 @@ class recall_drill : public std::enable_shared_from_this<recall_drill> {
     const auto file = key_ ? audit::signed_drill_file(report, *key_)
                            : result<std::string>(audit::unsigned_drill_file(report));
     if (!file) return call_->fail({"config.invalid", file.error().detail});
-    call_->json(200, json_value::make_object(
-                         {{"report", report}, {"signed", key_.has_value()}, {"file", *file}})
-                         .dump());
+    response_ = json_value::make_object(
+        {{"report", report}, {"signed", key_.has_value()}, {"file", *file}});
+    keep(plant_to_keep(report), *file, 0);
+  }
+
+  /// A report on several plants is for clients that may read all of them.
+  [[nodiscard]] std::string plant_to_keep(const json_value& report) const {
+    std::set<std::string> plants;
+    for (const auto* list : {"batches", "systems"})
+      for (const auto& one : report.find(list)->items()) plants.insert(one.text("plant"));
+    if (plants.empty() && !asked_.text("plant").empty()) return asked_.text("plant");
+    return plants.size() == 1 ? *plants.begin() : std::string(actors::enterprise_plant);
+  }
+
+  /// The file is in parts that end at a character.
+  void keep(const std::string& site, std::string_view rest, std::uint32_t number) {
+    constexpr std::size_t part_bytes = 500'000;
+    auto size = std::min(rest.size(), part_bytes);
+    while (size < rest.size() && (rest[size] & 0xc0) == 0x80) ++size;
+    millrace::recall_drill::KeepT part;
+    part.part = number;
+    part.text = rest.substr(0, size);
+    if (size == rest.size()) part.summary = summary(number + 1);
+    auto command = endpoints::service_request<millrace::recall_drill::schema>(
+        {site, "recall_drill", call_->correlation}, part);
+    command.from = {call_->who.who.name, command.from.systems, call_->who.who.on_behalf_of};
+    if (!call_->who.may_access(site) || !is_actor_id(command.to.id))
+      return call_->json(200, response_.dump());
+    const auto next = [self = shared_from_this(), site, later = std::string(rest.substr(size)),
+                       number](const reply& r) {
+      if (r.code.empty() && !later.empty()) return self->keep(site, later, number + 1);
+      if (r.code.empty()) self->response_.set("kept_in", site);
+      self->call_->json(200, self->response_.dump());
+    };
+    const auto send = [self = shared_from_this(), command, next](const result<void>&) {
+      self->g_.commands.push(*self->call_->exchange, command, next, self->call_->exchange);
+    };
+    if (g_.engine.has_plant(site) || site != actors::enterprise_plant) return send({});
+    g_.engine.create_plant(site, on_thread_of<void>(call_, send));
+  }
+
+  [[nodiscard]] std::unique_ptr<millrace::recall_drill::StateT> summary(std::uint32_t parts) const {
+    const auto& report = *response_.find("report");
+    auto out = std::make_unique<millrace::recall_drill::StateT>();
+    out->supplier_lot = asked_.text("supplier_lot");
+    out->supplier = asked_.text("supplier");
+    out->plant = asked_.text("plant");
+    out->batch = asked_.text("batch");
+    out->serial = asked_.text("serial");
+    out->by = report.text(report.has("on_behalf_of") ? "on_behalf_of" : "by");
+    out->started_at = *timestamp::parse(report.text("started_at"));
+    out->duration_ms = static_cast<std::uint32_t>(report.find("duration_ms")->integer());
+    out->passed = report.find("passed")->truth();
+    out->is_signed = key_.has_value();
+    out->parts = parts;
+    return out;
   }
 
   core& g_;
   call_ptr call_;
-  json_value asked_;
+  json_value asked_, response_;
   std::optional<std::string> key_;
   json_value::array lots_, shipments_, gaps_, parked_;
   std::int64_t traced_ms_ = 0;
@@ -226,6 +281,7 @@ void add_recall_drill_route(route_table& routes) {
                 systems?: (`erp`|`wms`|`mes`)[] "Default: all that are connected",
                 wait_s?: integer "For the systems' reports; 1 to 45, default 20"})",
               .response = R"({report: RecallDrill, signed: boolean,
+                kept_in? "The plant whose `drills` has the report; absent if it could not be kept",
                 file "The report and its signature. Save it unchanged for `millrace recall --verify`"})",
               .tag = "traceability"},
              post_recall_drill);
