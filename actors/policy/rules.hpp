@@ -35,7 +35,8 @@ struct rule_entry {
 /// Every rule there is. A name that is not here is refused wherever rules are set.
 inline constexpr std::array rule_catalogue{
     rule_entry{"release.mode", rule_type::choice, "gate",
-               "follow: request-release sets the life at once and does not call the ERP",
+               "gate: Millrace checks an order, and then asks the ERP to release it; follow: the "
+               "ERP decides, and request-release takes effect at once",
                "gate|follow"},
     rule_entry{"release.timeout_s", rule_type::whole, "604800", "how long a release may wait", "",
                1, 999'999'999},
@@ -44,7 +45,8 @@ inline constexpr std::array rule_catalogue{
         "unknown materials, work centers and suppliers are refused or fail instead of warning",
         "false|true"},
     rule_entry{"operation.completed_by", rule_type::choice, "final",
-               "quantity: an operation is done when yield and scrap reach the plan",
+               "final: an operation is done with its final confirmation; quantity: an operation is "
+               "done when yield and scrap reach the plan",
                "final|quantity"},
     rule_entry{"tolerance.over_delivery_percent", rule_type::number, "",
                "default for orders and materials that set none", "", 0, 1'000},
@@ -59,7 +61,8 @@ inline constexpr std::array rule_catalogue{
     rule_entry{"hold.enforce_timeout_s", rule_type::number, "30",
                "then a hold that is not enforced is partially_enforced and overdue", "", 0, 86'400},
     rule_entry{"hold.release_second_person", rule_type::choice, "no",
-               "yes: the person who placed a hold may not release it", "no|yes"},
+               "no: the person who placed a hold may also release it; yes: another person has to",
+               "no|yes"},
     rule_entry{"containment.reach_timeout_s", rule_type::number, "60",
                "time until a missing response makes a containment partially enforced", "", 0,
                86'400},

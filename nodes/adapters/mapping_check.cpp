@@ -12,6 +12,13 @@
 namespace millrace {
 namespace {
 
+std::string public_commands_of(const kind_model& kind) {
+  std::string out;
+  for (const auto& one : kind.commands)
+    if (!one.internal) out += (out.empty() ? "" : ", ") + one.wire_name;
+  return out;
+}
+
 /// Collects everything that is wrong with a mapping document.
 class mapping_checker {
  public:
@@ -211,7 +218,8 @@ class mapping_checker {
       if (kind == nullptr)
         found(here + "/kind", "must be an actor kind, such as order or batch");
       else if (command == nullptr || command->internal)
-        found(here + "/command", "is not a command of " + kind->name);
+        found(here + "/command",
+              "is not a command of " + kind->name + ", which has: " + public_commands_of(*kind));
       if (const auto* each = one->find("each")) pointer(here + "/each", *each, in_each);
       const bool has_item = in_each || one->has("each");
       condition(here + "/when", one->find("when"), has_item);

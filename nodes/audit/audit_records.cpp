@@ -18,6 +18,9 @@ std::string_view name_of(System s) { return s == System::none ? "" : EnumNameSys
 bool wanted(const engine::Record& r, const filter& f) {
   if (f.hidden_kinds.contains(split_local(text(r.actor())).first)) return false;
   if (!f.actor.empty() && text(r.actor()) != f.actor) return false;
+  if (f.only_clients &&
+      (r.system() == System::none || text(r.principal()).starts_with("millrace-")))
+    return false;
   if (f.principal.empty()) return true;
   const auto* d = r.delivery();
   return text(r.principal()) == f.principal || text(r.on_behalf_of()) == f.principal ||

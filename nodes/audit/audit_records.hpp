@@ -18,6 +18,7 @@ struct filter {
   std::string principal;  // who sent it, or the person on whose behalf
   std::set<std::string, std::less<>> hidden_kinds = {};  // left out in any case; not for files
   std::set<std::string, std::less<>> kinds_without_data = {};  // their events show only the type
+  bool only_clients = false;  // the commands of clients, without the nodes' own; not for files
   [[nodiscard]] bool all() const { return actor.empty() && principal.empty(); }
 };
 

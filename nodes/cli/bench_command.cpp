@@ -8,12 +8,11 @@
 #include <memory>
 #include <string>
 
+#include "nodes/common/exit_codes.hpp"
 #include "nodes/load/load.hpp"
 
 namespace millrace::cli {
 namespace {
-
-constexpr int exit_failed = 1;
 
 void print(const load::options& o, const load::outcome& r, bool json) {
   const auto us = [&](double q) { return static_cast<double>(r.latency.quantile(q)) / 1e3; };

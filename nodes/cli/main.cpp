@@ -12,6 +12,7 @@
 #include "nodes/cli/demo_command.hpp"
 #include "nodes/cli/endpoint_command.hpp"
 #include "nodes/cli/everyday/everyday_commands.hpp"
+#include "nodes/cli/everyday/history_commands.hpp"
 #include "nodes/cli/ingest_command.hpp"
 #include "nodes/cli/journal_command.hpp"
 #include "nodes/cli/mapping_command.hpp"
@@ -34,6 +35,39 @@ extern const char* malloc_conf;
 const char* malloc_conf = "background_thread:true,narenas:4,dirty_decay_ms:10000,muzzy_decay_ms:0";
 }
 
+namespace {
+
+/// Lists the program's commands by who needs them, with the daily ones first.
+class grouped_help final : public CLI::Formatter {
+ public:
+  std::string make_subcommands(const CLI::App* app, CLI::AppFormatMode mode) const override {
+    if (app->get_parent() != nullptr) return Formatter::make_subcommands(app, mode);
+    constexpr std::array<std::pair<std::string_view, std::string_view>, 3> groups{
+        {{"Daily work", " search recall trace history exception dlq events kind "},
+         {"Connecting systems",
+          " plant endpoint connector mapping message ingest opcua config secret client simulator "},
+         {"Running and developing", ""}}};
+    std::string out = "\nSubcommands:\n";
+    auto rest = app->get_subcommands({});
+    for (const auto& [title, names] : groups) {
+      out += '\n' + std::string(title) + ":\n";
+      if (title == groups[0].first)
+        out +=
+            "    order, lot, hold, ...     List, show or command these or any other kind: millrace "
+            "lot list\n";
+      std::erase_if(rest, [&, listed = names](const CLI::App* one) {
+        if (!listed.empty() && listed.find(' ' + one->get_name() + ' ') == std::string_view::npos)
+          return false;
+        if (!one->get_group().empty()) out += make_subcommand(one);
+        return true;
+      });
+    }
+    return out;
+  }
+};
+
+}  // namespace
+
 int main(int argc, char** argv) {
   CLI::App app("Millrace keeps the ERP, MES and quality systems of many plants in step",
                "millrace");
@@ -43,6 +77,7 @@ int main(int argc, char** argv) {
   millrace::cli::add_node_command(app, exit_code);
   millrace::cli::add_demo_command(app, exit_code);
   millrace::cli::add_everyday_commands(app, exit_code);
+  millrace::cli::add_history_command(app, exit_code);
   millrace::cli::add_cluster_command(app, exit_code);
   millrace::cli::add_config_command(app, exit_code);
   millrace::cli::add_client_command(app, exit_code);
@@ -68,7 +103,7 @@ int main(int argc, char** argv) {
         app.get_formatter()->make_help(&app, app.get_name(), CLI::AppFormatMode::Normal).c_str(),
         stdout);
   });
-  app.footer("Any kind is also a command: millrace order list, millrace batch --help.");
+  app.formatter(std::make_shared<grouped_help>());
   if (argc > 1 && std::string_view(argv[1]) == "__complete") {
     millrace::cli::print_completions(app, {argv + 2, argv + argc});
     return exit_code;
@@ -77,6 +112,9 @@ int main(int argc, char** argv) {
   try {
     app.parse(std::vector<std::string>(words.rbegin(), words.rend()));  // CLI11 reads from the back
   } catch (const CLI::ParseError& e) {
+    if (!words.empty() && app.get_subcommands().empty())
+      if (const auto hint = millrace::cli::command_hint(app, words[0]); !hint.empty())
+        std::fprintf(stderr, "There is no command %s.%s\n", words[0].c_str(), hint.c_str());
     return app.exit(e) == 0 ? millrace::cli::exit_fine : millrace::cli::exit_usage;
   }
   return exit_code;

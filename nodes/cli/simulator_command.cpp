@@ -8,12 +8,11 @@
 
 #include <CLI/CLI.hpp>
 
+#include "nodes/common/exit_codes.hpp"
 #include "nodes/simulators/simulator_service.hpp"
 
 namespace millrace::cli {
 namespace {
-
-constexpr int exit_usage = 2;
 
 bool split_host_port(const std::string& text, std::string& host, std::uint16_t& port) {
   const auto colon = text.rfind(':');

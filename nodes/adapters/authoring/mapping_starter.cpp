@@ -21,6 +21,15 @@ constexpr inbound_example confirmation_example{
       "yield": {"$from": "/good"}}})",
     R"({"id": "R-7001", "event": "confirmation", "order": "1000042", "operation": "0010",
       "good": 30})"};
+/// The further rules of an MES, by the record's `event`.
+constexpr std::array<std::pair<std::string_view, std::string_view>, 2> shop_floor_examples{
+    {{"consumption",
+      R"({"kind": "order", "id": "{/order}", "command": "report-consumption", "body": {
+      "report": {"$from": "/id"}, "material": {"$from": "/material"}, "batch": {"$from": "/lot"},
+      "quantity": {"$from": "/quantity"}, "unit": {"$from": "/unit"}}})"},
+     {"production", R"({"kind": "order", "id": "{/order}", "command": "report-production", "body": {
+      "report": {"$from": "/id"}, "batch": {"$from": "/lot"}, "quantity": {"$from": "/quantity"},
+      "unit": {"$from": "/unit"}}})"}}};
 constexpr inbound_example receipt_example{
     R"({"kind": "batch", "id": "{/lot}", "command": "receive", "body": {
       "material": {"$from": "/material"}, "quantity": {"$from": "/quantity"},
@@ -118,11 +127,16 @@ result<mapping_starter> start_mapping(std::string_view system, std::string_view 
                           : receiver == System::erp || receiver == System::wms ? receipt_example
                                                                                : hold_example;
     out.record = *json_value::parse(example.record);
-    const auto rule = json_value::make_object(
-        {{"when", json_value::make_object({{"/event", out.record.text("event")}})},
-         {"commands", json_value().push(*json_value::parse(example.command))}});
-    file.set("inbound",
-             json_value::make_object({{"key", "{/id}"}, {"rules", json_value().push(rule)}}));
+    json_value inbound;
+    const auto add = [&inbound](std::string_view event, std::string_view command) {
+      inbound.push(
+          json_value::make_object({{"when", json_value::make_object({{"/event", event}})},
+                                   {"commands", json_value().push(*json_value::parse(command))}}));
+    };
+    add(out.record.text("event"), example.command);
+    for (const auto& [event, command] : shop_floor_examples)
+      if (receiver == System::mes) add(event, command);
+    file.set("inbound", json_value::make_object({{"key", "{/id}"}, {"rules", inbound}}));
   }
   out.text = indented_json(file);
   return out;

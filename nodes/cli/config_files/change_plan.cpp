@@ -65,7 +65,7 @@ class planner {
                                  {"a plant is never removed; `millrace plant retire` ends it"}});
     for (const auto& [key, item] : cluster_.config.items)
       if (files_.find(key) == nullptr && key.type != item_type::plant && !is_skipped(key.path()) &&
-          (key.plant.empty() || files_.scope.plants.contains(key.plant)))
+          !is_caller(key) && (key.plant.empty() || files_.scope.plants.contains(key.plant)))
         plan_.changes.push_back({key, prune_ ? change_action::remove : change_action::keep, item});
     std::ranges::sort(plan_.changes, {}, &item_change::key);
     for (const auto& change : plan_.changes)
@@ -76,6 +76,11 @@ class planner {
   }
 
  private:
+  /// Each cluster has its own first operator, which must not remove itself.
+  [[nodiscard]] bool is_caller(const item_key& key) const {
+    return key.type == item_type::client && key.name == cluster_.caller.text("name");
+  }
+
   [[nodiscard]] bool is_skipped(const std::string& path) const {
     return std::ranges::any_of(files_.skipped,
                                [&](const auto& one) { return is_at_or_below(path, one); });

@@ -8,8 +8,9 @@
 
 namespace millrace::cli {
 
-/// `words`: KIND VERB [PLANT/ID] [NAME=VALUE...]
-result<int> run_kind_verb(api_session& api, word_span words, const std::string& data, bool help);
+/// `words`: KIND VERB [PLANT/ID] [NAME=VALUE...]. `hint` follows the error for an unknown kind.
+result<int> run_kind_verb(api_session& api, word_span words, const std::string& data, bool help,
+                          const std::string& hint = {});
 /// The description of a kind in this binary, by its name or collection.
 [[nodiscard]] std::optional<json_value> built_in_kind(std::string name);
 /// Every verb of a described kind, as {name, doc}; commands have more members.
@@ -27,6 +28,9 @@ result<int> show_genealogy(api_session& api, const std::string& path,
                            const query_parameters& query);
 /// `view` is "recall" or "hold-preview".
 result<int> show_recall(api_session& api, const std::string& view, const query_parameters& query);
+/// With a `file`, writes the workbook instead.
+result<int> show_trace_records(api_session& api, const query_parameters& query,
+                               const std::string& file);
 result<int> show_events(api_session& api, const query_parameters& filter, std::string after,
                         bool follow);
 

@@ -10,6 +10,8 @@
 #include "nodes/cli/everyday/terminal.hpp"
 #include "nodes/cli/plant_parts.hpp"
 #include "nodes/client/environment.hpp"
+#include "nodes/common/near_miss.hpp"
+#include "schemas/model.hpp"
 
 namespace millrace::cli {
 namespace {
@@ -30,6 +32,8 @@ struct everyday_options {
   bool help = false, all = false, follow = false;
   drill_options drill;
   recall_hold hold;
+  std::string xlsx;
+  bool backward = false;
 
   [[nodiscard]] query_parameters parameters() const {
     query_parameters out(query.begin(), query.end());
@@ -85,7 +89,9 @@ void add_kind_command(const everyday_builder& builder) {
       "kind",
       "List, show or command orders, batches, holds or any other kind; the word `kind` is optional",
       [&o, &app = builder.app](api_session& api) -> result<int> {
-        if (!o.help || !o.words.empty()) return run_kind_verb(api, o.words, o.data, o.help);
+        if (!o.help || !o.words.empty())
+          return run_kind_verb(api, o.words, o.data, o.help,
+                               o.words.empty() ? "" : command_hint(app, o.words[0]));
         std::fputs(app.help().c_str(), stdout);
         return 0;
       });
@@ -176,6 +182,10 @@ result<int> run_recall(api_session& api, everyday_options o) {
   } else if (o.query["supplier_lot"].empty()) {
     return wrong_usage("Give a supplier lot, or a lot with --lot PLANT/LOT.");
   }
+  if (o.backward || !o.xlsx.empty()) {
+    o.query["direction"] = o.backward ? "up" : "down";
+    return show_trace_records(api, o.parameters(), o.xlsx);
+  }
   if (!o.hold.id.empty()) return hold_recalled_lots(api, o.parameters(), o.hold);
   return o.drill.run ? run_drill(o) : show_recall(api, "recall", o.parameters());
 }
@@ -217,6 +227,13 @@ void add_view_commands(const everyday_builder& builder) {
                    ->excludes("--drill", "--verify");
   hold->needs(recall.add_option("--reason", o.hold.reason, "of the hold")->needs(hold));
   recall.add_option("--type", o.hold.type, "of the hold")->capture_default_str()->needs(hold);
+  recall.add_flag("--backward", o.backward, "trace the lot to its suppliers' lots")
+      ->needs(by_lot)
+      ->excludes("--drill", "--hold");
+  recall
+      .add_option("--xlsx", o.xlsx,
+                  "write each receipt, transformation and shipment to this workbook")
+      ->excludes("--drill", "--hold");
 
   auto& events = builder.add("events", "Print events, one a line", [&o](api_session& api) {
     return show_events(api, o.parameters(), o.after.empty() && o.follow ? "now" : o.after,
@@ -255,6 +272,13 @@ void add_everyday_commands(CLI::App& app, int& exit_code) {
   add_kind_command(builder);
   add_view_commands(builder);
   add_problem_commands(builder);
+}
+
+std::string command_hint(const CLI::App& app, const std::string& typed) {
+  std::vector<std::string> names{"lot"};
+  for (const auto* one : app.get_subcommands({})) names.push_back(one->get_name());
+  for (const auto& kind : schema_model::built_in().kinds()) names.push_back(kind.name);
+  return near_miss_hint(typed, names);
 }
 
 const CLI::App* find_subcommand(const CLI::App& parent, const std::string& name) {

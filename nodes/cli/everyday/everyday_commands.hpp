@@ -12,6 +12,8 @@ class App;
 namespace millrace::cli {
 
 void add_everyday_commands(CLI::App& app, int& exit_code);
+/// A sentence that names the command or kind which was probably meant; else empty.
+[[nodiscard]] std::string command_hint(const CLI::App& app, const std::string& typed);
 /// Inserts an omitted `kind`.
 [[nodiscard]] std::vector<std::string> expand_arguments(const CLI::App& app,
                                                         std::vector<std::string> words);

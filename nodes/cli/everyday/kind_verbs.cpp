@@ -6,6 +6,7 @@
 #include "nodes/cli/everyday/listing.hpp"
 #include "nodes/cli/everyday/quality_verbs.hpp"
 #include "nodes/common/exit_codes.hpp"
+#include "nodes/common/near_miss.hpp"
 #include "nodes/gateway/kind_description.hpp"
 
 namespace millrace::cli {
@@ -16,14 +17,14 @@ std::string respelled(std::string name, char from, char to) {
   return name;
 }
 
-result<json_value> find_kind(api_session& api, const std::string& name) {
+result<json_value> find_kind(api_session& api, const std::string& name, const std::string& hint) {
   if (auto known = built_in_kind(name)) return *std::move(known);
   for (const auto& spelling : {respelled(name, '-', '_'), name})
     if (auto got = api.get("/v1/schemas/" + percent_encode(spelling));
         got || got.error().code != "route.unknown")
       return got;
-  return wrong_usage(name +
-                     " is neither a command nor a kind. See `millrace help` and `millrace kind`.");
+  return wrong_usage(name + " is neither a command nor a kind." + hint +
+                     " See `millrace help` and `millrace kind`.");
 }
 
 int print_kind_help(const json_value& described, const json_value* verb) {
@@ -180,6 +181,7 @@ result<int> run_on_actor(api_session& api, const json_value& described, const js
 
 std::optional<json_value> built_in_kind(std::string name) {
   const auto& model = schema_model::built_in();
+  if (name == "lot" || name == "lots") name = "batch";
   const auto* found = model.collection(name);
   if (found == nullptr) found = model.kind(respelled(std::move(name), '-', '_'));
   if (found == nullptr) return std::nullopt;
@@ -239,16 +241,21 @@ int print_command_outcome(const api_session& api, const json_value& outcome) {
   return pending ? exit_unavailable : exit_fine;
 }
 
-result<int> run_kind_verb(api_session& api, word_span words, const std::string& data, bool help) {
+result<int> run_kind_verb(api_session& api, word_span words, const std::string& data, bool help,
+                          const std::string& hint) {
   if (words.empty()) return list_kinds(api);
-  const auto described = find_kind(api, words[0]);
+  const auto described = find_kind(api, words[0], hint);
   if (!described) return described.error();
   if (words.size() == 1) return print_kind_help(*described, nullptr);
   const auto verbs = verbs_of_kind(*described);
   const auto* verb = find_named(verbs, words[1]);
-  if (verb == nullptr)
-    return wrong_usage(words[0] + " has no verb " + words[1] + ". See `millrace " + words[0] +
+  if (verb == nullptr) {
+    std::vector<std::string> names;
+    for (const auto& one : verbs.items()) names.push_back(one.text("name"));
+    return wrong_usage(words[0] + " has no verb " + words[1] + '.' +
+                       near_miss_hint(words[1], names) + " See `millrace " + words[0] +
                        " --help`.");
+  }
   if (help) return print_kind_help(*described, verb);
   if (!verb->has("owners") && words[1] == "list")
     return list_actors(api, *described, words.subspan(2));

@@ -2,6 +2,7 @@
 // A result that is not complete is printed with its reasons, and the exit code is 1.
 #include <chrono>
 #include <cstdio>
+#include <fstream>
 #include <thread>
 
 #include "nodes/cli/everyday/actions.hpp"
@@ -147,6 +148,24 @@ result<int> show_recall(api_session& api, const std::string& view, const query_p
         "Allocations that would be revoked",
         {"customer", "plant", "shipment", "item", "batch", "quantity"}},
        {"not_notified", "Systems that would not be notified", {"plant", "system"}}});
+}
+
+result<int> show_trace_records(api_session& api, const query_parameters& query,
+                               const std::string& file) {
+  const auto target = with_query("/v1/views/trace-records", query);
+  const auto view = api.get(target);
+  if (file.empty() || !view)
+    return print_view(
+        api, view,
+        {{"records",
+          "",
+          {"event", "at", "plant", "batch", "material", "quantity", "unit", "supplier",
+           "supplier_lot", "input_batch", "input_quantity", "document"}}});
+  const auto book = api.exchange({.target = target + "&format=xlsx"});
+  if (!book || book->status != 200) return document_of(book).error();
+  if (!(std::ofstream(file, std::ios::binary) << book->body << std::flush))
+    return wrong_usage(file + " cannot be written.");
+  return terminal::report_gaps(*view);
 }
 
 /// A cursor is valid on every node, so following survives the loss of any of them.

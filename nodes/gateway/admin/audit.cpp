@@ -204,6 +204,7 @@ void get_audit(core& g, const call_ptr& c, entry_source* journals) {
   if (bad_limit(c, limit)) return;
   auto s = take_stretch(g, c, journals);
   if (!s) return;
+  s->wanted.only_clients = c->target.get("clients") == "true";
   std::make_shared<record_walk>(g, *journals, c, std::move(*s), static_cast<std::size_t>(limit))
       ->step();
 }

@@ -9,6 +9,7 @@
 #include <array>
 #include <tuple>
 
+#include "actors/inventory/history/history_import.hpp"
 #include "actors/inventory/stock.hpp"
 #include "nodes/gateway/domain/recall.hpp"
 #include "nodes/gateway/domain/supplier_receipts.hpp"
@@ -34,8 +35,9 @@ struct search_hit {
   std::string serial = {}, supplier = {}, material = {}, status = {}, supplier_lot = {};
 
   [[nodiscard]] auto rank() const {
-    return std::tuple(match == "id_prefix", std::ranges::find(everyday_kinds, where.kind),
-                      where.kind, where.plant, where.id);
+    return std::tuple(match == "id_prefix", match == "description" && where.kind == "batch",
+                      std::ranges::find(everyday_kinds, where.kind), where.kind, where.plant,
+                      where.id);
   }
 };
 
@@ -88,6 +90,7 @@ class number_search : public std::enable_shared_from_this<number_search> {
         find_supplier_lot(*reads, site.plant, text);
       }
       find_serial(*reads, site.plant);
+      find_by_words(*reads, site.plant);
     }
     reads->run([self = shared_from_this()] { self->ask_message_log(); });
   }
@@ -162,12 +165,62 @@ class number_search : public std::enable_shared_from_this<number_search> {
     });
   }
 
+  void add_listed(read_group& reads, const list_query& query, const std::string& match) {
+    reads.one_page(query, [this, match](const list_page& got) {
+      more_ |= !got.next.empty();
+      for (const auto& v : got.items) add({v.where, match}, v);
+    });
+  }
+
+  /// Customers lead to their shipments, and descriptions to their materials and lots.
+  void find_by_words(read_group& reads, const std::string& site) {
+    constexpr std::size_t word_bytes_min = 3;
+    const auto occurs_in = [part = fold_case(text_)](std::string_view text) {
+      const auto folded = fold_case(text);
+      return part.size() < word_bytes_min ? folded == part : folded.find(part) != std::string::npos;
+    };
+    const auto add_customer = [this, &reads, site](const std::string& id) {
+      if (hits_.size() <= limit_ && customers_.insert({site, id}).second)
+        add_listed(reads, {site, "shipment", {{"customer", id}}, {}, limit_}, "customer");
+    };
+    std::ranges::for_each(spellings_, add_customer);
+    reads.rows(actors::history_import::in_plant(site), "customers", {},
+               [occurs_in, add_customer](const row_view& r) {
+                 if (occurs_in(r.key) ||
+                     occurs_in(unpack_table<history_import::CustomerRowT>(r.row).customer->name))
+                   add_customer(r.key);
+               });
+    for (const auto& text : spellings_)
+      add_listed(reads, {site, "batch", {{"document", text}}, {}, limit_}, "document");
+    reads.after([this, &reads, site, occurs_in] {
+      if (has_exact_hit()) return;  // a plant can have 100,000 materials
+      reads.list(
+          {site, "material", {}, {}},
+          [this, &reads, occurs_in](const actor_view& v) {
+            if (!occurs_in(flatbuffers::GetStringView(
+                    flatbuffers::GetRoot<material::State>(v.state.data())->description())))
+              return;
+            if (hits_.size() <= limit_)
+              add_listed(reads,
+                         {v.where.plant, "batch", {{"material", v.where.id}}, {}, prefix_hits_max},
+                         "description");
+            add({v.where, "description"}, v);
+          },
+          [this] { return hits_.size() > limit_; });
+    });
+  }
+
+  [[nodiscard]] bool has_exact_hit() const {
+    return std::ranges::any_of(hits_, [](const auto& hit) {
+      return hit.match != "id_prefix" && hit.match != "description";
+    });
+  }
+
   void ask_message_log() {
-    if (!is_utf8(text_) ||
-        std::ranges::any_of(hits_, [](const auto& hit) { return hit.match != "id_prefix"; }))
-      return respond();
+    if (!is_utf8(text_) || has_exact_hit()) return respond();
     messages::message_query query{message_plants_of(*call_), text_};
     query.limit = logged_hits_max;
+    query.wants_links = true;
     find_messages(g_, query,
                   on_thread_of<message_page>(call_, [self = shared_from_this()](const auto& page) {
                     page ? self->follow_links(*page) : self->call_->fail(page.error());
@@ -225,6 +278,7 @@ class number_search : public std::enable_shared_from_this<number_search> {
   std::uint32_t limit_;
   std::vector<search_hit> hits_;
   std::set<std::array<std::string, 3>> receipts_;  // plant, lot, supplier
+  std::set<std::pair<std::string, std::string>> customers_;
   std::set<std::string> unavailable_;
   std::vector<std::string> gaps_;
   bool more_ = false;
@@ -249,12 +303,12 @@ void get_search(core& g, const call_ptr& c) {
 
 void add_search_route(route_table& routes) {
   routes.type("SearchHit", R"({plant, kind, collection, id,
-      match: string "id, id_prefix, supplier_lot, serial, document, or an indexed field such as erp_id",
+      match: string "id, id_prefix, supplier_lot, serial, document, customer, description, or an indexed field such as erp_id",
       serial?, supplier?, supplier_lot?, material?, status?})");
   routes.add(
       {.route = "GET /v1/views/search",
        .summary = "Find an order, lot, serial number, supplier lot, external id, document number "
-                  "or GS1 barcode",
+                  "or GS1 barcode, a customer or a description",
        .needs = api::access::read,
        .plants = api::scope::filtered,
        .query = "q, plant?, limit?: integer",

@@ -123,7 +123,9 @@ class message_files::scan {
       if (message_.micros < std::max(query_.since_micros, found.complete_from)) return;
       if (!filter_.accepts(message_)) {
         found.passed_cut_message |=
-            may_hide_number(message_, query_.number) && scope_.accepts(message_);
+            may_hide_number(message_, query_.number) && scope_.accepts(message_) &&
+            !(query_.wants_links &&
+              message_json(message_, node_, query_.level).find("links")->items().empty());
         continue;
       }
       auto shown = message_json(message_, node_, query_.level);

@@ -76,6 +76,7 @@ json_value message_query::to_json() const {
                                   {"before", before.micros},
                                   {"before_node", before.node},
                                   {"limit", limit},
+                                  {"wants_links", int{wants_links}},
                                   {"level", static_cast<int>(level)}});
 }
 
@@ -92,6 +93,7 @@ message_query message_query::from_json(const json_value& given) {
   out.since_micros = whole("since");
   out.before = {whole("before"), static_cast<std::uint64_t>(whole("before_node"))};
   out.limit = static_cast<std::size_t>(std::max<std::int64_t>(whole("limit"), 1));
+  out.wants_links = whole("wants_links") != 0;
   out.level = static_cast<detail_level>(whole("level"));
   return out;
 }

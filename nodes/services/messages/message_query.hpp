@@ -16,6 +16,7 @@ struct message_query {
   log_place before = {INT64_MAX - 1, 0};    // exclusive
   std::size_t limit = 50;
   detail_level level = detail_level::summary;
+  bool wants_links = false;  // so a message that is about no actor hides nothing
 
   [[nodiscard]] json_value to_json() const;
   [[nodiscard]] static message_query from_json(const json_value& given);
