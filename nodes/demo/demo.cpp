@@ -150,7 +150,8 @@ int run(const options& o) {
     if (o.json) std::printf("%s\n", t.json().c_str());
     std::fflush(stdout);
     if (live)
-      if (const auto key = install_drill_key(w); !key) t.note(key.error().detail);
+      for (const auto& done : {install_drill_key(w), install_endpoints(w, told->systems)})
+        if (!done) t.note(done.error().detail);
     print_urls(t, w, *told, live);
     wait_for_end(w, t, live);
     return w.stop_node() == 0 ? cli::exit_fine : cli::exit_failed;

@@ -4,6 +4,7 @@
 
 #include "nodes/audit/audit_key.hpp"
 #include "nodes/audit/drill_file.hpp"
+#include "nodes/simulators/built_in_mapping.hpp"
 
 namespace millrace::demo {
 namespace {
@@ -60,6 +61,21 @@ Chapter: Materials for continuous production
       routing [{operation 0010, work_center L-2}], components [{material CASTING, quantity 1, unit EA, operation 0010}]
 )";
 
+constexpr std::string_view items_mapping =
+    R"({"mapping": "items", "version": 1, "inbound": {"key": "{/item}", "rules": [{"commands": [
+  {"kind": "material", "id": "{/item}", "command": "define", "body": {
+    "revision": "A", "base_unit": {"$from": "/unit"}, "description": {"$from": "/name"}}}]}]}})";
+constexpr std::string_view item_records = R"([
+  {"item": "GASKET", "name": "Flat gasket", "unit": "EA"},
+  {"item": "GREASE", "name": "Bearing grease", "unit": "KGM"}])";
+
+json_value rest_endpoint(const std::string& name, const std::string& system, json_value settings) {
+  return json_value::make_object({{"name", name},
+                                  {"system", system},
+                                  {"connector", "rest"},
+                                  {"settings", std::move(settings)}});
+}
+
 }  // namespace
 
 result<scenario> live_plants_scenario() { return parse_scenario(live_plants_text); }
@@ -74,6 +90,32 @@ result<void> install_drill_key(world& w) {
     return error{"demo.not_started", "Drill reports are not signed: " + stored.in_short()};
   w.write_line("drill-key.pub", key->public_pem);
   return {};
+}
+
+result<void> install_endpoints(world& w, const std::vector<scenario_system>& systems) {
+  result<void> out;
+  const auto post = [&](const std::string& path, const std::string& body, const char* sender) {
+    if (const auto got = w.platform("POST", "/v1/" + path, sender, body); out && !got.good())
+      out = error{"demo.not_started", "An endpoint is missing: " + got.in_short()};
+  };
+  post("secrets/signing-key",
+       json_value::make_object({{"value", demo_secret}, {"reason", "Demo"}}).dump(), "ops");
+  for (const std::string site : {"hamburg", "lyon"}) {
+    std::map<std::string, const scenario_system*> chosen;
+    for (const auto& one : systems)
+      if (one.plant == site || (one.plant == "*" && !chosen.contains(one.system)))
+        chosen[one.system] = &one;
+    for (const auto& [system, one] : chosen) {
+      auto settings = json_value::make_object(
+          {{"url", w.simulator_url(one->name)}, {"secrets", json_value().push("signing-key")}});
+      if (!one->mapping.empty()) settings.set("mapping", simulator::built_in_mapping(one->mapping));
+      post("plants/" + site + "/endpoints", rest_endpoint(system, system, settings).dump(), "ops");
+    }
+  }
+  const auto items = json_value::make_object({{"mapping", items_mapping}});
+  post("plants/hamburg/endpoints", rest_endpoint("items", "erp", items).dump(), "ops");
+  post("plants/hamburg/endpoints/items/records", std::string(item_records), "erp");
+  return out;
 }
 
 void advance_production(world& w, std::uint64_t step) {

@@ -14,5 +14,8 @@ void advance_production(world& w, std::uint64_t step);
 /// Gives the cluster a new key for signing recall drills, and writes its public part to
 /// drill-key.pub. Error: demo.not_started.
 [[nodiscard]] result<void> install_drill_key(world& w);
+/// Connects the systems by endpoints that the user can open and change, and adds an input with
+/// some messages to replay. Error: demo.not_started.
+[[nodiscard]] result<void> install_endpoints(world& w, const std::vector<scenario_system>& systems);
 
 }  // namespace millrace::demo

@@ -21,8 +21,6 @@ namespace {
 constexpr auto start_most = std::chrono::seconds(30);
 constexpr auto stop_grace = std::chrono::seconds(10);
 constexpr std::size_t log_end_bytes = 2'000;
-// The demo's endpoints are signed like real ones; the key is no secret.
-constexpr const char* demo_secret = "whsec_bWlsbHJhY2UtZGVtby1zaWduaW5nLWtleS0wMDAx";
 
 error not_started(std::string detail) { return {"demo.not_started", std::move(detail)}; }
 

@@ -18,6 +18,8 @@ namespace millrace::demo {
 /// Speaks for every system, so that all actions in the console work. A demo that listens beyond
 /// loopback has a random one instead: dev_token("console").
 inline constexpr const char* console_token = "dev-console";
+/// The demo's deliveries are signed like real ones; the key is no secret.
+inline constexpr const char* demo_secret = "whsec_bWlsbHJhY2UtZGVtby1zaWduaW5nLWtleS0wMDAx";
 
 /// An answer with its body already read; not JSON = null.
 struct reply {

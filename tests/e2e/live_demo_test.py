@@ -58,6 +58,10 @@ class LiveDemo(unittest.TestCase):
             self.assertEqual(lasting, [("erp", "HSG-0001", "unposted_exception")])
             return found == lasting
 
+        endpoints = cli("endpoint list")["items"]
+        self.assertCountEqual([f"{one['plant']}/{one['name']}" for one in endpoints if not one["name"].startswith("config-")],
+                              ["hamburg/items", *(f"{plant}/{name}" for plant in ("hamburg", "lyon") for name in ("erp", "mes", "qms"))])
+        self.assertEqual(cli("material get hamburg/GREASE")["state"]["description"], "Bearing grease")
         eventually("both plants produce", lambda: len({one["id"].split("/")[0] for one in cli("batch list material=VALVE")["items"]}) == 2)
         eventually("the stock is compared", only_the_failed_posting_differs)
         letter, = [wait for wait in cli("order timeline hamburg/1000043")["waits_for"] if "deadletter" in wait]
