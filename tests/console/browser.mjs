@@ -138,6 +138,11 @@ class User {
     await page.setViewportSize(DESKTOP);
   }
 
+  async print(name) {
+    const folder = process.env.CONSOLE_SCREENSHOTS;
+    if (folder) await this.page.pdf({ path: `${folder}/${name}.pdf`, preferCSSPageSize: true });
+  }
+
   async screenshot(name) {
     const folder = process.env.CONSOLE_SCREENSHOTS;
     if (folder) await this.page.screenshot({ path: `${folder}/${name}.png`, fullPage: !(await this.dialog.count()) });

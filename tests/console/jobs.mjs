@@ -15,7 +15,7 @@ async function overview(user, page) {
   await user.signIn();
   await user.sees("Node 1 is drained", user.card("Cluster"));
   await user.sees("Open holds", user.card("lyon"));
-  assert.deepEqual(await page.locator("main h2").allInnerTexts(), ["Cluster", "hamburg", "lyon"]);
+  assert.deepEqual(await page.locator("main h2").allInnerTexts(), ["hamburg", "lyon", "Cluster"]);
   for (const name of ["Blocked releases 1", "Open holds 1", "Problems 5"])
     await user.card("hamburg").getByRole("link", { name }).waitFor();
   assert.match(await user.card("hamburg").locator(".finding").first().innerText(), /2 dead letters for the ERP/);
@@ -27,7 +27,7 @@ async function overview(user, page) {
   await api("plants/lyon/batches/X-1/receive", { material: "SEAL", quantity: "1", unit: "EA" }, "erp");
   await api("plants/lyon/batches/X-1/place-hold", { hold: "H-200", reason: "Wet" }, "qms");
   await user.sees("Hold H-200 is not enforced");
-  assert.deepEqual(await page.locator("main h2").allInnerTexts(), ["Cluster", "lyon", "hamburg"]);
+  assert.deepEqual(await page.locator("main h2").allInnerTexts(), ["lyon", "hamburg", "Cluster"]);
   await setFaults({});
   await user.follow("Details", user.card("hamburg"));
   await user.sees("99% within 1 min", user.card("Order release latency"));
@@ -98,7 +98,7 @@ async function recall(user, page) {
   assert.equal(csv.match(/^"lot",.*"true"/gm).length, 6);
   await user.follow("Recall report");
   await user.sees("Prepared by");
-  await user.sees(/100 EA\s*50 EA\s*50 EA/, user.row("HSG-0001", user.card("Mass balance")));
+  await user.sees(/100 pcs\s*50 pcs\s*50 pcs/, user.row("HSG-0001", user.card("Mass balance")));
   await page.emulateMedia({ media: "print" });
   await user.inspect("report");
   assert.equal(await page.getByRole("navigation").count(), 0);
@@ -170,7 +170,7 @@ async function operateCluster(user, page) {
 }
 
 /** The console has no code for materials. */
-async function useAnyKind(user) {
+async function useAnyKind(user, page) {
   await user.signIn();
   await user.follow("Data");
   await user.follow(/^Materials/);
@@ -189,7 +189,7 @@ async function useAnyKind(user) {
   assert.match(JSON.stringify(stored), /LATHE/);
   await user.follow("VALVE 1/2 #ü");
   await user.sees("Shelf life days");
-  await user.follow("History");
+  await user.follow("History", page.getByRole("main"));
   await user.sees("anna", user.row("Material defined"));
 }
 

@@ -10,7 +10,7 @@ const PAGES = {
   lot: ["/lots/hamburg/PMP-0002", "5 lots in 2 plants"],
   holds: ["/holds", "Brittle seals <img src=x onerror=alert(1)>"],
   endpoints: ["/endpoints", "2 problems"],
-  reconciliation: ["/reconciliation", "47 EA"],
+  reconciliation: ["/reconciliation", "47 pcs"],
   audit: ["/audit?actor=batch/SEAL-02", "Place hold"],
   kinds: ["/data", "Work centers"],
   list: ["/data/shipment?life=shipped", "Nordwasser GmbH"],

@@ -63,6 +63,13 @@ await run({
     await user.sees("The MES of hamburg has 68 EA of lot HSG-0001");
     await user.sees("Agrees", user.row("lyon", user.card("Stock in each system")));
     await user.inspect("drill");
+    await page.reload();
+    await user.follow("Drills");
+    await user.sees("Failed", user.row("anna"));
+    await user.inspect("drills");
+    await user.follow(/L-17/);
+    await user.sees("The MES of hamburg has 68 EA of lot HSG-0001");
+    await user.print("drill");
     const [download] = await Promise.all([page.waitForEvent("download"), user.press("Download signed report")]);
     const words = ["recall", "--verify", await download.path(), "--key", world.public_key, "-o", "json"];
     const report = JSON.parse(execFileSync(world.program, words, { stdio: "pipe" }));
@@ -92,12 +99,12 @@ await run({
     for (const plant of ["hamburg", "lyon"])
       await user.sees("Only acknowledged", user.row(plant, user.card("Plants and systems")));
     for (const customer of ["Nordwasser GmbH", "Eaux du Rhône"]) await user.sees(customer);
-    await user.sees("4 EA", user.row("Nordwasser GmbH"));
+    await user.sees("4 pcs", user.row("Nordwasser GmbH"));
     await user.inspect("whole-hold");
 
     await user.follow("Recall report");
     const balance = user.row("HSG-0001", user.card("Mass balance"));
-    await user.sees(/100 EA\s*70 EA\s*70 at RACK-1\s*30 EA\s*20 by running order 1000042/, balance);
+    await user.sees(/100 pcs\s*70 pcs\s*70 at RACK-1\s*30 pcs\s*20 by running order 1000042/, balance);
     await user.sees("These lots add up");
     for (const customer of ["Nordwasser GmbH", "Eaux du Rhône"]) await user.sees(customer);
     assert.equal(await user.row("HSG-0002", user.card("Mass balance")).count(), 1);

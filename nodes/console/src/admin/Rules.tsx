@@ -5,13 +5,13 @@ import type { Item } from "../api/types";
 import { Action, OPS } from "../forms/Action";
 import type { Form } from "../forms/FormDialog";
 import { TEXT, object } from "../forms/schema";
-import { count, label } from "../lib/format";
+import { capitalize, count, label } from "../lib/format";
 import { sum } from "../lib/util";
 import { Badge } from "../ui/Badge";
 import { PlantFilter, WithPlants } from "../ui/filters";
 import { Card, Page } from "../ui/layout";
-import { Loaded, Notice } from "../ui/states";
-import { Table } from "../ui/Table";
+import { Empty, Loaded, Notice } from "../ui/states";
+import { type Columns, Table } from "../ui/Table";
 
 type Rule = Item<"/v1/rules">;
 
@@ -61,44 +61,67 @@ export function Rules() {
   );
 }
 
+const GROUPS: Record<string, string> = {
+  Holds: "hold containment",
+  Recalls: "recall",
+  "Inspections and releases of lots": "inspection nonconformance batch_release",
+  Orders: "release operation tolerance references recipe",
+  "Stock and master data": "inventory reconciliation masterdata",
+  "Approval by a second person": "approval",
+  "While a plant is cut off": "alone",
+  "Which system owns a field": "owner",
+};
+const groupOf = ({ name }: Rule) =>
+  Object.keys(GROUPS).find((group) => GROUPS[group]!.split(" ").includes(name.split(".")[0]!)) ?? "Others";
+const titleOf = ({ name }: Rule) => label(name.replace(/^(approval|alone|owner)\./, "").replace(/_s$/, " in seconds"));
+
+/** A meaning such as "gate: …; follow: …" explains each value. */
+function meaningOf({ meaning, choices, value, default: preset }: Rule) {
+  const explained = meaning.split("; ").filter((part) => choices?.includes(part.split(":")[0]!));
+  const own = explained.find((part) => part.startsWith(`${value ?? preset}:`));
+  return capitalize(own ? own.slice(own.indexOf(":") + 2) : explained.length ? `With ${meaning}` : meaning);
+}
+
 function RuleTable({ plant }: { plant: string }) {
   const [filter, setFilter] = useState("");
-  const matches = ({ name, meaning }: Rule) => `${name} ${meaning}`.toLowerCase().includes(filter.toLowerCase());
+  const matches = (rule: Rule) =>
+    `${rule.name} ${titleOf(rule)} ${rule.meaning}`.toLowerCase().includes(filter.toLowerCase());
+  const columns: Columns<Rule> = {
+    Rule: (rule) => (
+      <>
+        <strong>{titleOf(rule)}</strong> <small class="muted">{rule.name}</small>
+        <br />
+        <small>{meaningOf(rule)}</small>
+      </>
+    ),
+    Value: (rule) => (rule.value ?? rule.default) || <span class="muted">None</span>,
+    "Set by": ({ level }) => (level ? <Badge tone="info">{label(level)}</Badge> : <span class="muted">Default</span>),
+    Actions: (rule) => (
+      <Action owners={OPS} form={() => ruleForm(plant, rule)}>
+        Change
+      </Action>
+    ),
+  };
   return (
-    <Card>
-      <div class="toolbar">
-        <input
-          aria-label="Filter rules"
-          placeholder="Filter rules"
-          onInput={(event) => setFilter(event.currentTarget.value)}
-        />
-      </div>
+    <>
+      <input
+        aria-label="Filter rules"
+        placeholder="Filter rules"
+        onInput={(event) => setFilter(event.currentTarget.value)}
+      />
       <Loaded query={useGet("/v1/rules", { plant })}>
-        {({ items }) => (
-          <Table
-            rows={items.filter(matches).sort((a, b) => Number(!a.level) - Number(!b.level))}
-            pageSize={Infinity}
-            empty="No rule matches"
-            columns={{
-              Rule: ({ name, meaning }) => (
-                <>
-                  <strong>{name}</strong>
-                  <br />
-                  <small>{meaning}</small>
-                </>
-              ),
-              Value: (rule) => (rule.value ?? rule.default) || <span class="muted">None</span>,
-              "Set by": ({ level }) =>
-                level ? <Badge tone="info">{label(level)}</Badge> : <span class="muted">Default</span>,
-              Actions: (rule) => (
-                <Action owners={OPS} form={() => ruleForm(plant, rule)}>
-                  Change
-                </Action>
-              ),
-            }}
-          />
-        )}
+        {({ items }) => {
+          const groups = Map.groupBy(items.filter(matches), groupOf);
+          if (!groups.size) return <Empty title="No rule matches" />;
+          return [...Object.keys(GROUPS), "Others"]
+            .filter((group) => groups.has(group))
+            .map((group) => (
+              <Card key={group} title={group}>
+                <Table rows={groups.get(group)!} pageSize={Infinity} columns={columns} />
+              </Card>
+            ));
+        }}
       </Loaded>
-    </Card>
+    </>
   );
 }

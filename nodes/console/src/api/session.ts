@@ -33,7 +33,14 @@ async function plantNames(user: User) {
   if (user.plants.length) return user.plants;
   const { plants } = await get("/v1/cluster");
   leaderless = plants.filter(({ state }) => state === "leaderless").map(({ plant }) => plant);
-  return plants.map(({ plant }) => plant).filter((plant) => plant !== "_system");
+  const names = plants.map(({ plant }) => plant).filter((plant) => plant !== "_system");
+  // `enterprise` also comes into being to keep secrets and suppliers. It is a plant only once it is commissioned.
+  if (!names.includes("enterprise") || leaderless.includes("enterprise")) return names;
+  const isPlant = await get("/v1/plants/{plant}", { plant: "enterprise" }).then(
+    () => true,
+    (error: ApiError) => error.status !== 404,
+  );
+  return names.filter((plant) => isPlant || plant !== "enterprise");
 }
 
 export function usePlants() {

@@ -64,7 +64,8 @@ export function Search() {
                 />
               ) : (
                 <Empty title="No match">
-                  Type the start of an ID, or a whole serial, supplier lot, ERP number or document number.
+                  Type the start of an ID, or a whole serial, supplier lot, ERP number or document number. Or a
+                  customer, or a part of a description.
                 </Empty>
               )}
             </Card>

@@ -1,6 +1,6 @@
 // Adds or edits one endpoint. The draft is read once, so that a live update cannot discard what the user has typed.
 import type { ComponentChildren } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { ApiError, get, post, send } from "../api/client";
 import { useQuery } from "../api/query";
 import { missingRight, usePlants, useUser } from "../api/session";
@@ -261,8 +261,13 @@ function Trials({ children, ...editing }: Editing & { children: ComponentChildre
   );
 }
 
+/** Unsaved changes by endpoint and version, which wait here while the user is on another page. */
+const drafts = new Map<string, Draft>();
+const draftKey = (saved?: Endpoint) => [saved?.plant, saved?.name, saved?.version].join("/");
+addEventListener("beforeunload", (event) => drafts.size && event.preventDefault());
+
 function Editor({ initial, stored, connectors }: { initial: Draft; stored?: Endpoint; connectors: Connector[] }) {
-  const [draft, setDraft] = useState(initial);
+  const [draft, setDraft] = useState(drafts.get(draftKey(stored)) ?? initial);
   const [saved, setSaved] = useState(stored);
   const { plant, name } = draft;
   const connector = connectors.find((one) => one.name === draft.connector)!;
@@ -272,12 +277,12 @@ function Editor({ initial, stored, connectors }: { initial: Draft; stored?: Endp
     : Object.keys(settingsOf(draft, connector)).length > 0;
   const setValue = (key: string, value: string) =>
     setDraft((last) => ({ ...last, values: { ...last.values, [key]: value } }));
-  useEffect(() => {
-    const warn = (event: Event) => isChanged && event.preventDefault();
-    addEventListener("beforeunload", warn);
-    return () => removeEventListener("beforeunload", warn);
-  }, [isChanged]);
+  useLayoutEffect(
+    () => void (isChanged ? drafts.set(draftKey(saved), draft) : drafts.delete(draftKey(saved))),
+    [isChanged, draft, saved],
+  );
   function onStored(endpoint: Endpoint, next = draftOf(endpoint)) {
+    drafts.delete(draftKey(saved));
     if (!saved) return location.assign(href("/endpoints/{plant}/{name}", { plant, name: endpoint.name }));
     setSaved(endpoint);
     setDraft(next);
@@ -296,7 +301,12 @@ function Editor({ initial, stored, connectors }: { initial: Draft; stored?: Endp
           ? `${saved.feed ? "Event feed" : label(draft.system)} in ${plant}, through ${connector.name}`
           : "Fill in the settings, test them, and save."
       }
-      actions={saved && !saved.feed && messages}
+      actions={
+        <>
+          {isChanged && <button onClick={() => setDraft(saved ? draftOf(saved) : initial)}>Discard changes</button>}
+          {saved && !saved.feed && messages}
+        </>
+      }
     >
       {saved && !saved.feed && <CurrentProblems plant={plant} name={name} />}
       {saved?.feed && <FeedStatus plant={plant} name={name} />}

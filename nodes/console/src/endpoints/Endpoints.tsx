@@ -55,7 +55,7 @@ export function Endpoints() {
   return (
     <Page
       title="Endpoints"
-      note="Connections to external systems. Open one to change its settings or its mapping."
+      note="Connections to external systems. Open one to change its settings or its mapping, unless a node's file defines it."
       actions={
         <>
           <PlantFilter />

@@ -2,6 +2,8 @@ import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { get } from "../api/client";
 import { useQuery } from "../api/query";
 import { CodeEditor } from "../editor/CodeEditor";
+import { ruleForm } from "./addRule";
+import { Action } from "../forms/Action";
 import { capitalize, count } from "../lib/format";
 import { indented } from "../lib/json";
 import { useRoute } from "../lib/router";
@@ -150,7 +152,24 @@ function Workbench(props: Props) {
     [data],
   );
   return (
-    <Card title="Mapping" badge={data && <Verdict {...data} />} actions={<OpenFile onChange={onChange} />}>
+    <Card
+      title="Mapping"
+      badge={data && <Verdict {...data} />}
+      actions={
+        <>
+          {connector.direction !== "out" && (
+            <Action
+              form={() =>
+                ruleForm({ system: draft.system, mapping: draft.values.mapping ?? "", sample: sample.text, onChange })
+              }
+            >
+              Add a rule
+            </Action>
+          )}
+          <OpenFile onChange={onChange} />
+        </>
+      }
+    >
       <div ref={panes} class="workbench">
         <div>
           <header>Rules</header>

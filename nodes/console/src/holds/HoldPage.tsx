@@ -1,7 +1,7 @@
 // One hold with all its plants, receipts and systems.
 import { ApiError } from "../api/client";
 import { Action } from "../forms/Action";
-import { count, label } from "../lib/format";
+import { count, label, quantity } from "../lib/format";
 import { dataHref, href } from "../lib/router";
 import { sum, unique } from "../lib/util";
 import { Badge, Status } from "../ui/Badge";
@@ -11,6 +11,7 @@ import { Table } from "../ui/Table";
 import { ActorLink, Time } from "../ui/values";
 import { Acknowledgements } from "./Acknowledgements";
 import { closeRecallForm, releaseForm, verifyForm } from "./holdActions";
+import { RecallProgress } from "./RecallProgress";
 import { HoldStatus, type WholeHold, holdHref, useHold, useReasons } from "./wholeHold";
 
 type Part = WholeHold["parts"][number];
@@ -91,6 +92,7 @@ export function HoldPage({ plant, id }: { plant: string; id: string }) {
             <Acknowledgements {...hold} />
           </Card>
           {hold.escaped.length > 0 && <Escapes {...hold} />}
+          <RecallProgress {...hold} />
         </Page>
       )}
     </Loaded>
@@ -236,7 +238,7 @@ function Escapes({ escaped }: WholeHold) {
           Shipment: (row) => <ActorLink address={`${row.plant}/shipment/${row.shipment}`} />,
           Plant: (row) => row.plant,
           Lot: (row) => <ActorLink address={`${row.plant}/batch/${row.batch}`} />,
-          Quantity: (row) => `${row.quantity} ${row.unit ?? ""}`,
+          Quantity: quantity,
           Shipped: (row) => <Time at={row.at} plant={row.plant} />,
         }}
       />

@@ -6,6 +6,7 @@ import type { Form } from "../forms/FormDialog";
 import { REASON } from "../forms/schema";
 import { count } from "../lib/format";
 import { Notice } from "../ui/states";
+import { customersOf } from "./RecallProgress";
 import { type WholeHold, scopeOf } from "./wholeHold";
 
 type Preview = Get<"/v1/views/holds/{id}/release-preview">;
@@ -71,12 +72,19 @@ export async function releaseForm({ hold, plant }: WholeHold): Promise<Form> {
   };
 }
 
-export function closeRecallForm({ hold, parts, complete }: WholeHold): Form {
+export function closeRecallForm(whole: WholeHold): Form {
+  const { hold, parts, complete } = whole;
+  const uninformed = customersOf(whole).flatMap(({ customer, state }) => (state ? [] : [customer ?? "Unknown"]));
   const plants = parts.filter(({ recall, readable }) => recall && readable).map(({ plant }) => plant);
   return {
     title: `Close the recall of hold ${hold}`,
     verb: "Close recall",
-    intro: `This records in ${plants.join(" and ")} that the shipped stock has been dealt with.`,
+    intro: (
+      <>
+        {uninformed.length > 0 && <Notice tone="warn" title="Not recorded as informed" items={uninformed} />}
+        This records in {plants.join(" and ")} that the shipped stock has been dealt with.
+      </>
+    ),
     schema: REASON,
     submit: forEach(
       plants,

@@ -17,8 +17,29 @@ export function eventLabel(type: string): string {
 export const number = (value: number) => value.toLocaleString("en");
 export const count = (value: number, noun: string, plural = `${noun}s`) =>
   `${number(value)} ${value === 1 ? noun : plural}`;
-export const quantity = (of: { quantity?: string | number; unit?: string }) =>
-  `${of.quantity ?? 0} ${of.unit ?? ""}`.trim();
+
+/** The symbols of everyday UN/ECE codes. Other codes are shown as they are. */
+const UNITS: Record<string, string> = {
+  EA: "pcs",
+  PCE: "pcs",
+  H87: "pcs",
+  KGM: "kg",
+  GRM: "g",
+  MGM: "mg",
+  TNE: "t",
+  LBR: "lb",
+  ONZ: "oz",
+  LTR: "l",
+  MLT: "ml",
+  HLT: "hl",
+  MTR: "m",
+  CMT: "cm",
+  MMT: "mm",
+  MTK: "m²",
+  MTQ: "m³",
+};
+export const quantity = ({ quantity = 0, unit = "" }: { quantity?: string | number; unit?: string }) =>
+  `${quantity} ${UNITS[unit] ?? unit}`.trim();
 
 export function duration(ms: number): string {
   const units = [

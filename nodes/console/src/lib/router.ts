@@ -36,6 +36,7 @@ const OWN_PAGES: Record<string, string> = {
   production_confirmation: "orders",
   batch: "lots",
   hold: "holds",
+  shipment: "shipments",
 };
 
 export const dataHref = (address: string) => href("/data/{kind}/{plant}/{id}", parseAddress(address));

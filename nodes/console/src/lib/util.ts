@@ -13,6 +13,9 @@ export function url(template: string, params: Params = {}): string {
 export const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 export const unique = <T>(items: T[]) => [...new Set(items)];
 export const sum = (numbers: number[]) => numbers.reduce((total, one) => total + one, 0);
+/** Of quantities, which have six decimals. */
+export const total = (quantities: (string | undefined)[]) =>
+  sum(quantities.map((one) => Math.round(Number(one ?? 0) * 1e6))) / 1e6;
 export const isFields = (value: unknown): value is Fields =>
   typeof value === "object" && value !== null && !Array.isArray(value);
 

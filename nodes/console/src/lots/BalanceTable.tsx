@@ -67,7 +67,9 @@ export function BalanceTable({ lots, pageSize, lotLink }: Props) {
     Lot: (row) => (
       <>
         {lotLink(row)}
-        <div class="muted">{row.plant}</div>
+        <div class="muted">
+          {row.material} in {row.plant}
+        </div>
       </>
     ),
   };

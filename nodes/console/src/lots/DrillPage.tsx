@@ -1,5 +1,6 @@
 // A recall drill: the dialog that starts it, and its report.
-import { post } from "../api/client";
+import { allPages, get, post } from "../api/client";
+import { useQuery } from "../api/query";
 import type { Post } from "../api/types";
 import { Action } from "../forms/Action";
 import type { Form } from "../forms/FormDialog";
@@ -7,14 +8,15 @@ import { object } from "../forms/schema";
 import { duration, label, quantity } from "../lib/format";
 import { href, useRoute } from "../lib/router";
 import { Store, useStore } from "../lib/store";
-import { download, url } from "../lib/util";
+import { download, parseAddress, url } from "../lib/util";
 import { Badge, type Tone } from "../ui/Badge";
 import { Card, Facts, Page } from "../ui/layout";
-import { Empty, Notice } from "../ui/states";
+import { Empty, Loaded, Notice } from "../ui/states";
 import { Table } from "../ui/Table";
 import { ActorLink, Time } from "../ui/values";
 import { BalanceTable } from "./BalanceTable";
 import { type Subject, subjectName, subjectOf } from "./impact";
+import { Signatures } from "./records";
 
 type Drill = Post<"/v1/recall-drills">;
 type Report = Drill["report"];
@@ -28,7 +30,7 @@ const RESULTS: Record<Report["systems"][number]["result"], [Tone, string]> = {
   not_asked: ["warn", "Not asked"],
 };
 
-/** The node keeps no report, so the last one stays here until the page is reloaded. */
+/** For a report that the cluster could not keep. */
 const lastDrill = new Store<(Drill & { of: string }) | null>(null);
 
 function drillForm(subject: Subject): Form {
@@ -41,9 +43,10 @@ function drillForm(subject: Subject): Form {
     schema: object({ systems: { type: "array", title: "Systems to ask", items: { enum: STOCK_SYSTEMS } } }),
     initial: { systems: STOCK_SYSTEMS },
     async submit(fields) {
-      lastDrill.set({ ...(await post("/v1/recall-drills", {}, { ...subject, ...fields })), of: url("", subject) });
-      location.assign(href("/recall/drill", subject));
-      return "The drill has finished. Download its report to keep it.";
+      const drill = await post("/v1/recall-drills", {}, { ...subject, ...fields });
+      lastDrill.set({ ...drill, of: url("", subject) });
+      location.assign(href("/recall/drill", { ...subject, kept_in: drill.kept_in, id: drill.report.drill }));
+      return drill.kept_in ? "The drill has finished." : "The drill has finished. Download its report to keep it.";
     },
   };
 }
@@ -54,11 +57,62 @@ export const DrillButton = ({ subject }: { subject: Subject }) => (
   </Action>
 );
 
+/** The file's first line is the report, and a signed file has a second. */
+async function keptDrill(plant: string, id: string): Promise<Drill> {
+  const { state } = await get("/v1/plants/{plant}/drills/{id}", { plant, id });
+  const { pages } = await allPages((cursor) =>
+    get("/v1/plants/{plant}/drills/{id}/file", { plant, id, cursor, limit: 10 }),
+  );
+  const file = pages.flatMap(({ items }) => items.map(({ row }) => row.text)).join("");
+  return { report: JSON.parse(file.split("\n")[0]!) as Report, signed: !!state.is_signed, file, kept_in: plant };
+}
+
+export function DrillList() {
+  const load = async () =>
+    (await allPages((cursor) => get("/v1/drills", { cursor, limit: 1000 }))).pages.flatMap(({ items }) => items);
+  return (
+    <Page title="Drills" note="To run one, open a supplier lot and choose Run a drill.">
+      <Card>
+        <Loaded query={useQuery("drills", load)}>
+          {(drills) => (
+            <Table
+              rows={drills
+                .filter(({ state }) => state.parts)
+                .sort((a, b) => Date.parse(b.state.started_at!) - Date.parse(a.state.started_at!))}
+              empty="No drill has run yet"
+              columns={{
+                Drill: ({ address, state }) => {
+                  const { plant, id } = parseAddress(address);
+                  return (
+                    <a href={href("/recall/drill", { ...subjectOf(state), kept_in: plant, id })}>
+                      {subjectName(state)}
+                    </a>
+                  );
+                },
+                Started: ({ state }) => <Time at={state.started_at} plant={state.plant} />,
+                By: ({ state }) => state.by,
+                Took: ({ state }) => duration(state.duration_ms ?? 0),
+                Result: ({ state }) => (
+                  <Badge tone={state.passed ? "good" : "bad"}>{state.passed ? "Passed" : "Failed"}</Badge>
+                ),
+              }}
+            />
+          )}
+        </Loaded>
+      </Card>
+    </Page>
+  );
+}
+
 export function DrillPage() {
-  const subject = subjectOf(useRoute().query);
-  const last = useStore(lastDrill);
+  const { kept_in, id = "", ...rest } = useRoute().query;
+  const subject = subjectOf(rest);
+  const own = useStore(lastDrill);
+  const kept = useQuery(id, async () => (kept_in ? keptDrill(kept_in, id) : null), Infinity);
   const title = `Recall drill: ${subjectName(subject)}`;
-  if (last?.of !== url("", subject))
+  if (kept_in && !kept.data) return <Loaded query={kept}>{() => null}</Loaded>;
+  const last = kept.data ?? (own?.of === url("", subject) ? own : null);
+  if (!last)
     return (
       <Page title={title}>
         <Card>
@@ -80,7 +134,12 @@ export function DrillPage() {
   );
   const badge = <Badge tone={report.passed ? "good" : "bad"}>{report.passed ? "Passed" : "Failed"}</Badge>;
   return (
-    <Page title={title} badge={badge} note="Nothing was held. Download the report to keep it." actions={actions}>
+    <Page
+      title={title}
+      badge={badge}
+      note={`Nothing was held.${last.kept_in ? "" : " Download the report to keep it."}`}
+      actions={actions}
+    >
       {!report.passed && <Notice tone="bad" title="Findings" items={report.findings} />}
       {signed ? (
         <Notice tone="good" title="The report is signed">
@@ -92,6 +151,7 @@ export function DrillPage() {
         </Notice>
       )}
       <DrillTables {...report} />
+      <Signatures />
     </Page>
   );
 }
@@ -102,6 +162,7 @@ const lotLink = ({ plant, batch }: { plant: string; batch: string }) => (
 
 function DrillTables(report: Report) {
   const stocks = [...Map.groupBy(report.systems, ({ plant, material }) => `${plant}/${material}`).values()];
+  const units = new Map(report.batches.map(({ plant, batch, unit }) => [`${plant}/${batch}`, unit]));
   const resultOf = (system: string) => (rows: Report["systems"]) => {
     const { result, reason } = rows.find((row) => row.system === system)!;
     return (
@@ -161,7 +222,7 @@ function DrillTables(report: Report) {
             Shipment: (row) => <ActorLink address={`${row.plant}/shipment/${row.shipment}`} />,
             Plant: (row) => row.plant,
             Lot: lotLink,
-            Quantity: (row) => row.quantity,
+            Quantity: (row) => quantity({ ...row, unit: units.get(`${row.plant}/${row.batch}`) }),
             Shipped: (row) => <Time at={row.at} plant={row.plant} />,
           }}
         />

@@ -4,10 +4,11 @@ import { Badge } from "../ui/Badge";
 import { Card, Stat } from "../ui/layout";
 import { Notice } from "../ui/states";
 import { Table } from "../ui/Table";
-import { ActorLink, Time } from "../ui/values";
+import { ActorLink, Day, Time } from "../ui/values";
 import { BalanceTable } from "./BalanceTable";
 import { lotHref } from "./Graph";
 import type { Impact } from "./impact";
+import { type Records, described } from "./records";
 import type { Lot } from "./tree";
 
 const RELATIONS = { reserved: "Loses its reservation", consumed: "Consumed the lot", produced: "Produced the lot" };
@@ -116,7 +117,6 @@ function PossibleTables({ impact, pageSize }: { impact: Impact; pageSize: number
 }
 
 function WhereaboutsTables({ impact, pageSize }: { impact: Impact; pageSize: number }) {
-  const amount = ({ quantity, unit }: { quantity: string; unit?: string }) => `${quantity} ${unit ?? ""}`;
   return (
     <>
       {impact.returns.length > 0 && (
@@ -124,7 +124,7 @@ function WhereaboutsTables({ impact, pageSize }: { impact: Impact; pageSize: num
           <Table
             rows={impact.returns}
             pageSize={pageSize}
-            columns={{ Customer: (row) => row.customer, Lot: lotLink, Quantity: amount }}
+            columns={{ Customer: (row) => row.customer, Lot: lotLink, Quantity: quantity }}
           />
         </Card>
       )}
@@ -142,7 +142,7 @@ function WhereaboutsTables({ impact, pageSize }: { impact: Impact; pageSize: num
               ),
               Location: (row) => [row.plant, row.location].filter(Boolean).join(", "),
               Lot: lotLink,
-              Quantity: amount,
+              Quantity: quantity,
             }}
           />
         </Card>
@@ -151,7 +151,13 @@ function WhereaboutsTables({ impact, pageSize }: { impact: Impact; pageSize: num
   );
 }
 
-export function ImpactTables({ impact, pageSize }: { impact: Impact; pageSize: number }) {
+/** With `trace`, the tables have the descriptions, dates and addresses of a report. */
+export function ImpactTables({ impact, pageSize, trace }: { impact: Impact; pageSize: number; trace?: Records }) {
+  const lots = new Map(trace?.lots.map((one) => [`${one.plant}/${one.batch}`, one]));
+  const customers = new Map(
+    trace?.records.map((one) => [one.customer, [one.customer_name, one.customer_address].filter(Boolean).join(", ")]),
+  );
+  const detailsOf = ({ plant, batch }: Lot) => lots.get(`${plant}/${batch}`);
   return (
     <>
       <Card title="Affected customers" note="These shipments have left. A hold cannot stop them.">
@@ -161,6 +167,11 @@ export function ImpactTables({ impact, pageSize }: { impact: Impact; pageSize: n
           empty={impact.complete ? "Nothing has been shipped" : "No shipment found so far"}
           columns={{
             ...shipmentColumns,
+            Customer: (row) => (
+              <>
+                {shipmentColumns.Customer(row)} <div class="muted">{customers.get(row.customer)}</div>
+              </>
+            ),
             Shipped: (row) => (
               <>
                 <Time at={row.at} plant={row.plant} /> {!row.certain && <Badge tone="warn">Units not recorded</Badge>}
@@ -185,7 +196,11 @@ export function ImpactTables({ impact, pageSize }: { impact: Impact; pageSize: n
           columns={{
             Lot: lotLink,
             Plant: (row) => row.plant,
-            Material: (row) => row.material,
+            Material: (row) => described({ ...row, ...detailsOf(row) }),
+            ...(trace && {
+              "Received or made": (row: Lot) => <Day at={detailsOf(row)?.first_at} plant={row.plant} />,
+              Expires: (row: Lot) => <Day at={detailsOf(row)?.expires} plant={row.plant} />,
+            }),
             Entered: (row) => quantity({ ...row, quantity: row.balance?.entered ?? row.quantity }),
             "In stock": (row) => (row.balance ? quantity({ ...row, quantity: row.balance.in_stock }) : "Unknown"),
             Status: (row) => (

@@ -1,17 +1,18 @@
 import { allPages, get } from "../api/client";
 import { useGet, useQuery } from "../api/query";
-import type { Item, Schemas } from "../api/types";
+import type { Get, Item, Schemas } from "../api/types";
 import { ActorTable } from "../data/ActorList";
 import { History } from "../data/ActorPage";
 import { CommandMenu } from "../forms/commands";
-import { label } from "../lib/format";
+import { label, quantity } from "../lib/format";
 import { dataHref, href, useRoute } from "../lib/router";
 import { url } from "../lib/util";
 import { MessagesAbout } from "../messages/MessageList";
 import { Badge, Status } from "../ui/Badge";
 import { Card, Facts, Page, Tabs } from "../ui/layout";
 import { Loaded, Notice } from "../ui/states";
-import { ActorLink, Disclosure, FieldsView, Time } from "../ui/values";
+import { Paged, Table } from "../ui/Table";
+import { ActorLink, Day, Disclosure, FieldsView, Time } from "../ui/values";
 import { Graph } from "./Graph";
 
 type State = Schemas["batch.State"];
@@ -41,7 +42,7 @@ export function LotList() {
         columns={{
           Material: ({ state }) => state.material,
           Status: ({ state }) => lotStatus(state),
-          Available: ({ state }) => `${state.allocatable} ${state.unit}`,
+          Available: ({ state }) => quantity({ ...state, quantity: state.allocatable }),
           "Supplier lot": ({ state }) => supplierLot(state),
         }}
       />
@@ -58,6 +59,9 @@ export function LotPage({ plant, id }: Subject) {
         All data
       </a>
       <CommandMenu address={address} />
+      <a class="button" href={href("/recall/backward", { plant, batch: id, serial })}>
+        Trace backward
+      </a>
       <a class="button primary" href={href("/recall", { plant, batch: id, serial })}>
         Preview a hold
       </a>
@@ -89,6 +93,7 @@ export function LotPage({ plant, id }: Subject) {
           <Tabs
             tabs={{
               genealogy: <Genealogy plant={plant} id={id} serial={serial} />,
+              shipments: <Shipments plant={plant} id={id} unit={state.unit} />,
               history: <History path={url("/v1/plants/{plant}/batches/{id}", { plant, id })} plant={plant} />,
               messages: <MessagesAbout plant={plant} number={serial ?? id} />,
             }}
@@ -100,22 +105,26 @@ export function LotPage({ plant, id }: Subject) {
 }
 
 function LotFacts({ state, plant }: { state: State; plant: string }) {
+  const material = useGet("/v1/plants/{plant}/materials/{id}", { plant, id: state.material }).data;
+  const amount = (of?: string) => quantity({ quantity: of, unit: state.unit });
+  const first = state.in_plant_since ?? (state.past ? undefined : state.received_at);
   return (
     <Facts
       items={{
-        Available: `${state.allocatable} ${state.unit}`,
+        Material: [state.material, material?.state.description].filter(Boolean).join(", "),
+        Available: amount(state.allocatable),
         Stock:
           !!state.stock?.length &&
           state.stock.map((line) => (
             <div>
-              {label(line.type ?? "")}: {line.quantity} {state.unit} {line.location}
+              {label(line.type ?? "")}: {amount(line.quantity)} {line.location}
             </div>
           )),
         "Reserved for": !!state.reservations?.length && (
           <Disclosure summary="Orders">
-            {state.reservations.map(({ order, quantity }) => (
+            {state.reservations.map(({ order, quantity: reserved }) => (
               <div>
-                <ActorLink address={`${plant}/order/${order}`} named />: {quantity} {state.unit}
+                <ActorLink address={`${plant}/order/${order}`} named />: {amount(reserved)}
               </div>
             ))}
           </Disclosure>
@@ -124,9 +133,37 @@ function LotFacts({ state, plant }: { state: State; plant: string }) {
         "Supplier lot": supplierLot(state),
         "Made by": state.order && <ActorLink address={`${plant}/order/${state.order}`} named />,
         "ERP number": state.erp_id,
-        Received: state.received_at && <Time at={state.received_at} plant={plant} />,
+        [state.inputs || state.order || state.past?.made ? "Made" : "Received"]: first && (
+          <Time at={first} plant={plant} />
+        ),
+        "Delivery note": state.document,
+        Expires: state.expires && <Day at={state.expires} plant={plant} />,
       }}
     />
+  );
+}
+
+function Shipments({ plant, id, unit }: Subject & { unit?: string }) {
+  return (
+    <Card>
+      <Paged<Get<"/v1/plants/{plant}/batches/{id}/shipped">>
+        path="/v1/plants/{plant}/batches/{id}/shipped"
+        params={{ plant, id }}
+      >
+        {({ items }) => (
+          <Table
+            rows={items.map(({ row }) => row).filter(({ reversed_at }) => !reversed_at)}
+            empty="Nothing of this lot has been shipped"
+            columns={{
+              Customer: ({ customer }) => customer,
+              Shipment: ({ shipment }) => <ActorLink address={`${plant}/shipment/${shipment}`} />,
+              Quantity: (row) => quantity({ ...row, unit }),
+              Shipped: ({ at }) => <Time at={at} plant={plant} />,
+            }}
+          />
+        )}
+      </Paged>
+    </Card>
   );
 }
 

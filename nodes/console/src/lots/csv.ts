@@ -1,6 +1,7 @@
 import { type Fields, download } from "../lib/util";
 import { QUANTITIES } from "./BalanceTable";
 import type { Impact } from "./impact";
+import type { Records } from "./records";
 
 const COLUMNS = [
   "record",
@@ -32,9 +33,13 @@ const cell = (value: unknown = "") =>
     .replace(/(^|[;\t\r\n])(?=[\s"]*[=+\-@])/g, "$1'")
     .replaceAll('"', '""')}"`;
 
-export function downloadCsv(name: string, impact: Impact) {
+export function downloadCsv(name: string, impact: Impact, trace?: Records) {
   const rows: Fields[] = [
     { record: "report", at: impact.asOf, note: `${name}: ${impact.complete ? "complete" : "INCOMPLETE"}` },
+    ...(trace ? [{ record: "subject", note: trace.subject }] : []),
+    ...(trace?.placed_at
+      ? [{ record: "hold", at: trace.placed_at, note: `Placed by ${trace.placed_by}: ${trace.reason}` }]
+      : []),
     ...impact.gaps.map((note) => ({ record: "incomplete", note })),
     ...impact.parked.map((note) => ({ record: "exception", note })),
     ...impact.notNotified.map((note) => ({ record: "not_notified", note })),

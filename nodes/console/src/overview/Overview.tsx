@@ -1,5 +1,7 @@
 import { type Query, useQuery } from "../api/query";
-import { useUser } from "../api/session";
+import { missingRight, useUser } from "../api/session";
+import { Action, OPS } from "../forms/Action";
+import { plantForm } from "../history/FirstPlant";
 import { count, duration, label, number } from "../lib/format";
 import { href } from "../lib/router";
 import { sum } from "../lib/util";
@@ -21,10 +23,14 @@ export function Overview() {
   const user = useUser();
   const cluster = useQuery("cluster", () => loadClusterHealth(user), SLOW_REST_MS);
   const holds = useQuery("holds", loadOpenHolds, SLOW_REST_MS);
+  // An open recall matters more than a cluster's housekeeping, but not more than a node that is down.
+  const isDegraded = cluster.data?.hasDownNode;
+  const newPlant = !missingRight(user, OPS) && <Action form={plantForm}>New plant</Action>;
   return (
-    <Page title="Overview" note="Every open risk. The plant with the worst finding comes first.">
-      <ClusterCard {...cluster} />
+    <Page title="Overview" note="Every open risk. The plant with the worst finding comes first." actions={newPlant}>
+      {isDegraded && <ClusterCard {...cluster} />}
       <WithPlants>{(plants) => <Plants names={plants} holds={holds} cluster={cluster} />}</WithPlants>
+      {!isDegraded && <ClusterCard {...cluster} />}
     </Page>
   );
 }

@@ -12,6 +12,7 @@ export interface ClusterHealth {
   unchecked: string[];
   /** The plants without a replica on this node, which therefore does not measure their service levels. */
   elsewhere: string[];
+  hasDownNode?: boolean;
 }
 
 /** Each plant's card lists these itself, with a link to their page. */
@@ -43,6 +44,7 @@ export async function loadClusterHealth(user: User): Promise<ClusterHealth> {
     const { nodes, plants } = await get("/v1/cluster");
     const self = nodes.find((node) => node.self)?.node;
     health.elsewhere = plants.filter((one) => !one.replicas.some(({ node }) => node === self)).map((one) => one.plant);
+    health.hasDownNode = nodes.some(({ up }) => !up);
     health.findings = nodes
       .filter(({ up }) => !up)
       .map(({ node }) => ({ rank: Rank.unavailable, title: `Node ${node} is down`, href: "#/cluster" }));

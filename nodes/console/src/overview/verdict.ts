@@ -43,7 +43,7 @@ export function judge(health: Health, sources: Sources) {
       title: fault.isEndpoint
         ? "The doctor has found a fault in an endpoint"
         : "A fault of the cluster affects this plant",
-      detail: "See Cluster above",
+      detail: "See the card Cluster",
       href: fault.href,
     });
   findings.sort((a, b) => a.rank - b.rank);

@@ -32,7 +32,8 @@ export function SignIn() {
             <label for="token">Access token</label>
             <input id="token" type="password" required autofocus autocomplete="off" />
             <small>
-              An operator creates one with <code>millrace client add</code>.
+              An administrator gives you a link from <strong>People</strong>, or a token from{" "}
+              <code>millrace client add</code>.
             </small>
           </div>
           <button class={oidc ? "" : "primary"}>Sign in</button>

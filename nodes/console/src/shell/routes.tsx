@@ -1,4 +1,5 @@
 import { Audit } from "../admin/Audit";
+import { People } from "../admin/People";
 import { Reconciliation } from "../admin/Reconciliation";
 import { Rules } from "../admin/Rules";
 import { ClusterPage } from "../cluster/ClusterPage";
@@ -8,12 +9,16 @@ import { Kinds } from "../data/Kinds";
 import { Search } from "../data/Search";
 import { EndpointPage, NewEndpointPage } from "../endpoints/EndpointPage";
 import { Endpoints } from "../endpoints/Endpoints";
+import { HistoryPage } from "../history/HistoryPage";
+import { ImportPage } from "../history/ImportPage";
 import { HoldList } from "../holds/HoldList";
 import { HoldPage } from "../holds/HoldPage";
-import { DrillPage } from "../lots/DrillPage";
+import { BackwardPage } from "../lots/BackwardPage";
+import { DrillList, DrillPage } from "../lots/DrillPage";
 import { LotList, LotPage } from "../lots/LotPage";
 import { RecallPage } from "../lots/RecallPage";
 import { ReportPage } from "../lots/ReportPage";
+import { ShipmentPage } from "../lots/ShipmentPage";
 import { MessageList } from "../messages/MessageList";
 import { MessagePage } from "../messages/MessagePage";
 import { OrderList, OrderPage } from "../orders/OrderPage";
@@ -35,7 +40,23 @@ export function pageAt([section = "overview", first, second, third]: string[]) {
     case "lots":
       return actor ? <LotPage {...actor} /> : <LotList />;
     case "recall":
-      return first === "report" ? <ReportPage /> : first === "drill" ? <DrillPage /> : <RecallPage />;
+      return first === "report" ? (
+        <ReportPage />
+      ) : first === "backward" ? (
+        <BackwardPage />
+      ) : first === "drill" ? (
+        <DrillPage />
+      ) : (
+        <RecallPage />
+      );
+    case "shipments":
+      return actor ? <ShipmentPage {...actor} /> : <ActorList name="shipment" />;
+    case "drills":
+      return <DrillList />;
+    case "history":
+      return first ? <ImportPage /> : <HistoryPage />;
+    case "people":
+      return <People />;
     case "holds":
       return actor ? <HoldPage {...actor} /> : <HoldList />;
     case "problems":

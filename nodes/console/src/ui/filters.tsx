@@ -1,9 +1,10 @@
 // Filters keep their values in the URL.
 import type { ComponentChildren } from "preact";
 import { usePlants } from "../api/session";
+import { FirstPlant } from "../history/FirstPlant";
 import { label } from "../lib/format";
 import { setQuery, useRoute } from "../lib/router";
-import { Empty, Loaded } from "./states";
+import { Loaded } from "./states";
 
 interface Props {
   name: string;
@@ -88,14 +89,9 @@ export function PlantFilter({ required }: { required?: boolean }) {
 export function WithPlants({ children }: { children: (plants: [string, ...string[]]) => ComponentChildren }) {
   const { plant } = useRoute().query;
   const all = usePlants();
-  const none = (
-    <Empty icon="overview" title="No plants yet">
-      <a href="#/data/plant">Commission a plant</a> to get started.
-    </Empty>
-  );
   return (
     <Loaded query={plant ? { data: [plant] } : all}>
-      {([first, ...rest]) => (first ? children([first, ...rest]) : none)}
+      {([first, ...rest]) => (first ? children([first, ...rest]) : <FirstPlant />)}
     </Loaded>
   );
 }

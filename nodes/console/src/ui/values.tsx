@@ -11,7 +11,17 @@ export function Time({ at, plant }: { at?: string; plant?: string }) {
   const zone = useZone(plant);
   return at ? (
     <time dateTime={at} title={at}>
-      {dateTime(at, zone)}
+      {/* A source that has only the day gives its midnight. */}
+      {dateTime(at, zone).replace(/, 00:00:00.*/, "")}
+    </time>
+  ) : null;
+}
+
+export function Day({ at, plant }: { at?: string; plant?: string }) {
+  const zone = useZone(plant);
+  return at ? (
+    <time class="nowrap" dateTime={at}>
+      {dateTime(at, zone).split(",")[0]}
     </time>
   ) : null;
 }

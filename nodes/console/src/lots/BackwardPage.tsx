@@ -1,0 +1,56 @@
+// The printable trace from a product to its suppliers' lots.
+import { useGet } from "../api/query";
+import { quantity } from "../lib/format";
+import { useRoute } from "../lib/router";
+import { Card, Page } from "../ui/layout";
+import { Loaded, Notice } from "../ui/states";
+import { Table } from "../ui/Table";
+import { ActorLink, Day } from "../ui/values";
+import { subjectName, subjectOf } from "./impact";
+import { ExportWorkbook, Receipts, ReportFacts, Signatures, described } from "./records";
+
+export function BackwardPage() {
+  const params = { ...subjectOf(useRoute().query), direction: "up" };
+  const title = `Backward trace: ${subjectName(params)}`;
+  const actions = (
+    <>
+      <ExportWorkbook name={`Backward trace ${subjectName(params)}`} params={params} />
+      <button class="primary" onClick={() => print()}>
+        Print
+      </button>
+    </>
+  );
+  return (
+    <Page title={title} actions={actions}>
+      <Loaded query={useGet("/v1/views/trace-records", params)}>
+        {(trace) => (
+          <>
+            <ReportFacts {...trace} />
+            {!trace.complete && <Notice tone="bad" title="This trace is incomplete" items={trace.incomplete} />}
+            <Receipts title="Suppliers' lots" records={trace.records} />
+            <Card
+              title="What went into each lot"
+              note="These are the recorded inputs. A recall of a supplier lot also checks for unreported ones."
+            >
+              <Table
+                rows={trace.records.filter(({ event }) => event === "transformation").reverse()}
+                pageSize={Infinity}
+                empty="No input is recorded"
+                columns={{
+                  Date: ({ at, plant }) => <Day at={at} plant={plant} />,
+                  Lot: ({ plant, batch }) => <ActorLink address={`${plant}/batch/${batch}`} />,
+                  Product: described,
+                  "Input lot": (row) => <ActorLink address={`${row.input_plant}/batch/${row.input_batch}`} />,
+                  Input: (row) => described({ material: row.input_material, description: row.input_description }),
+                  Used: (row) => quantity({ quantity: row.input_quantity, unit: row.input_unit }),
+                  Order: ({ document }) => document,
+                }}
+              />
+            </Card>
+            <Signatures />
+          </>
+        )}
+      </Loaded>
+    </Page>
+  );
+}
