@@ -38,7 +38,7 @@ millrace_excerpt(connectors/kafka_feed_test.py Contract.test_messages_are_struct
 millrace_excerpt(connectors/sparkplug_connector_test.py Sparkplug.test_counter_with_reset_gap_and_sequence_wrap)
 millrace_excerpt(connectors/sql_feed_test.py PostgresContract.test_through_odbc MariaDbContract.test_views_equal_the_api)
 millrace_excerpt(monitoring/monitoring_test.py Rules Live.test_prometheus_serves_every_panel_and_sees_real_faults)
-millrace_excerpt(history/history_import_test.py Gaps LivePlant)
+millrace_excerpt(history/history_import_test.py Gaps LivePlant LaterChanges)
 millrace_excerpt(e2e/plant_model/plant_model_test.py Histories.test_seeds_on_one_node)
 add_test(NAME simulation_excerpt COMMAND simulation --seeds 20)
 add_test(NAME simulation_cluster_excerpt COMMAND simulation --nodes 3 --seeds 8)

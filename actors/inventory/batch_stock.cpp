@@ -164,6 +164,15 @@ static void note_unknown_past(const step& s, const lot::ReceiveT& c, lot::Receiv
   event.documented = in_force(s.ctx, feature::recall_records);
 }
 
+static void copy_references(const lot::ReceiveT& c, lot::ReceivedT& event) {
+  event.receipt = c.receipt;
+  event.document = c.document;
+  event.purchase_order = c.purchase_order;
+  event.erp_id = c.erp_id;
+  event.mes_id = c.mes_id;
+  event.qms_id = c.qms_id;
+}
+
 made receive(step& s, const lot::ReceiveT& c) {
   if (!c.customer.empty() && c.stock != lot::Into::returns)
     return made::refuse_with("request.invalid", "Only a receipt into `returns` has a `customer`.");
@@ -213,17 +222,12 @@ std::optional<made> take_receipt(step& s, lot::ReceiveT c) {
   event.supplier = c.supplier;
   event.supplier_lot = c.supplier_lot;
   event.expires = expiry_of(*known, c.expires, c.occurred_at.given() ? c.occurred_at : s.ctx.now());
-  event.receipt = c.receipt;
-  event.document = c.document;
+  copy_references(c, event);
   event.occurred_at = c.occurred_at;
   event.posting_date = c.posting_date;
   event.serials = c.serials;
   event.serial_managed = known->serial_managed;
-  event.erp_id = c.erp_id;
-  event.mes_id = c.mes_id;
-  event.qms_id = c.qms_id;
   event.by = by_whom(s.ctx);
-  event.purchase_order = c.purchase_order;
   event.indexed = s.any_size;
   event.named_expiry = c.expires;
   event.in_plant_since = earlier_arrival(s, c.occurred_at, c.posting_date);
@@ -237,7 +241,7 @@ std::optional<made> take_receipt(step& s, lot::ReceiveT c) {
   const auto expires = event.expires;
   const auto arrived = stock_line_of(c.location, event.stock, *quantity);
   s.emit(std::move(event));
-  if (c.opening_stock) follow_opening_stock(s);
+  if (c.opening_stock) follow_opening_stock(s, arrived);
   if (c.stock == lot::Into::returns && c.serials.empty()) hold_found_stock(s, arrived);
   expect_early_uses(s);
   follow_origins(s, c, *quantity, returned);

@@ -372,6 +372,13 @@ bool all_reached(const goods::StateT& state, goods::AllocationStatus status) {
          });
 }
 
+static void allocated(goods::StateT& state, const goods::AllocatedT& e) {
+  if (auto* part = allocation(state, e.item, e.batch)) {
+    part->status = AllocationStatus::allocated;
+    part->quantity = e.quantity;
+  }
+}
+
 void apply(goods::StateT& state, const goods::EventUnion& event, timestamp at) {
   state.from_history = false;
   switch (event.type) {
@@ -386,10 +393,7 @@ void apply(goods::StateT& state, const goods::EventUnion& event, timestamp at) {
       allocation_requested(state, *event.AsAllocationRequested(), at);
       break;
     case goods::Event::Allocated:
-      if (auto* part = allocation(state, event.AsAllocated()->item, event.AsAllocated()->batch)) {
-        part->status = AllocationStatus::allocated;
-        part->quantity = event.AsAllocated()->quantity;
-      }
+      allocated(state, *event.AsAllocated());
       break;
     case goods::Event::AllocationRefused:
       drop(state, event.AsAllocationRefused()->item, event.AsAllocationRefused()->batch);

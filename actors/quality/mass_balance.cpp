@@ -138,7 +138,11 @@ lot_past::lot_past(const millrace::batch::State& state)
       is_made(state.inputs() != 0 || !flatbuffers::GetStringView(state.order()).empty()) {
   if (!arrived_at.given()) arrived_at = booked_at;
   const auto* imported = state.past();
-  if (imported == nullptr || !imported->has_movements()) return;
+  if (imported == nullptr) return;
+  // A lot that only a removed import has brought is of unknown origin again.
+  const auto reported =
+      value_of(state.arrived()) - value_of(state.counted()) - value_of(imported->carried());
+  if (!imported->has_movements() && !reported.is_zero()) return;
   entered_in_history = imported->has_origin();
   is_made |= imported->made();
 }
@@ -344,6 +348,8 @@ doubts::reasons history_gaps(const millrace::batch::PastT& past, const genealogy
     add("history_unconfirmed", past.carried);
     for (const auto& other : past.may_be_in) out.back().lots.push_back({node.plant, other});
   }
+  if (!past.returned_as.empty()) add("history_returned", {});
+  for (const auto& other : past.returned_as) out.back().lots.push_back({node.plant, other});
   return out;
 }
 

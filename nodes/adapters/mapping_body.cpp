@@ -145,6 +145,14 @@ class body_renderer {
     return value({table, key}, node, item);
   }
 
+  /// Call with each object that has been rendered.
+  result<void> check_shown_unit(const json_value& values) {
+    const auto shown = values.has("quantity") ? std::exchange(shown_unit_, {}) : "";
+    if (shown.empty() || shown == values.text("unit")) return {};
+    return error{"mapping.bad_value", "The quantity is shown in " + shown +
+                                          ", but the command's unit is " + values.text("unit")};
+  }
+
  private:
   bool reads_null_marker(const target_field& field, const json_value& node,
                          const json_value* item) {
@@ -174,7 +182,19 @@ class body_renderer {
       if (!part) return part;
       if (*part) members.push_back({key, **std::move(part)});
     }
-    return std::optional(json_value(std::move(members)));
+    json_value out(std::move(members));
+    if (const auto fits = check_shown_unit(out); !fits) return fits.error();
+    return std::optional(std::move(out));
+  }
+
+  /// A cell's format may show its unit, as in "2000 lb". The command must then have that unit.
+  json_value without_shown_unit(const json_value& cell) {
+    const auto text = cell.text();
+    const auto end = text.find_last_of("0123456789") + 1;
+    const auto unit = scope_.values.unit(trim_blanks(std::string_view(text).substr(end)));
+    if (end == 0 || end == text.size() || !unit) return cell;
+    shown_unit_ = *unit;
+    return text.substr(0, end);
   }
 
   /// `template_and_item` takes each entry.
@@ -221,7 +241,8 @@ class body_renderer {
       return out;
     const bool is_typed = scope_.form.origin == record_origin::connector ||
                           tables::find_column(scope_.form.typed_columns, member_name(pointer));
-    auto read = converted(field, *found, is_typed);
+    const bool may_show_unit = field.name() == "quantity" && scope_.form.is_from_workbook;
+    auto read = converted(field, may_show_unit ? without_shown_unit(*found) : *found, is_typed);
     if (!read) return error{"mapping.bad_value", pointer + ": " + read.error().detail};
     if (read->is_null()) {  // an empty date such as 00000000
       const auto* fallback = node.find("default");
@@ -306,6 +327,7 @@ class body_renderer {
   }
 
   record_scope& scope_;
+  std::string shown_unit_ = {};  // of the quantity of the object that is being rendered
   bool is_result_;
   rendered_body& out_;
 };
@@ -332,6 +354,13 @@ rendered_body render_body(record_scope& scope, const connectors::input_command& 
     } else if (*part) {
       out.values.set(key, **std::move(part));
     }
+  }
+  if (const auto fits = renderer.check_shown_unit(out.values); !fits) {
+    auto members = out.values.members();
+    std::erase_if(members, [](const auto& one) { return one.key == "quantity"; });
+    out.values = std::move(members);
+    out.failed_members.emplace_back("quantity");
+    if (!out.failure) out.failure = fits.error();
   }
   return out;
 }

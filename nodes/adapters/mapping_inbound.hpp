@@ -31,6 +31,7 @@ struct record_form {
   bool may_be_shifted = false;                   // with `fault`: a cell may be in the wrong column
   bool lacks_key = false;                        // ask for `mapped_record::likeness`
   std::vector<std::string> merged_columns = {};  // whose number belongs to the row above as well
+  bool is_from_workbook = false;
 };
 
 class mapped_endpoint;

@@ -56,7 +56,7 @@ constexpr std::array<field_row, field_count> field_rows{{
     {"to", "To location", "v",
      "to destinationlocation tolocation locationdestid nach ziellagerort"},
     {"sign", "Debit or credit", "v", "debitcreditind debitcredit dc shkzg sollhabenkennz sh"},
-    {"status", "Status", "v", "status state"},
+    {"status", "Status", "rphv", "status state"},
     {"description", "Description", "mrphsv",
      "materialdescription description itemdescription productdescription materialkurztext "
      "bezeichnung beschreibung maktx itemname productname name"},
@@ -101,7 +101,9 @@ constexpr std::array<field_row, field_count> field_rows{{
      "storagelocation sloc location lagerort lort lgort bin warehouse"},
     {"plant", "Plant", "rphsbv", "plant plnt werk werks site"},
     {"reason", "Reason", "b", "reason grund comment note"},
-    {"stock_type", "Type of stock", "s", "stocktype status bestandsart"},
+    {"stock_type", "Type of stock", "s",
+     "stocktype qastatus qcstatus qualitystatus lotstatus batchstatus stockstatus status "
+     "bestandsart"},
 }};
 
 /// Words in the name of a sheet or file, by content.
@@ -144,6 +146,11 @@ bool values_fit(field which, const column& one) {
     return tables::read_number(text, tables::decimal_sign::point) ||
            tables::read_number(text, tables::decimal_sign::comma);
   };
+  if (which == field::stock_type)
+    return std::ranges::any_of(one.samples, [](const std::string& text) {
+      return is_among(plain_name(text),
+                      "blocked hold onhold held quarantine quarantined rejected gesperrt");
+    });
   if (which == field::date) return all_samples(one, is_date);
   if (which == field::quantity) return all_samples(one, is_number) && !all_samples(one, is_date);
   return which == field::unit && all_samples(one, [&](const std::string& text) {
@@ -165,6 +172,16 @@ std::optional<std::size_t> first_named(std::string_view headings, std::span<cons
     for (std::size_t i = 0; i < columns.size(); ++i)
       if (!taken.uses(i) && names(plain_name(columns[i].heading), word)) return i;
   return std::nullopt;
+}
+
+/// Whether a word of the title starts with `word`. A long one may also span words or end one.
+bool has_word(std::string_view title, std::string_view word) {
+  constexpr std::size_t long_word = 7;
+  if (word.size() >= long_word) return plain_name(title).find(word) != std::string::npos;
+  const auto folded = fold_case(title);
+  for (auto at = folded.find(word); at != std::string::npos; at = folded.find(word, at + 1))
+    if (at == 0 || std::isalpha(static_cast<unsigned char>(folded[at - 1])) == 0) return true;
+  return false;
 }
 
 /// SAP lists a quantity in the base unit and one in the unit of entry.
@@ -192,7 +209,10 @@ std::vector<field> fields_of(content what) {
 }
 
 bool column_choice::uses(std::size_t position) const {
-  return std::ranges::count(columns_, position) != 0;
+  return std::ranges::count(columns_, position) != 0 ||
+         std::ranges::any_of(further_inputs, [&](const auto lot) {
+           return position == lot || position == lot + 1;
+         });
 }
 
 std::string plain_name(std::string_view heading) {
@@ -229,21 +249,27 @@ content propose_content(std::string_view title, std::span<const column> columns)
   const auto has = [&](field which) {
     return first_named(row_of(which).headings, columns).has_value();
   };
-  const auto named = [plain = plain_name(title)](content what) {
-    return std::ranges::any_of(
-        words_in(title_words.at(static_cast<std::size_t>(what))),
-        [&](const auto word) { return plain.find(word) != std::string::npos; });
+  const auto named = [title](content what) {
+    return std::ranges::any_of(words_in(title_words.at(static_cast<std::size_t>(what))),
+                               [&](const auto word) { return has_word(title, word); });
   };
   const bool has_amount = has(field::quantity) || has(field::input_quantity);
   const bool has_lot = has(field::lot) || has(field::supplier_lot);
-  if (has_lot && named(content::blocks)) return content::blocks;
+  const bool has_customer = has(field::customer) || has(field::customer_name);
+  if (has_lot && named(content::blocks) && !has_customer && !named(content::receipts) &&
+      !named(content::shipments))
+    return content::blocks;
   if (has_amount && has(field::date) &&
       (has(field::movement) || (has(field::from) && has(field::to))))
     return content::movements;
   if (has(field::input_quantity) || has(field::input_material)) return content::production;
-  if (first_named("unrestricted freiverwendbar labst", columns)) return content::stock;
+  if (first_named("unrestricted freiverwendbar labst stock onhand bestand", columns) && has_lot)
+    return content::stock;
   if (!has_lot && !has_amount && has(field::material)) return content::materials;
-  if (has(field::customer) || has(field::customer_name)) return content::shipments;
+  if (has_customer) return content::shipments;
+  if (has(field::lot) && !has(field::supplier) && !named(content::receipts) &&
+      !further_inputs_in(columns, propose_columns(content::production, columns)).empty())
+    return content::production;
   for (const auto what :
        {content::stock, content::receipts, content::shipments, content::production})
     if (named(what) && columns.size() > 2) return what;
@@ -256,7 +282,9 @@ column_choice propose_columns(content what, std::span<const column> columns) {
   const auto fields = fields_of(what);
   for (const auto which : fields)
     chosen[which] = first_named(row_of(which).headings, columns, chosen);
+  if (what == content::production) chosen.further_inputs = further_inputs_in(columns, chosen);
   for (const auto which : fields) choose_by_values(which, columns, chosen);
+  chosen.further_inputs.clear();
   pair_quantity_with_unit(columns, chosen);
   if (what == content::materials && !chosen[field::description])
     chosen[field::description] = first_named("product item", columns, chosen);
@@ -266,6 +294,19 @@ column_choice propose_columns(content what, std::span<const column> columns) {
       chosen[field::quantity] == first_named("quantity qty menge amount weight", columns))
     std::swap(chosen[field::input_quantity], chosen[field::quantity]);
   return chosen;
+}
+
+std::vector<std::size_t> further_inputs_in(std::span<const column> columns,
+                                           const column_choice& chosen) {
+  std::vector<std::size_t> out;
+  for (std::size_t i = 0; i + 1 < columns.size(); ++i) {
+    const auto& heading = columns[i].heading;
+    if ((has_word(heading, "lot") || has_word(heading, "batch") || has_word(heading, "charge")) &&
+        !chosen.uses(i) && !chosen.uses(i + 1) && !is_known_heading(heading) &&
+        (columns[i + 1].samples.empty() || values_fit(field::quantity, columns[i + 1])))
+      out.push_back(i++);
+  }
+  return out;
 }
 
 std::string lacking_columns(content what, const column_choice& chosen) {
@@ -278,7 +319,8 @@ std::string lacking_columns(content what, const column_choice& chosen) {
   if (what == content::blocks) return has(field::date) ? "" : "Choose the date of the block.";
   if (has(field::input_lot, field::input_material) != has(field::input_quantity))
     return "Choose both the ingredient's lot and the quantity used.";
-  if (!has(field::quantity, field::input_quantity)) return "Choose the quantity's column.";
+  if (!has(field::quantity, field::input_quantity) && chosen.further_inputs.empty())
+    return "Choose the quantity's column.";
   if (what == content::movements && !has(field::movement) && !(has(field::from) && has(field::to)))
     return "Choose the type of movement, or both locations.";
   return {};

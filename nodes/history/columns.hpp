@@ -92,6 +92,9 @@ class column_choice {
   }
   [[nodiscard]] bool uses(std::size_t position) const;
 
+  /// Columns with the lots of further ingredients. The next column has the quantity.
+  std::vector<std::size_t> further_inputs;
+
  private:
   std::array<std::optional<std::size_t>, field_count> columns_ = {};
 };
@@ -105,6 +108,9 @@ class column_choice {
 /// `title` is the name of the sheet or file.
 [[nodiscard]] content propose_content(std::string_view title, std::span<const column> columns);
 [[nodiscard]] column_choice propose_columns(content what, std::span<const column> columns);
+/// Pairs such as "Flour lot" and "Flour kg" among the columns that are not chosen.
+[[nodiscard]] std::vector<std::size_t> further_inputs_in(std::span<const column> columns,
+                                                         const column_choice& chosen);
 /// A sentence if the content cannot be read with these columns; else empty.
 [[nodiscard]] std::string lacking_columns(content what, const column_choice& chosen);
 

@@ -15,6 +15,7 @@ using level = remarks::level;
 using form = movement_type::form;
 
 constexpr std::size_t description_bytes_max = 500;
+constexpr const char* merged_cause = "is merged with the row above, so its own share is unknown";
 
 /// A movement whose sign is still as it is written.
 struct typed_row {
@@ -52,6 +53,7 @@ class table_reader {
     found_.clear();
     if (cells_.meaning(field::plant) == "ignore") return leave_out("Other plants");
     if (is_sum_row()) return leave_out("Sums");
+    if (is_not_done()) return leave_out("Cancelled or not done");
     read_common();
     read_content();
     if (!cells_.fault.empty())
@@ -68,7 +70,8 @@ class table_reader {
     for (const auto& one : rows_)
       if (one.direction() < 0) signed_rows += one.row.quantity.is_negative() ? 1 : -1;
     if (table_.what == content::stock) drop_subtotals();
-    if (table_.chosen[field::input_quantity]) drop_repeated_outputs();
+    if (has_inputs()) drop_repeated_outputs();
+    if (signed_rows > 0 && table_.what != content::movements) doubt_positive_rows();
     const bool is_signed = signed_rows > 0 || table_.chosen[field::sign];
     std::map<std::array<std::string_view, 3>, movement> transfers;  // by document, lot and material
     const bool has_negative =
@@ -99,16 +102,54 @@ class table_reader {
     out_.noted.add(level::left_out, number_, base_.line, std::move(cause));
   }
 
-  bool is_sum_row() {
-    const auto is_sum = [](std::string_view text) {
-      return text.empty() || tables::names_sum(text);
+  [[nodiscard]] bool has_inputs() const {
+    return table_.chosen[field::input_quantity] || !table_.chosen.further_inputs.empty();
+  }
+
+  [[nodiscard]] bool are_empty(std::initializer_list<field> fields) const {
+    return std::ranges::all_of(fields, [this](field which) { return cells_.text(which).empty(); });
+  }
+
+  /// A sum names nothing, or has a label such as "Total" or "Flour Total" where a name would be.
+  [[nodiscard]] bool is_sum_row() const {
+    const auto are_labels = [this](std::initializer_list<field> fields) {
+      return std::ranges::all_of(fields, [this](field which) {
+        const auto text = cells_.text(which);
+        return text.empty() || tables::names_sum(text.substr(text.rfind(' ') + 1));
+      });
     };
-    const auto is_empty = [this](field which) { return cells_.text(which).empty(); };
-    if (!cells_.fault.empty() || !is_sum(cells_.text(field::lot))) return false;
-    if (table_.chosen[field::movement]) return is_empty(field::movement) && is_empty(field::date);
-    return is_sum(cells_.text(field::material)) && is_sum(cells_.text(field::date)) &&
-           is_sum(cells_.text(field::supplier_lot)) && is_empty(field::input_lot) &&
-           is_empty(field::input_material);
+    if (!cells_.fault.empty() || !are_labels({field::lot, field::date})) return false;
+    if (table_.chosen[field::movement]) return are_labels({field::movement});
+    return are_labels({field::material, field::supplier_lot, field::supplier, field::customer,
+                       field::customer_name, field::reference}) &&
+           are_empty({field::input_lot, field::input_material});
+  }
+
+  [[nodiscard]] bool is_not_done() const {
+    const auto status = plain_name(cells_.text(field::status));
+    return is_among(status, "draft cancel cancelled canceled void abgebrochen storniert") ||
+           (table_.chosen[field::from] && !table_.chosen[field::movement] &&  // Odoo's states
+            is_among(status,
+                     "new waiting waitinganothermove confirmed assigned available "
+                     "partiallyavailable ready neu"));
+  }
+
+  /// A sheet may name a batch only in the first row of its ingredients.
+  [[nodiscard]] bool continues_batch() const {
+    const auto repeats = [this](field which, const std::string& above) {
+      return cells_.text(which).empty() || cells_.text(which) == above;
+    };
+    return has_inputs() && !above_.row.lot.empty() &&
+           are_empty({field::lot, field::order, field::quantity}) &&
+           repeats(field::date, above_.date) && repeats(field::material, above_.material);
+  }
+
+  /// Most outflows of the table are negative, so these may be reversals, or the only real ones.
+  void doubt_positive_rows() {
+    for (const auto& one : rows_)
+      if (one.direction() < 0 && one.row.quantity.is_positive())
+        out_.noted.add(level::ambiguous, number_, one.row.line,
+                       "Most quantities are negative, so this positive one is read as a reversal");
   }
 
   std::string_view read_material(field which, std::string_view description) {
@@ -122,6 +163,12 @@ class table_reader {
   }
 
   void read_common() {
+    if (continues_batch()) {
+      const auto line = base_.line;
+      base_ = above_.row;
+      base_.line = line;
+      return;
+    }
     base_.material = read_material(field::material, cells_.text(field::description));
     base_.lot = cells_.id({field::lot});
     if (base_.lot.empty() && table_.what != content::movements)
@@ -133,6 +180,8 @@ class table_reader {
       cells_.fail(field::lot, "is empty, and the row names no material either");
     if (table_.chosen[field::date] && !base_.at.given() && table_.what != content::stock)
       cells_.fail(field::date, "is empty");
+    above_ = {cells_.fault.empty() ? base_ : movement(), std::string(cells_.text(field::date)),
+              std::string(cells_.text(field::material))};
   }
 
   void read_content() {
@@ -178,10 +227,15 @@ class table_reader {
   /// The row's own quantity, with the partner and the reference that its type has.
   void add(typed_movement type, int sign = 1) {
     auto row = base_;
-    if (cells_.is_merged(field::quantity)) return;  // the row above has this quantity
+    if (cells_.is_merged(field::quantity) && has_inputs()) return;  // the batch of the row above
+    if (cells_.is_merged(field::quantity)) cells_.fail(field::quantity, merged_cause);
     if (!cells_.amount(field::quantity, field::unit, row)) cells_.fail(field::quantity, "is empty");
-    if (const auto mark = cells_.text(field::sign); !mark.empty())
-      sign = row.quantity.is_positive() && (mark == "H" || mark == "C") ? -1 : 1;
+    if (const auto mark = plain_name(cells_.text(field::sign)); !mark.empty()) {
+      const bool is_credit = is_among(mark, "h c haben credit cr");
+      if (!is_credit && !is_among(mark, "s d soll debit dr"))
+        cells_.fail(field::sign, "is neither debit nor credit");
+      sign = row.quantity.is_positive() && is_credit ? -1 : 1;
+    }
     if (sign < 0) row.quantity = -row.quantity;
     row.what = type.type->what;
     if (type.type->is == form::goods_receipt && !cells_.id({field::order}).empty() &&
@@ -206,8 +260,18 @@ class table_reader {
   }
 
   void read_production() {
-    if (!cells_.text(field::quantity).empty() || !table_.chosen[field::input_quantity])
-      add(type_named("output"));
+    if (!cells_.text(field::quantity).empty() || !has_inputs()) add(type_named("output"));
+    // A sheet's only unit is the product's, unless the sheet has only ingredients.
+    read_input(table_.chosen[field::quantity] || table_.chosen[field::input_unit]
+                   ? field::input_unit
+                   : field::unit);
+    for (const auto lot_column : table_.chosen.further_inputs) {
+      cells_.turn_to_input(lot_column);
+      read_input(field::input_unit);
+    }
+  }
+
+  void read_input(field unit) {
     auto row = base_;
     row.what = action::issue;
     row.until = {};
@@ -217,12 +281,9 @@ class table_reader {
     row.lot = cells_.id({field::input_lot});
     row.material = read_material(field::input_material, {});
     const bool has_input = !row.lot.empty() || !row.material.empty();
-    // A sheet's only unit is the product's, unless the sheet has only ingredients.
-    const auto unit = table_.chosen[field::quantity] || table_.chosen[field::input_unit]
-                          ? field::input_unit
-                          : field::unit;
-    if (cells_.is_merged(field::input_quantity) ||
-        cells_.amount(field::input_quantity, unit, row) != has_input)
+    if (cells_.is_merged(field::input_quantity)) cells_.fail(field::input_quantity, merged_cause);
+    const bool has_amount = cells_.amount(field::input_quantity, unit, row);
+    if (has_input ? !has_amount : !row.quantity.is_zero())
       cells_.fail(has_input ? field::input_quantity : field::input_lot, "is empty");
     if (!row.quantity.is_zero()) found_.push_back({row, type_named("issue")});
   }
@@ -245,7 +306,8 @@ class table_reader {
       row.what = action::stock;
       row.type = type;
       row.location = cells_.id({field::location});
-      if (cells_.is_merged(which) || !cells_.amount(which, field::unit, row)) continue;
+      if (cells_.is_merged(which)) cells_.fail(which, merged_cause);
+      if (!cells_.amount(which, field::unit, row)) continue;
       if (row.quantity.is_negative()) cells_.fail(which, "is negative");
       if (row.quantity.is_positive()) found_.push_back({row, type_named("count")});
     }
@@ -264,11 +326,8 @@ class table_reader {
   }
 
   void read_movement() {
-    if (is_among(plain_name(cells_.text(field::status)),
-                 "new draft cancel cancelled waiting waitinganothermove confirmed assigned "
-                 "available partiallyavailable ready neu abgebrochen"))
-      return;
     if (table_.chosen[field::movement]) {
+      if (!out_.first_stop && stops_stock(cells_.text(field::movement))) out_.first_stop = base_;
       const auto type = type_named(cells_.meaning(field::movement));
       if (type.type == nullptr) return cells_.fail(field::movement, "is no type of movement");
       if (type.type->is != form::ignored) add(type);
@@ -355,6 +414,10 @@ class table_reader {
   text_pool& texts_;
   draft& out_;
   movement base_;
+  struct {
+    movement row;
+    std::string date, material;  // as they are written
+  } above_;
   std::vector<typed_row> found_, rows_;
 };
 

@@ -48,6 +48,7 @@ struct draft {
   movements rows;  // with lot numbers and units as they are written
   std::map<std::string, material_facts, std::less<>> materials;
   std::map<std::string, history_import::CustomerT, std::less<>> customers;
+  std::optional<movement> first_stop;  // a row that blocks stock, or puts it into inspection
   remarks noted;
 };
 

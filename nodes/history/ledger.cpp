@@ -86,6 +86,7 @@ ledger::ledger(movements all, bool opened) : all_(std::move(all)), opened_(opene
     if (!opened_) close(lot);
   }
   if (!opened_ && !counted_) doubt_remainders();
+  follow_returns();
 }
 
 void ledger::keep_latest_stock_list() {
@@ -227,6 +228,32 @@ void ledger::doubt_remainders() {
         if (other != id) suspects.insert(other);
       }
     lot.totals.may_be_in.assign(suspects.begin(), suspects.end());
+  }
+}
+
+/// Goods that come back under a number that has not been shipped may be of any lot that their
+/// customer had got.
+void ledger::follow_returns() {
+  std::multimap<std::string_view, const movement*> unknown;  // by material
+  for (const auto& [id, lot] : lots_) {
+    decimal away;
+    for (const auto& m : lot.moved) {
+      if (m.what == action::departure) away += m.quantity;
+      if (m.what != action::customer_return) continue;
+      if (away.is_zero() && (!lot.totals.has_origin || lot.totals.shipped.is_zero()))
+        unknown.emplace(m.material, &m);
+    }
+  }
+  for (const auto& m : all_) {
+    if (m.what != action::departure) continue;
+    for (auto [at, end] = unknown.equal_range(m.material); at != end; ++at) {
+      const auto& back = *at->second;
+      auto& named = lots_.at(m.lot).totals.returned_as;
+      if (back.lot != m.lot && m.at <= back.at && named.size() < suspects_named_max &&
+          (m.partner.empty() || back.partner.empty() || m.partner == back.partner) &&
+          std::ranges::count(named, back.lot) == 0)
+        named.emplace_back(back.lot);
+    }
   }
 }
 

@@ -39,6 +39,7 @@ class ledger {
   void add_up(std::string_view id, lot_history& lot) const;
   void close(lot_history& lot) const;
   void doubt_remainders();
+  void follow_returns();
 
   movements all_;
   bool opened_, counted_ = false;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <map>
 #include <tuple>
 
 namespace millrace::past {
@@ -94,16 +95,21 @@ void drop_repeats(movements& all,
   constexpr std::int64_t shortest_day_ms = day_ms - 3'600'000;
   std::size_t kept = 0, first = 0;                  // `first` to `kept` are the candidates
   std::vector<std::vector<std::uint32_t>> sources;  // that have each candidate
+  std::map<std::uint32_t, std::size_t> unmatched;   // by source: it has all earlier candidates
   for (const auto& one : all) {
     if (first == kept || core_of(all[first]) != core_of(one) ||
         all[first].at.plus_ms(shortest_day_ms) <= one.at) {
       first = kept;
       sources.clear();
+      unmatched.clear();
     }
-    auto at = first;
-    while (at < kept &&
-           (std::ranges::count(sources[at - first], one.source) != 0 || !may_be_same(all[at], one)))
-      ++at;
+    const auto has_source = [&](std::size_t at) {
+      return std::ranges::count(sources[at - first], one.source) != 0;
+    };
+    auto& start = unmatched.try_emplace(one.source, first).first->second;
+    while (start < kept && has_source(start)) ++start;
+    auto at = start;
+    while (at < kept && (has_source(at) || !may_be_same(all[at], one))) ++at;
     if (at == kept) {
       sources.push_back({one.source});
       all[kept++] = one;

@@ -45,6 +45,7 @@ const movement_type* type_with(const std::string& word) {
 std::span<const movement_type> movement_types() { return known_types; }
 
 std::optional<typed_movement> movement_type_named(std::string_view text) {
+  if (text.ends_with(".0")) text.remove_suffix(2);
   const auto word = plain_name(text);
   if (const auto* type = type_with(word)) return typed_movement{type};
   int code = 0;
@@ -54,6 +55,10 @@ std::optional<typed_movement> movement_type_named(std::string_view text) {
   const auto* reversed = type_with(std::to_string(code - 1));
   if (reversed == nullptr || reversed->direction != 0) return std::nullopt;
   return typed_movement{reversed, true};
+}
+
+bool stops_stock(std::string_view code) {
+  return is_among(code, "322 342 344 350 457 459 503 505 523 525 563 565 651 655 657");
 }
 
 std::string_view kind_of_location(std::string_view name) {

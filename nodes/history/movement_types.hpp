@@ -39,4 +39,7 @@ inline constexpr std::array<std::string_view, 7> location_kinds{
 /// The movement between an internal location and one of that kind.
 [[nodiscard]] typed_movement movement_with(std::string_view kind, bool into_stock);
 
+/// Whether SAP's movement type leads into stock that is not free for use.
+[[nodiscard]] bool stops_stock(std::string_view code);
+
 }  // namespace millrace::past

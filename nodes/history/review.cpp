@@ -44,6 +44,7 @@ std::optional<gap> gap_of(std::string_view id, const lot_history& lot, const pla
   if (elsewhere.is_positive()) return found("other_plant", elsewhere);
   if (past.carried > tolerance && !past.may_be_in.empty())
     return found("unconfirmed", past.carried);
+  if (!past.returned_as.empty()) return found("returned", {});
   if (terms.unread_materials.contains("") ||
       terms.unread_materials.contains(std::string(lot.material)))
     return found("unread", {});

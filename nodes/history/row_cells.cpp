@@ -11,8 +11,11 @@ namespace {
 
 constexpr decimal amount_max = decimal::from_units(1'000'000'000);
 
-/// The unit in a heading such as "Qty (kg)"; else empty.
+/// The unit in a heading such as "Qty (kg)" or "Flour kg"; else empty.
 std::string unit_in_heading(const std::string& heading) {
+  if (const auto last = fold_case(heading.substr(heading.find_last_of(" _") + 1));
+      is_among(last, "kg g lb lbs l ml pcs"))
+    if (const auto unit = connectors::value_reader().unit(last)) return *unit;
   const auto bracket = heading.find_last_of("([");
   if (bracket == std::string::npos) return {};
   const auto name = heading.substr(bracket + 1, heading.size() - bracket - 2);
@@ -24,11 +27,23 @@ std::string unit_in_heading(const std::string& heading) {
 
 void row_cells::start(const tables::row& row) {
   row_ = &row;
+  if (!chosen_.further_inputs.empty()) chosen_ = table_.chosen;
   fault = row.fault_column.empty() ? row.fault : row.fault_column + ": " + row.fault;
 }
 
+void row_cells::turn_to_input(std::size_t lot_column) {
+  chosen_[field::input_lot] = lot_column;
+  chosen_[field::input_quantity] = lot_column + 1;
+  chosen_[field::input_material] = chosen_[field::input_unit] = std::nullopt;
+}
+
+std::string_view row_cells::text(field which) const {
+  const auto& at = chosen_[which];
+  return at && *at < row_->cells.size() ? std::string_view(row_->cells[*at]) : std::string_view();
+}
+
 void row_cells::fail(field which, const std::string& cause) {
-  const auto& at = table_.chosen[which];
+  const auto& at = chosen_[which];
   if (fault.empty())
     fault = (at ? table_.columns[*at].heading : std::string(row_of(which).title)) + ": " + cause;
 }
@@ -78,7 +93,7 @@ bool row_cells::amount(field quantity, field unit, movement& to) {
       code = *own;
       written = trim_blanks(written.substr(0, last_digit + 1));
     }
-  if (code.empty()) code = unit_in_heading(table_.columns[*table_.chosen[quantity]].heading);
+  if (code.empty()) code = unit_in_heading(table_.columns[*chosen_[quantity]].heading);
   const auto number = tables::read_rounded_number(written, table_.sign);
   if (!number)
     fail(quantity, number.error().detail);
@@ -122,7 +137,7 @@ timestamp row_cells::time(field which, tables::date_means date_only) {
 }
 
 bool row_cells::is_merged(field which) const {
-  const auto& at = table_.chosen[which];
+  const auto& at = chosen_[which];
   return at && std::ranges::count(row_->merged, *at) != 0;
 }
 

@@ -13,11 +13,13 @@ class row_cells {
  public:
   /// All three must outlive it.
   row_cells(const sheet& table, const std::string& zone, text_pool& texts)
-      : table_(table), zone_(zone), texts_(texts) {}
+      : table_(table), chosen_(table.chosen), zone_(zone), texts_(texts) {}
 
   /// `row` must live until the next call.
   void start(const tables::row& row);
-  [[nodiscard]] std::string_view text(field which) const { return table_.cell(*row_, which); }
+  /// Until the next row, the ingredient is that of this column of `further_inputs`.
+  void turn_to_input(std::size_t lot_column);
+  [[nodiscard]] std::string_view text(field which) const;
   /// Of the first of these fields that has a value.
   [[nodiscard]] std::string_view id(std::initializer_list<field> fields);
   /// The id of a material, and its description if the cell is "[CODE] Description".
@@ -40,6 +42,7 @@ class row_cells {
                                   tables::date_means date_only);
 
   const sheet& table_;
+  column_choice chosen_;
   const std::string& zone_;
   text_pool& texts_;
   const tables::row* row_ = nullptr;

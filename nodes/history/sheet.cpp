@@ -14,7 +14,7 @@ namespace millrace::past {
 namespace {
 
 constexpr std::size_t sampled_rows = 200, samples_max = 12, surveyed_values_max = 20'000;
-constexpr std::size_t codes_listed_max = 100;
+constexpr std::size_t codes_listed_max = 100, workbook_text_bytes_max = 128U << 20U;
 constexpr std::array coded_fields{field::movement, field::from,       field::to,
                                   field::unit,     field::input_unit, field::plant};
 constexpr std::array<std::string_view, 4> order_names{"", "dmy", "mdy", "ymd"};
@@ -83,7 +83,8 @@ void choose_columns(sheet& one, const json_value& given) {
   const auto named = std::ranges::find(content_names, given.text("content"));
   one.what = named != content_names.end() ? static_cast<content>(named - content_names.begin())
                                           : propose_content(one.title, one.columns);
-  one.chosen = given.has("columns") ? column_choice() : propose_columns(one.what, one.columns);
+  const bool has_columns = given.has("columns") && !given.find("columns")->members().empty();
+  one.chosen = has_columns ? column_choice() : propose_columns(one.what, one.columns);
   for (const auto which : fields_of(one.what)) {
     const auto heading =
         given.has("columns") ? given.find("columns")->text(row_of(which).name) : "";
@@ -93,6 +94,14 @@ void choose_columns(sheet& one, const json_value& given) {
     else if (!heading.empty())
       one.problem = "There is no column " + heading + '.';
   }
+  if (one.what == content::production) {
+    one.offered_inputs = further_inputs_in(one.columns, one.chosen);
+    if (given.text("further_inputs") != "false") one.chosen.further_inputs = one.offered_inputs;
+  }
+  constexpr std::size_t table_columns_min = 3;
+  one.is_unknown = one.what == content::none && named == content_names.end() &&
+                   one.columns.size() >= table_columns_min;
+  if (one.is_unknown) one.problem = "Its content was not recognized. Choose it, or `none`.";
   if (one.problem.empty()) one.problem = lacking_columns(one.what, one.chosen);
 }
 
@@ -108,6 +117,9 @@ void survey_values(sheet& one) {
   std::set<std::string, std::less<>> numbers, dates;
   static_cast<void>(one.each_row([&](const tables::row& row) {
     ++one.rows;
+    for (std::size_t i = 0; i < std::min(one.columns.size(), row.cells.size()); ++i)
+      if (auto& samples = one.columns[i].samples; samples.empty() && !row.cells[i].empty())
+        samples.push_back(row.cells[i]);
     const auto note = [&](auto& values, auto... fields) {
       for (const auto which : {fields...})
         if (const auto value = one.cell(row, which);
@@ -250,8 +262,14 @@ std::vector<sheet> sheets_of(const uploaded_file& file, const std::string& plant
   }
   const auto titles = tables::visible_sheets(file.bytes);
   if (!titles) add(file.name).problem = titles.error().detail;
+  std::size_t unpacked = 0;
   for (const auto& title : titles ? *titles : std::vector<std::string>()) {
+    if (unpacked > workbook_text_bytes_max) {
+      add(title).problem = "The sheets before it have more than 128 MiB of text. Split the file.";
+      break;
+    }
     auto text = tables::read_any_sheet(file.bytes, title, false);
+    unpacked += text ? text->text.size() : workbook_text_bytes_max / 2;
     if (!text) add(title).problem = text.error().detail;
     if (!text || text->text.empty()) continue;
     add(title).text = std::move(*text);
@@ -271,12 +289,12 @@ json_value choices_of(const sheet& one) {
         meanings.push_back({value, code.meaning});
     values.set(row_of(which).name, std::move(meanings));
   }
-  auto out =
-      json_value::make_object({{"name", one.name()},
-                               {"headings", headings_of(one)},
-                               {"content", content_names.at(static_cast<std::size_t>(one.what))},
-                               {"columns", std::move(columns)},
-                               {"values", std::move(values)}});
+  auto out = json_value::make_object({{"name", one.name()},
+                                      {"headings", headings_of(one)},
+                                      {"columns", std::move(columns)},
+                                      {"values", std::move(values)}});
+  if (!one.is_unknown) out.set("content", content_names.at(static_cast<std::size_t>(one.what)));
+  if (!one.offered_inputs.empty()) out.set("further_inputs", !one.chosen.further_inputs.empty());
   if (one.sign == tables::decimal_sign::comma || one.sign == tables::decimal_sign::point)
     out.set("decimal_comma", one.sign == tables::decimal_sign::comma);
   if (one.order != tables::date_order::unknown)
@@ -287,7 +305,8 @@ json_value choices_of(const sheet& one) {
 }
 
 json_value description_of(const sheet& one) {
-  json_value::array fields, samples, codes;
+  json_value::array fields, samples, codes, inputs;
+  for (const auto lot : one.offered_inputs) inputs.emplace_back(one.columns[lot].heading);
   for (const auto which : fields_of(one.what))
     fields.push_back(
         json_value::make_object({{"field", row_of(which).name}, {"title", row_of(which).title}}));
@@ -313,6 +332,7 @@ json_value description_of(const sheet& one) {
                                       {"rows", one.rows},
                                       {"fields", std::move(fields)},
                                       {"samples", std::move(samples)},
+                                      {"further_inputs", std::move(inputs)},
                                       {"codes", std::move(codes)}});
   if (!one.problem.empty()) out.set("problem", one.problem);
   return out;

@@ -31,7 +31,9 @@ struct sheet {
   std::size_t rows = 0;
 
   content what = content::none;
+  bool is_unknown = false;  // neither its headings nor the user say what it contains
   column_choice chosen;
+  std::vector<std::size_t> offered_inputs;  // as `chosen.further_inputs`, unless the user declines
   std::string encoding, as_of;
   tables::decimal_sign sign = tables::decimal_sign::unknown;
   tables::date_order order = tables::date_order::unknown;

@@ -124,6 +124,9 @@ result<plant_picture> history_store::picture() const {
       if (!state.past) return;
       lot.opening = state.past->opening;
       lot.carried = state.past->carried;
+      lot.has_reports = state.consumed != state.past->consumed ||
+                        state.shipped != state.past->shipped ||
+                        state.issued != actors::past_totals(*state.past).issued;
     });
   if (!read) return read.error();
   return out;

@@ -39,6 +39,12 @@ std::optional<decimal> convert_standard(decimal quantity, std::string_view from,
   return decimal::scaled(quantity, a->size, b->size);
 }
 
+std::string loose_spelling(std::string_view number) {
+  auto out = fold_case(number);
+  std::erase_if(out, [](char c) { return c == ' ' || c == '-' || c == '_'; });
+  return out.erase(0, out.find_first_not_of('0'));
+}
+
 class matcher {
  public:
   matcher(draft& read, const plant_picture& site, text_pool& texts, upload& out)
@@ -51,6 +57,7 @@ class matcher {
     });
     name_materials();
     index_lots();
+    for (std::uint32_t i = 0; i < out_.sheets.size(); ++i) doubt_unused_columns(i);
     std::erase_if(rows, [this](auto& row) { return !find_lot(row); });
     define_materials();
     std::erase_if(rows, [this](auto& row) { return !to_base_unit(row) || is_reported(row); });
@@ -97,6 +104,7 @@ class matcher {
   /// The first material takes the number as its lot's id, and each other one gets a longer id.
   void add_lot(std::string_view number, std::string_view material_id) {
     if (material_id.empty() || ids_.contains({number, material_id})) return;
+    if (!number.empty()) with_lots_.insert(material_id);
     std::string id(number.empty() ? material_id : number);
     for (; taken_.contains(id) || site_.lots.contains(id); id += '@' + std::string(material_id))
       if (const auto lot = site_.lots.find(id);
@@ -106,8 +114,10 @@ class matcher {
   }
 
   void index_lots() {
-    for (const auto& [id, lot] : site_.lots)
+    for (const auto& [id, lot] : site_.lots) {
       ids_[{texts_.keep(actors::number_of_lot(id, lot.material)), lot.material}] = id;
+      if (id != lot.material) with_lots_.insert(lot.material);
+    }
     for (const auto& row : draft_.rows)
       if (is_arrival(row.what)) add_lot(row.lot, row.material);
     for (const auto& row : site_.stored)
@@ -117,11 +127,52 @@ class matcher {
       if (row.what == action::receipt && !row.material.empty())
         deliveries_.emplace(lot_name{row.supplier_lot, row.material},
                             ids_.at({row.lot, row.material}));
-    for (const auto& row : draft_.rows) {
-      if (row.what != action::block && lots_named(row.lot, row.material).empty())
+    std::multimap<std::string, lot_name> spellings;
+    for (const auto& [name, id] : ids_) spellings.emplace(loose_spelling(name.first), name);
+    for (auto& row : draft_.rows) {
+      if (lots_named(row.lot, row.material).empty() && !respell(row, spellings) &&
+          row.what != action::block)
         add_lot(row.lot, row.material);
       if (!row.output.empty()) add_lot(row.output, row.product);
     }
+  }
+
+  /// As a lot of its own, "b-1" would hide a use or a shipment of B1.
+  bool respell(movement& row, const std::multimap<std::string, lot_name>& spellings) {
+    const auto key = loose_spelling(row.lot);
+    std::vector<std::string_view> numbers;
+    for (auto [at, end] = spellings.equal_range(key); at != end && !key.empty(); ++at)
+      if (row.material.empty() || row.material == at->second.second)
+        numbers.push_back(at->second.first);
+    if (numbers.size() != 1) return false;
+    draft_.noted.add(level::ambiguous, row.source, row.line,
+                     "No row brings lot " + std::string(row.lot) + ", so it is read as " +
+                         std::string(numbers[0]));
+    row.lot = numbers[0];
+    return true;
+  }
+
+  /// Such a column may be a link, as that of rework is. Short numbers match by chance.
+  void doubt_unused_columns(std::uint32_t number) {
+    const auto& table = out_.sheets[number];
+    std::string headings;
+    for (std::size_t i = 0; i < table.columns.size() && table.what != content::none; ++i) {
+      const auto& samples = table.columns[i].samples;
+      const auto is_lot = [this](const std::string& text) {
+        return text.size() > 4 || text.find_first_not_of("0123456789") != std::string::npos
+                   ? !lots_named(text, {}).empty()
+                   : false;
+      };
+      const auto repeats = [&](field which) {
+        return table.chosen[which] && table.columns[*table.chosen[which]].samples == samples;
+      };
+      if (!table.chosen.uses(i) && !repeats(field::lot) && !repeats(field::material) &&
+          2 * std::ranges::count_if(samples, is_lot) > std::ssize(samples))
+        headings += (headings.empty() ? "" : ", ") + table.columns[i].heading;
+    }
+    if (!headings.empty() && table.problem.empty())
+      draft_.noted.add(level::ambiguous, number, 1,
+                       "These columns have lot numbers, but are not read: " + headings);
   }
 
   /// Ids and materials. A number that no lot has may be a supplier's.
@@ -144,6 +195,8 @@ class matcher {
   bool name_one_lot(const movement& row, std::string_view& number, std::string_view& material_id) {
     const auto found = number.empty() && material_id.empty() ? std::vector<lot_name>()
                                                              : lots_named(number, material_id);
+    if (number.empty() && with_lots_.contains(material_id))
+      return unread(row, "The row names no lot, but " + std::string(material_id) + " has lots");
     const auto name = "lot " + std::string(number);
     if (found.empty())
       return unread(row, "No row says which material " + name +
@@ -162,6 +215,11 @@ class matcher {
       for (const auto& [id, material_id] : lots_named(row.lot, row.material)) {
         out_.rows.push_back(row);
         std::tie(out_.rows.back().lot, out_.rows.back().material) = std::pair(id, material_id);
+        if (!row.until.given() && reports_of(id).given())
+          draft_.noted.add(level::ambiguous, row.source, row.line,
+                           "The block has no release, but history does not stop the plant's own "
+                           "stock. Place a hold on lot " +
+                               std::string(id));
       }
       if (lots_named(row.lot, row.material).empty())
         draft_.noted.add(
@@ -174,7 +232,7 @@ class matcher {
     if (row.what == action::issue && row.output.empty() && row.reference.empty() &&
         !row.product.empty()) {
       add_lot({}, row.product);
-      row.output = ids_.at({{}, row.product});
+      if (!name_one_lot(row, row.output, row.product)) return false;
     } else if (!row.output.empty() && !name_one_lot(row, row.output, row.product)) {
       return false;
     }
@@ -186,7 +244,8 @@ class matcher {
     std::set<std::string_view> with_lots;
     for (const auto& row : draft_.rows) {
       auto& counts = units[row.material];
-      if (!row.unit.empty()) ++counts[row.unit];
+      if (!row.unit.empty())  // a material is kept in the unit in which it arrives
+        counts[row.unit] += is_arrival(row.what) ? draft_.rows.size() : 1;
       if (!row.product.empty()) units[row.product];
       if (row.lot != row.material) with_lots.insert(row.material);
     }
@@ -229,12 +288,15 @@ class matcher {
     return true;
   }
 
+  [[nodiscard]] timestamp reports_of(std::string_view id) const {
+    const auto lot = site_.lots.find(id);
+    return site_.reports_from.given() || lot == site_.lots.end() ? site_.reports_from
+                                                                 : lot->second.reported_at;
+  }
+
   /// What the plant's own systems have reported must not count twice.
   bool is_reported(const movement& row) {
-    const auto lot = site_.lots.find(row.lot);
-    const auto from = site_.reports_from.given() || lot == site_.lots.end()
-                          ? site_.reports_from
-                          : lot->second.reported_at;
+    const auto from = reports_of(row.lot);
     const bool is_stock = row.what == action::stock;
     if (!from.given() || (is_stock ? !site_.reports_from.given() : row.at < from)) return false;
     draft_.noted.add(level::left_out, row.source, row.line,
@@ -249,7 +311,7 @@ class matcher {
   text_pool& texts_;
   upload& out_;
   std::map<lot_name, std::string_view> ids_;
-  std::set<std::string_view> taken_;
+  std::set<std::string_view> taken_, with_lots_;  // ids, and materials
   std::set<std::pair<lot_name, std::string_view>>
       deliveries_;  // a supplier's number, and the lot's id
 };
@@ -261,7 +323,31 @@ void date_stock_lists(movements& rows, const movements& stored) {
     if (row.what == action::stock && !row.at.given()) row.at = last;
 }
 
-void compare_with_stored(upload& out, const movements& stored) {
+/// An import's unread rows may be in a table that the upload lacks, so its doubt has to stay.
+bool may_correct(const upload& read, const plant_picture& site, std::uint32_t number) {
+  const auto earlier = site.incomplete.find(number);
+  if (earlier == site.incomplete.end()) return true;
+  const auto tables = json_value::parse(earlier->second);
+  std::map<std::string, int, std::less<>> lacking;  // by content
+  for (const auto& one : tables ? tables->items() : json_value::array())
+    if (one.text("content") != "none") ++lacking[one.text("content")];
+  for (const auto& one : read.sheets)
+    --lacking[std::string(content_names.at(static_cast<std::size_t>(one.what)))];
+  return tables && std::ranges::none_of(lacking, [](const auto& one) { return one.second > 0; });
+}
+
+void doubt_reported_lots(upload& out, const plant_picture& site, const movements& only_new) {
+  for (const auto& row : only_new)
+    if (const auto lot = site.lots.find(row.lot); is_outflow(row.what) &&
+                                                  !site.reports_from.given() &&
+                                                  lot != site.lots.end() && lot->second.has_reports)
+      out.noted.add(level::ambiguous, row.source, row.line,
+                    "Uses or shipments of lot " + std::string(row.lot) +
+                        " have been reported to Millrace. If this is one of them, it counts twice");
+}
+
+void compare_with_stored(upload& out, const plant_picture& site) {
+  const auto& stored = site.stored;
   constexpr std::uint32_t own = 0;  // imports count from 1
   auto all = stored;
   std::map<std::uint32_t, std::size_t> lacking;  // by import: its movements that the upload lacks
@@ -292,7 +378,8 @@ void compare_with_stored(upload& out, const movements& stored) {
   }
   out.known = out.rows.size() - only_new.size();
   for (const auto& [number, count] : lacking)
-    if (count == 0) out.replaces.push_back(number);
+    if (count == 0 && may_correct(out, site, number)) out.replaces.push_back(number);
+  doubt_reported_lots(out, site, only_new);
   for (const auto& row : only_new)
     if (const auto other = only_stored.find({row.what, row.lot, row.reference, row.output, row.at});
         other != only_stored.end() && row.what != action::stock && row.quantity.is_positive())
@@ -337,7 +424,12 @@ result<upload> read_upload(const std::vector<uploaded_file>& files,
     out.noted.add(level::left_out, repeat.source, repeat.line,
                   "Movements that another of these tables has too");
   });
-  compare_with_stored(out, site.stored);
+  compare_with_stored(out, site);
+  if (read.first_stop && !site.reports_from.given() &&
+      std::ranges::count(out.rows, action::stock, &movement::what) == 0)
+    out.noted.add(level::ambiguous, read.first_stop->source, read.first_stop->line,
+                  "Movements such as this one block stock. Add a stock list, or all that the "
+                  "history leaves is free for use");
   const auto stays = [&](const movement& row) {
     return std::ranges::count(out.replaces, row.source) == 0;
   };

@@ -10,6 +10,7 @@ struct known_lot {
   std::string material;
   decimal opening, carried;  // as in its `past`
   timestamp reported_at;     // since when others than the history have reported stock of it
+  bool has_reports = false;  // of uses or shipments, besides those of the history
 };
 
 struct plant_picture {
@@ -18,7 +19,8 @@ struct plant_picture {
   timestamp reports_from;  // since then the plant's own systems report, after its opening stock
   std::map<std::string, material::StateT, std::less<>> materials;
   std::map<std::string, known_lot, std::less<>> lots;
-  movements stored;  // `source` is the number of their import
+  movements stored;                                 // `source` is the number of their import
+  std::map<std::uint32_t, std::string> incomplete;  // imports with unread rows, and their choices
 };
 
 struct upload {

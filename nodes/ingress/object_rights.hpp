@@ -32,6 +32,10 @@ namespace millrace::gateway {
 
 /// As `may_read`, for the events and rows of an actor.
 [[nodiscard]] inline bool may_read_details(const identity& caller, const kind_model* kind) {
+  // A drill over several plants is kept in `enterprise`, and names the customers of all of them.
+  if (kind != nullptr && kind->name == "recall_drill" && !caller.plants.empty() &&
+      caller.may_access("enterprise"))
+    return false;
   return may_read(caller, kind) &&
          (kind == nullptr || !api::keeps_raw_records(*kind) || may_correct_records(caller));
 }

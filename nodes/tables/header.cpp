@@ -59,12 +59,26 @@ std::size_t heading_score(const raw_row& row, const layout& expected) {
   return seen.size() > 1 ? score : 0;
 }
 
+bool is_table_start(const raw_row& first, const raw_row& second, const layout& expected) {
+  constexpr std::ptrdiff_t headings_min = 3;
+  const auto has_digit = [](const std::string& cell) {
+    return cell.find_first_of("0123456789") != std::string::npos;
+  };
+  return std::ranges::count_if(first.cells, expected.is_heading) >= headings_min &&
+         std::ranges::none_of(second.cells, expected.is_heading) &&
+         std::ranges::count_if(second.cells, has_digit) > 1;
+}
+
 candidate try_separator(std::string_view text, char separator, const layout& expected) {
   candidate out{separator};
+  bool has_data = false;
   while (!text.empty() && out.rows.size() < rows_searched) {
     const auto& one = out.rows.emplace_back(split_row(text, separator));
     text.remove_prefix(one.size);
-    if (expected.is_heading != nullptr && !one.is_blank())
+    // A header that has data below it stays, or the rows above a later one would be lost.
+    has_data |= out.score != 0 && out.rows.size() == *out.best + 2 &&
+                is_table_start(out.rows[*out.best], one, expected);
+    if (expected.is_heading != nullptr && !one.is_blank() && !has_data)
       if (const auto score = heading_score(one, expected); score > out.score) {
         out.best = out.rows.size() - 1;
         out.score = score;

@@ -321,6 +321,9 @@ std::string spreadsheet_damage(std::string_view cell) {
     return "is a formula without a result; calculate and correct the sheet";
   if (as_shown(cell) != cell)
     return "is stored as a number with decimals; format the column as text and enter it again";
+  if (cell.size() > 8 && cell[2] == ' ' && cell[cell.size() - 5] == ' ' &&
+      std::ranges::count(month_names, cell.substr(3, cell.size() - 8)) != 0)
+    return "is stored as a date; format the column as text and enter it again";
   const auto exponent = cell.find("E+");
   if (exponent != no_position && exponent + 4 == cell.size() &&
       cell.find_first_not_of("0123456789.,") == exponent &&

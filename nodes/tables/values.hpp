@@ -3,6 +3,7 @@
 // place.
 #pragma once
 
+#include <array>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -33,6 +34,10 @@ struct rounded_number {
 
 /// The same without rounding. Further error: decimal.scale.
 [[nodiscard]] result<decimal> read_number(std::string_view cell, decimal_sign sign);
+
+inline constexpr std::array<std::string_view, 12> month_names{
+    "January", "February", "March",     "April",   "May",      "June",
+    "July",    "August",   "September", "October", "November", "December"};
 
 /// A workbook's number without the "E+00" that keeps three decimals from being read as thousands.
 [[nodiscard]] std::string_view as_shown(std::string_view cell);

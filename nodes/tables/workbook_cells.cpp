@@ -8,6 +8,8 @@
 #include <chrono>
 #include <cmath>
 
+#include "nodes/tables/values.hpp"
+
 namespace millrace::tables {
 namespace {
 
@@ -37,6 +39,12 @@ std::string date_text(std::int64_t seconds, bool from_1904) {
          zero_padded(std::to_string(static_cast<unsigned>(day.month())), 2) + '-' +
          zero_padded(std::to_string(static_cast<unsigned>(day.day())), 2) +
          (seconds % seconds_per_day == 0 ? "" : ' ' + clock_text(seconds % seconds_per_day));
+}
+
+std::string with_month_name(const std::string& iso_date) {
+  return iso_date.substr(8, 2) + ' ' +
+         std::string(month_names.at(std::stoul(iso_date.substr(5, 2)) - 1)) + ' ' +
+         iso_date.substr(0, 4) + iso_date.substr(10);
 }
 
 std::string compact(const std::string& iso_date, std::string format) {
@@ -117,6 +125,10 @@ std::string numeric_cell_text(std::string_view stored, cell_format format, cell_
     return std::string(stored);
   const bool is_serial = value >= 0 && value < serial_day_max;
   const auto seconds = is_serial ? std::llround(value * seconds_per_day) : 0;
+  // Such a cell may be a date or a lot number. With the month's name, it is read only as a date.
+  if (is_serial && format.prefix.empty() && !format.compact_date.empty() &&
+      format.compact_date != "yyyymmdd")
+    return with_month_name(date_text(seconds, notation.from_1904));
   if (is_serial && !format.compact_date.empty())
     return format.prefix + compact(date_text(seconds, notation.from_1904), format.compact_date) +
            format.suffix;

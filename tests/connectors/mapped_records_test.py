@@ -183,16 +183,21 @@ class Mapped(MappedCase):
 
     def test_a_lot_number_is_what_the_sheet_shows(self):
         self.read_with()
-        rows = [["Lot", "Material", "Quantity"], [2611.004, 4711, 1], [(417, PREFIXED), 4711, 2], [(46384, COMPACT_DATE), 4711, 3],
-                [26.004, 4711, 4]]
-        self.assertIn("format the column as text", self.post(workbook({"Lots": rows}), *["committed"] * 3, "rejected")["reason"])
-        self.assertEqual([self.state(f"batches/{lot}").get("arrived") for lot in ("2611.004", "L-00417", "261228")], ["1", "2", "3"])
+        head = ["Lot", "Material", "Quantity", "Expiry"]
+        self.post(workbook({"Lots": [head, [2611.004, 4711, 1], [(417, PREFIXED), 4711, 2, (51166, COMPACT_DATE)]]}), *["committed"] * 2)
+        self.expect("batches/2611.004", arrived="1")
+        self.expect("batches/L-00417", arrived="2", expires=END_OF_JANUARY)
+        for lot in 26.004, (46384, COMPACT_DATE):
+            self.assertIn("format the column as text", self.post(workbook({"Lots": [head, [lot, 4711, 4]]}), "rejected")["reason"])
 
     def test_a_quantity_is_posted_once_and_in_its_unit(self):
         self.read_with()
         rows = [["Lot", "Material", "Quantity"], ["A", 4711, 100], ["B", 4711, None], ["C", 4711, (2000, POUNDS)], ["Total", 4711, 2100]]
         self.post(workbook({"Lots": rows}, '<mergeCells><mergeCell ref="C2:C3"/></mergeCells>'), "committed", *["rejected"] * 3)
         self.assertEqual([self.state(f"batches/{row[0]}").get("arrived") for row in rows[1:]], ["100", None, None, None])
+        self.must("erp", "materials/LB/define", {"revision": "A", "base_unit": "LBR"})
+        self.post(workbook({"Lots": [[*rows[0], "Unit"], ["E", "LB", (2000, POUNDS), "lb"]]}))
+        self.expect("batches/E", arrived="2000", unit="LBR")
         self.assertIn("labels a sum", self.post("Lot,Material,Quantity\nTotal,4711,5\n", "rejected")["reason"])
 
     def test_titles_notes_wrapped_headings_and_expiry_months_are_read(self):

@@ -17,6 +17,7 @@ from odoo_server import DATABASE, PASSWORD, Server
 
 MOVES = "date reference product_id lot_id location_id location_dest_id picking_partner_id quantity product_uom_id state"
 STOCK = "location_id product_id lot_id quantity product_uom_id"
+OWN_LOCATIONS = [["location_id.usage", "=", "internal"]]
 
 
 def export(erp, url, kind, model, fields, domain):
@@ -67,7 +68,7 @@ class History(unittest.TestCase):
             cluster.commission(kind, "UTC")
             load(cluster, kind, {
                 f"Product Moves (Stock Move Line) (stock.move.line).{kind}": export(erp, server.url, kind, "stock.move.line", MOVES, []),
-                f"Quants (stock.quant).{kind}": export(erp, server.url, kind, "stock.quant", STOCK, [["location_id.usage", "=", "internal"]])})
+                f"Quants (stock.quant).{kind}": export(erp, server.url, kind, "stock.quant", STOCK, OWN_LOCATIONS)})
             for number, lot in bought.items():
                 got = recall(cluster, kind, batch=number)
                 deliveries = erp.admin.search("stock.picking", [["id", "in", erp.admin.read("stock.lot", lot, "delivery_ids")]],

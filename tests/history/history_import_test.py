@@ -5,54 +5,10 @@ import os
 import subprocess
 import unittest
 
-from history_files import load, preview, recall, review, send, settle
+from history_case import BAKERY, DISPATCH, GOODS_IN, Case
+from history_files import preview, recall, review, send
 from millrace_cluster import PROGRAM, Cluster, Stub, eventually, run
 from past_model import Past, as_csv
-
-GOODS_IN = b"""Date,Item,Lot,Supplier,Supplier lot,Qty,Unit,Delivery note
-2025-03-01,DOUGH,DOUGH-1,ACME,L-17,500,kg,DN-1
-2025-03-01,SEED,SEED-1,SEEDS,S-1,20,kg,DN-2
-2025-03-01,BAG,BAG-1,BAGS,P-1,1000,pcs,DN-3
-"""
-PRODUCTION = b"""Batch,Product,Qty made,Ingredient lot,Qty used
-B-1,BUN,1000,DOUGH-1,480
-B-1,BUN,1000,SEED-1,20
-B-1,BUN,1000,BAG-1,1000
-"""
-DISPATCH = b"""Date,Delivery note,Customer,Batch,Quantity
-2025-03-04,D-1,Corner Market,B-1,600
-2025-03-05,D-2,Hotel,B-1,400
-"""
-BAKERY = {"in.csv": GOODS_IN, "made.csv": PRODUCTION, "out.csv": DISPATCH}
-
-
-class Case(unittest.TestCase):
-    @classmethod
-    def setUpClass(cls):
-        cls.cluster = cls.enterClassContext(Cluster())
-
-    def setUp(self):
-        self.plant = self.id().rpartition("test_")[2].replace("_", "-")[:30].strip("-")
-        self.cluster.commission(self.plant)
-
-    def load(self, files, **options):
-        return load(self.cluster, self.plant, files, **options)
-
-    def recall(self, supplier_lot="L-17"):
-        return recall(self.cluster, self.plant, supplier_lot=supplier_lot)
-
-    def causes(self, supplier_lot="L-17"):
-        return [doubt["cause"] for doubt in self.recall(supplier_lot)["doubts"]]
-
-    def balance(self, batch):
-        balance = recall(self.cluster, self.plant, batch=batch)["batches"][0]["balance"]
-        return {name: value for name, value in balance.items() if isinstance(value, str) and value != "0"}
-
-    def stock(self, batch):
-        return sum(float(line["quantity"]) for line in self.cluster.state(self.plant, f"batches/{batch}").get("stock", []))
-
-    def remarks(self, files, choices=None):
-        return [(one["level"], one["row"], one["cause"]) for one in preview(self.cluster, self.plant, files, choices)["remarks"]]
 
 
 class Rows(Case):
@@ -113,8 +69,7 @@ class Rows(Case):
         self.assertIn("remove that import first", self.remarks(corrected)[0][2])
         self.assertEqual(self.cluster.command("qms", self.plant, "history-imports/all/remove", {"number": 9, "reason": "x"}).json["code"],
                          "history_import.import_unknown")
-        self.cluster.must("qms", self.plant, "history-imports/all/remove", {"number": 1, "reason": "Wrong file"})
-        settle(self.cluster, self.plant)
+        self.remove(1)
         self.assertEqual((self.causes(), self.stock("DOUGH-1")), (["no_receipt"], 0))
         self.load(corrected)
         self.assertEqual(sorted(one["quantity"] for one in self.recall()["shipments"]), ["300", "600"])
@@ -175,7 +130,8 @@ class LivePlant(Case):
 
     def test_opening_stock_is_not_doubled_and_nothing_is_posted(self):
         with Stub() as erp:
-            self.cluster.must("ops", self.plant, "endpoints", {"name": "erp", "system": "erp", "connector": "rest", "settings": {"url": erp.url}})
+            self.cluster.must("ops", self.plant, "endpoints",
+                              {"name": "erp", "system": "erp", "connector": "rest", "settings": {"url": erp.url}})
             self.cluster.must("erp", self.plant, "materials/DOUGH/define", {"revision": "A", "base_unit": "KGM"})
             self.open_with("20")
             self.assertEqual(self.causes(), ["before_history"])
@@ -205,6 +161,60 @@ class LivePlant(Case):
         self.assertEqual((state["allocatable"], state["stock"][0]["type"], state.get("holds", [])), ("0", "blocked", []))
         self.assertEqual([(one["kind"], one["certain"], one["customers"]) for one in review(self.cluster, self.plant)["incidents"]],
                          [("shipped_blocked", True, ["Hotel"]), ("shipped_blocked", False, ["Corner Market"])])
+
+
+class LaterChanges(Case):
+    """History never frees what others have stopped."""
+
+    def setUp(self):
+        super().setUp()
+        self.load({"in.csv": GOODS_IN} | self.listed_at("A"))
+
+    def listed_at(self, location):
+        return {"stock.csv": f"Item,Lot,Location,Quantity\nSEED,SEED-1,{location},20\n".encode()}
+
+    def send(self, system, command, **body):
+        self.cluster.must(system, self.plant, f"batches/SEED-1/{command}", body)
+
+    def free_and_all(self):
+        return self.cluster.state(self.plant, "batches/SEED-1")["allocatable"], self.stock("SEED-1")
+
+    def test_a_location_hold_follows_a_new_stock_list(self):
+        self.send("qms", "place-hold", hold="H", reason="Wet", location="A")
+        self.load(self.listed_at("B"))
+        self.assertEqual(self.free_and_all(), ("0", 20))
+        self.send("erp", "receive", material="SEED", quantity="20", unit="KGM", location="C", opening_stock=True)
+        self.assertEqual(self.free_and_all(), ("0", 20))
+
+    def test_a_block_of_the_erp_outlasts_a_correction(self):
+        self.send("erp", "transfer-stock", quantity="20", unit="KGM", from_location="A", to_stock="blocked")
+        self.remove(1)
+        self.load({"in.csv": GOODS_IN})
+        self.assertEqual(self.free_and_all(), ("0", 20))
+
+    def test_a_block_of_the_history_reaches_stock_that_has_moved(self):
+        self.send("wms", "transfer-stock", quantity="1", unit="KGM", from_location="A", to_location="B")
+        self.load({"blocks.csv": b"Lot,Blocked on,Released on\nSEED-1,2025-03-04,\n"})
+        self.assertEqual(self.free_and_all(), ("0", 20))
+
+    def test_a_later_receipt_is_added_also_after_a_correction(self):
+        self.send("erp", "receive", material="SEED", quantity="5", unit="KGM")
+        self.remove(1)
+        self.load({"in.csv": GOODS_IN})
+        self.assertEqual(self.free_and_all(), ("25", 25))
+
+    def test_the_lots_of_a_removed_import_have_no_known_past(self):
+        self.remove(1)
+        self.assertEqual([doubt["cause"] for doubt in recall(self.cluster, self.plant, batch="SEED-1")["doubts"]], ["before_history"])
+
+    def test_an_imported_shipment_is_not_reversed_and_a_reported_one_is_in_doubt(self):
+        out = b"Date,Delivery note,Customer,Batch,Quantity\n2025-03-04,D-1,Hotel,SEED-1,5\n"
+        self.load({"out.csv": out})
+        self.cluster.command("wms", self.plant, "shipments/D-1/reverse", {"reason": "Wrong"})
+        self.cluster.must("wms", self.plant, "shipments/D-2/report-departure", {
+            "report": "R", "customer": "Kiosk", "lines": [{"batch": "SEED-1", "quantity": "1", "unit": "KGM"}]})
+        eventually("it has left", lambda: self.stock("SEED-1") == 14)
+        self.assertIn("it counts twice", self.remarks({"out.csv": out + b"2025-03-05,D-2,Kiosk,SEED-1,1\n"})[0][2])
 
 
 class CommandLine(unittest.TestCase):

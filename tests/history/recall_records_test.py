@@ -14,7 +14,8 @@ READER = """
 import json, sys, openpyxl
 book = openpyxl.load_workbook(sys.argv[1])
 print(json.dumps({"report": list(book["Report"].values), "rows": list(book["Records"].values), "filter": book["Records"].auto_filter.ref,
-                  "formulas": sum(cell.data_type == "f" for row in book["Records"] for cell in row)}, default=lambda at: [at.month, at.day]))
+                  "formulas": sum(cell.data_type == "f" for row in book["Records"] for cell in row)},
+                 default=lambda at: [at.month, at.day]))
 """
 FILES = {"in.csv": b"""Date,Item,Description,Lot,Supplier,Supplier lot,Qty,Unit,Delivery note
 2025-03-01,SEED,=1+1 sesame,SEED-1,ACME,L-17,20.5,kg,0071

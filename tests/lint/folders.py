@@ -9,8 +9,8 @@ from collections.abc import Iterable, Iterator
 ORDER = {
     "cluster": "base . storage raft api journal transport state cell host snapshot scrub replication runtime control routing",
     "actors": "common policy masterdata inventory maintenance logistics production quality platform system .",
-    "nodes": "common tables http client adapters ingress config audit joining backup health services native console gateway"
-    " assembly setup onboarding fallback simulators load demo cli",
+    "nodes": "common tables http client adapters ingress config audit joining backup health services history native console"
+    " gateway assembly setup onboarding fallback simulators load demo cli",
 }
 FILES_PER_FOLDER_MAX = 64
 

@@ -30,6 +30,7 @@ NO_CODES = {
     "millrace.toml": "a file", "rules.toml": "a file", "clients.toml": "a file", "plant.toml": "a file",
     "node.toml": "a file", "operator.env": "a file",
     "thumbs.db": "a file", "desktop.ini": "a file",
+    "styles.xml": "a part of a workbook", "workbook.xml": "a part of a workbook", "sheet.main": "a content type",
     "scheduler.policy": "a setting of CAF", "production.output": "a record of an ERP feed",
     "endpoint.pause": "a record of the host", "endpoint.replay": "a record of the host",
     "plant.founded": "a record of the host", "stream.begins": "a record of the host",

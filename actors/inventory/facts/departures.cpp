@@ -336,6 +336,9 @@ made depart(step& s, const lot::DepartT& c) {
 }
 
 made reverse_ship(step& s, const lot::ReverseShipT& c) {
+  if (s.next.past && s.ctx.has_row("past", c.report))
+    return made::refuse_with("request.invalid",
+                             "This departure is imported history. Correct its import instead.");
   for (auto number = s.next.shipments; number != 0; --number) {
     const auto row = s.ctx.row<lot::ShippedRowT>("shipped", number_key(number));
     if (!row || row->shipment != c.shipment || row->item != c.item || row->report != c.report)

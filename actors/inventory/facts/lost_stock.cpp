@@ -13,17 +13,23 @@ namespace millrace::actors::batches {
 
 namespace {
 
-/// Counts, departures and returns of this decision. A loss is negative.
+/// Counts, departures, returns and corrected history of this decision. A loss is negative.
 std::vector<lot::StockLineT> unasked_changes(const step& s) {
   std::vector<lot::StockLineT> out;
   for (const auto& event : s.d.events) {
     if (const auto* e = event.AsStockAdjusted())
       out.push_back(stock_line_of(e->location, e->stock, e->quantity));
-    if (const auto* e = event.AsReceived(); e && e->stock == lot::StockType::returns)
+    if (const auto* e = event.AsReceived();
+        e && (e->stock == lot::StockType::returns || (e->opening_stock && s.next.past)))
       out.push_back(stock_line_of(e->location, e->stock, e->quantity));
     if (const auto* e = event.AsShipped(); e && e->departed.is_positive())
       for (const auto& line : e->taken)
         out.push_back(stock_line_of(line.location, line.type, -line.quantity));
+    if (const auto* e = event.AsPastRecorded()) {
+      for (const auto& line : e->taken)
+        out.push_back(stock_line_of(line.location, line.type, -line.quantity));
+      out.insert(out.end(), e->put.begin(), e->put.end());
+    }
     if (const auto* e = as_booked_return(s, event))
       for (const auto& line : e->taken)
         out.push_back(stock_line_of(line.location, line.type, -line.quantity));

@@ -248,9 +248,9 @@ void hold_follows(step& s, lot::HoldEntryT before, const taking& taken, const st
   replace_hold(s, std::move(before));
 }
 
-void hold_found_stock(step& s, lot::StockLineT found) {
-  auto stock = s.before.stock;
-  for (auto hold : s.before.holds) {
+static void hold_found_in(step& s, lot::StockLineT found, stock_lines stock,
+                          std::vector<lot::HoldEntryT> holds) {
+  for (auto& hold : holds) {
     const auto placed = is_active(hold) ? placed_stock(hold) : stock_lines();
     hold.places.clear();
     stock_lines missing;
@@ -267,6 +267,18 @@ void hold_found_stock(step& s, lot::StockLineT found) {
     deposit(hold.places, stock_line_of(found.location, found.type, part));
     for (const auto& line : missing) deposit(hold.places, line);
     replace_hold(s, std::move(hold));
+  }
+}
+
+void hold_found_stock(step& s, lot::StockLineT found) {
+  hold_found_in(s, std::move(found), s.before.stock, s.before.holds);
+}
+
+void hold_relocated_stock(step& s, const stock_lines& put) {
+  auto others = surplus_of(s.next.stock, put);
+  for (const auto& line : put) {
+    hold_found_in(s, line, others, s.next.holds);
+    deposit(others, line);
   }
 }
 

@@ -37,6 +37,8 @@ void hold_unnamed_returns(step& s);
 /// Call after a count or a customer return has added that line. If held stock is missing from its
 /// place, this is it.
 void hold_found_stock(step& s, lot::StockLineT found);
+/// The same for lines that this decision has put in the place of other stock.
+void hold_relocated_stock(step& s, const std::vector<lot::StockLineT>& put);
 
 /// Has the hold's process send the external systems the total that the hold keeps in this lot.
 void resend_total(step& s, const std::string& hold);

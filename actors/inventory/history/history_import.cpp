@@ -60,7 +60,7 @@ made remove(const log::StateT& state, const log::RemoveT& c) {
 }
 
 made report_progress(const log::StateT& state, const log::ReportProgressT& c) {
-  if (c.revision != state.revision || !history_import::is_changing(state)) return {};
+  if (c.revision != state.revision || !history_import::is_changing(state)) return busy();
   log::ProgressedT event;
   event.done = c.done;
   event.total = c.total;

@@ -3,6 +3,7 @@
 #include "actors/inventory/history/lot_past.hpp"
 
 #include "actors/inventory/facts/facts.hpp"
+#include "actors/inventory/held/held_stock.hpp"
 #include "actors/inventory/history/past.hpp"
 #include "actors/inventory/made_from.hpp"
 #include "actors/inventory/picture/stock_picture.hpp"
@@ -22,20 +23,49 @@ decimal opening_of(step& s) {
   return sum;
 }
 
-/// Stock that has moved since it was carried over stays where it is, and only its total changes.
+decimal stopped_in(const std::vector<lot::StockLineT>& lines) {
+  decimal sum;
+  for (const auto& line : lines)
+    if (line.type != lot::StockType::unrestricted) sum += line.quantity;
+  return sum;
+}
+
+/// Stock that has moved since it was carried over stays where it is. The history then changes only
+/// its total, and may block it. What others have blocked stays, or a later import would free it.
+void change_moved_stock(const step& s, std::vector<lot::StockLineT> wanted,
+                        lot::PastRecordedT& event) {
+  const auto before = past_of(s.next);
+  auto to_block = stopped_in(wanted) - stopped_in(before.stock);
+  const auto more = quantity_in(wanted) - before.carried;
+  if (more.is_positive()) event.put = take_last(wanted, more);
+  if (more.is_negative())
+    event.taken = stock_picture(s.next).choose({claim_kind::departure, -more});
+  std::erase_if(event.taken, [&](const auto& line) {
+    return line.type != lot::StockType::unrestricted && event.past->opening.is_zero() &&
+           std::ranges::count(before.stock, line.type, &lot::StockLineT::type) == 0;
+  });
+  to_block -= stopped_in(event.put);
+  for (auto line : surplus_of(s.next.stock, event.taken)) {
+    if (line.type != lot::StockType::unrestricted || !to_block.is_positive()) continue;
+    line.quantity = std::min<decimal>(line.quantity, to_block);
+    to_block -= line.quantity;
+    deposit(event.taken, line);
+    deposit(event.put, stock_line_of(line.location, lot::StockType::blocked, line.quantity));
+  }
+}
+
 void carry_stock(const step& s, lot::PastRecordedT& event) {
   const auto before = past_of(s.next);
   auto& past = *event.past;
-  const bool carries = past.opening.is_zero() && (event.alone || before.carried.is_positive());
-  auto wanted = carries ? past.stock : std::vector<lot::StockLineT>();
+  past.carries = before.carries || event.alone;
+  const auto wanted =
+      past.carries && past.opening.is_zero() ? past.stock : std::vector<lot::StockLineT>();
   if (before.carried == quantity_in(before.stock) &&
       surplus_of(before.stock, s.next.stock).empty()) {
     event.taken = surplus_of(before.stock, wanted);
     event.put = surplus_of(wanted, before.stock);
-  } else if (const auto more = quantity_in(wanted) - before.carried; more.is_positive()) {
-    event.put = take_last(wanted, more);
   } else {
-    event.taken = stock_picture(s.next).choose({claim_kind::departure, -more});
+    change_moved_stock(s, wanted, event);
   }
   as_restricted(s.next, event.put);
   past.carried = before.carried + quantity_in(event.put) - quantity_in(event.taken);
@@ -132,7 +162,9 @@ made record_past(step& s, const lot::RecordPastT& c) {
   if (added.empty() && withdrawn.empty() && s.next.past &&
       pack_table(*s.next.past) == pack_table(*event.past))
     return s.done();
+  const auto put = event.put;
   s.emit(std::move(event));
+  hold_relocated_stock(s, put);
   for (const auto& row : withdrawn)
     if (row.what == lot::PastKind::link)
       unlink_outputs(s, made_from_order(row.output), row.key, "the history was corrected", true);
@@ -141,8 +173,10 @@ made record_past(step& s, const lot::RecordPastT& c) {
   return s.done();
 }
 
-void follow_opening_stock(step& s) {
-  if (s.next.past) s.emit(event_for(s, *s.next.past));
+void follow_opening_stock(step& s, const lot::StockLineT& arrived) {
+  if (!s.next.past) return;
+  s.emit(event_for(s, *s.next.past));
+  hold_relocated_stock(s, {arrived});
 }
 
 bool evolve_past(lot::StateT& state, const lot::PastRecordedT& e, timestamp at) {

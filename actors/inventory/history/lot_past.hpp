@@ -7,7 +7,7 @@ namespace millrace::actors::batches {
 
 [[nodiscard]] made record_past(step& s, const lot::RecordPastT& c);
 /// Call after a receipt of opening stock, which replaces the stock that the history has left.
-void follow_opening_stock(step& s);
+void follow_opening_stock(step& s, const lot::StockLineT& arrived);
 
 /// False when the event contradicts the stock.
 [[nodiscard]] bool evolve_past(lot::StateT& state, const lot::PastRecordedT& e, timestamp at);

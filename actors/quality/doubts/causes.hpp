@@ -102,6 +102,10 @@ inline constexpr auto rows = std::to_array<cause_row>({
      "no stock list confirms the {amount} that the history leaves in lot {lot}, and the sources of "
      "other lots are incomplete, such as {lots}",
      "import a stock list, or sign explain-difference with doubt {id} at that lot"},
+    {"history_returned", unknown_destination, doubt,
+     "in the history, a customer of lot {lot} has returned goods under another number, such as "
+     "{lots}",
+     "correct the lot of the return, or sign explain-difference with doubt {id} at that lot"},
     {"count_loss", unknown_destination, doubt, "a count found {amount} of lot {lot} missing",
      "report where the stock went with made-from, or sign explain-difference at that lot"},
     {"count_gain", unknown_destination, doubt,

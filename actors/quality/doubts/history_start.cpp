@@ -26,7 +26,7 @@ stock_import import_of(records& known, const std::string& plant) {
   if (found == nullptr) return out;
   const auto& state = found->as<millrace::onboarding::StateT>();
   for (const auto& file : state.imports)
-    if (file.content == "stock" && file.accepted != 0)
+    if (file.content.starts_with("stock") && file.accepted != 0)
       out = {state.begun_at, std::max<timestamp>(out.ended_at, file.at)};
   return out;
 }

@@ -162,6 +162,7 @@ result<csv_row> read_csv_record(const connectors::input_record& record, tables::
   record_form form{record_origin::row, table->separator(), table->columns()};
   if (!row->fault.empty()) form.fault = invalid(row->fault_column, row->fault).detail;
   form.may_be_shifted = is_uneven;
+  form.is_from_workbook = layout.from_workbook;
   for (const auto column : row->merged) form.merged_columns.push_back(table->columns()[column]);
   auto cells = cells_by_name(*table, layout, *row).members();
   const connectors::value_reader values(settings, table->separator());

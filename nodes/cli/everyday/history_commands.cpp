@@ -56,10 +56,12 @@ void print_preview(const json_value& preview) {
   for (const auto& table : list_in(preview, "tables")) {
     const auto& choices = value_at(table, "/choices");
     terminal::line(choices.text("name") + ": " + table.text("rows") + " rows, " +
-                   (choices.text("content") == "none" ? "not recognised, and not imported"
-                                                      : choices.text("content")));
+                   (choices.text("content") == "none" ? "not imported" : choices.text("content")));
     for (const auto& [name, heading] : value_at(choices, "/columns").members())
       terminal::line("  " + name + " = " + heading.text());
+    for (const auto& heading : list_in(table, "further_inputs"))
+      if (choices.text("further_inputs") == "true")
+        terminal::line("  input_lot = " + heading.text());
     if (table.has("problem")) terminal::line("  Cannot be read: " + table.text("problem"));
   }
   json_value::array totals;

@@ -70,6 +70,8 @@ result<json_value> import_history(endpoints::blocking_engine& engine, const call
   if (!stored) return stored.error();
   site->stored = std::move(*stored);
   site->reports_from = reports_from;
+  for (const auto& one : state->imports)
+    if (one.unread != 0) site->incomplete[one.number] = one.columns;
   add_earlier_choices(given.choices, *state);
   const auto read = past::read_upload(given.files, given.choices, *site, texts);
   if (!read) return read.error();
@@ -178,11 +180,12 @@ void declare_history_types(route_table& routes) {
       content?: `none`|`materials`|`receipts`|`production`|`shipments`|`stock`|`blocks`|`movements`,
       columns?: map<string> "The heading of each field",
       values?: map<map<string>> "By field: what each value means",
+      further_inputs?: boolean "Read pairs of columns such as Flour lot and Flour kg",
       decimal_comma?: boolean, date_order?, encoding?, as_of? "The date of a stock list"})");
   routes.type("HistoryPreview",
               R"({outcome: `previewed`|`refused`|`unchanged`|`started`, import?: integer,
       tables: {choices: HistoryChoices, rows: integer, problem?, fields: {field, title}[],
-               samples: string[],
+               samples: string[], further_inputs: string[],
                codes: {field, distinct: integer, options: string[],
                        values: {value, meaning, rows: integer}[]}[]}[],
       totals: {action, movements: integer, lots: integer,
@@ -193,7 +196,7 @@ void declare_history_types(route_table& routes) {
       remarks: {level: `unread`|`ambiguous`, table, row: integer, cause}[] "The first 5,000",
       left_out: {cause, rows: integer}[]})");
   routes.type("HistoryGapCause",
-              "`missing`|`untraced`|`excess`|`other_plant`|`unconfirmed`|`unread`");
+              "`missing`|`untraced`|`excess`|`other_plant`|`unconfirmed`|`returned`|`unread`");
   routes.type("HistoryReview",
               R"({lots: integer, older_lots: integer "Without a receipt or production",
       supplier_lots: integer, accounted: integer, unread: integer, stock_confirmed: boolean,

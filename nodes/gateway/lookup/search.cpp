@@ -212,7 +212,7 @@ class number_search : public std::enable_shared_from_this<number_search> {
 
   [[nodiscard]] bool has_exact_hit() const {
     return std::ranges::any_of(hits_, [](const auto& hit) {
-      return hit.match != "id_prefix" && hit.match != "description";
+      return hit.match != "id_prefix" && hit.match != "description" && hit.match != "customer";
     });
   }
 

@@ -136,6 +136,16 @@ function Verdict({ errors, warnings, results, sample_error }: Preview) {
   );
 }
 
+function MappingActions({ draft, connector, onChange, sample }: Props & { sample: Sample }) {
+  const editing = { system: draft.system, mapping: draft.values.mapping ?? "", sample: sample.text, onChange };
+  return (
+    <>
+      {connector.direction !== "out" && <Action form={() => ruleForm(editing)}>Add a rule</Action>}
+      <OpenFile onChange={onChange} />
+    </>
+  );
+}
+
 function Workbench(props: Props) {
   const { draft, connector, onChange } = props;
   const [sample, setSample] = useState<Sample>({ text: "" });
@@ -152,24 +162,7 @@ function Workbench(props: Props) {
     [data],
   );
   return (
-    <Card
-      title="Mapping"
-      badge={data && <Verdict {...data} />}
-      actions={
-        <>
-          {connector.direction !== "out" && (
-            <Action
-              form={() =>
-                ruleForm({ system: draft.system, mapping: draft.values.mapping ?? "", sample: sample.text, onChange })
-              }
-            >
-              Add a rule
-            </Action>
-          )}
-          <OpenFile onChange={onChange} />
-        </>
-      }
-    >
+    <Card title="Mapping" badge={data && <Verdict {...data} />} actions={<MappingActions {...props} sample={sample} />}>
       <div ref={panes} class="workbench">
         <div>
           <header>Rules</header>

@@ -238,7 +238,8 @@ function Gaps({ plant, review: { gaps, supplier_lots, accounted } }: Props) {
               {goods(where)}
             </>
           ),
-          Quantity: ({ cause, where }) => cause !== "unread" && `${quantity(where)} (${where.percent} %)`,
+          Quantity: ({ cause, where }) =>
+            !["unread", "returned"].includes(cause) && `${quantity(where)} (${where.percent} %)`,
         }}
       />
     </Card>

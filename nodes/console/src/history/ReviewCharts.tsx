@@ -10,6 +10,7 @@ export const CAUSES: Record<Schemas["HistoryGapCause"], string> = {
   excess: "More left than entered",
   other_plant: "Sent to another plant",
   unconfirmed: "Remainder not confirmed",
+  returned: "Returned under another number",
   unread: "Rows could not be read",
 };
 

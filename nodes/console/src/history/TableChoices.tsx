@@ -89,6 +89,50 @@ function Codes({ table: { choices, codes, fields }, onChange }: Props) {
   ));
 }
 
+function Formats({ table: { choices, further_inputs }, onChange }: Props) {
+  const change = (changes: Partial<Choices>) => onChange({ ...choices, ...changes });
+  return (
+    <>
+      {further_inputs.length > 0 && (
+        <Select
+          name="Further ingredients"
+          value={String(choices.further_inputs)}
+          hint={further_inputs.join(", ")}
+          options={{ true: "Read them", false: "Ignore them" }}
+          onChange={(read) => change({ further_inputs: read === "true" })}
+        />
+      )}
+      <Select
+        name="Numbers"
+        value={String(choices.decimal_comma ?? "")}
+        options={DECIMALS}
+        onChange={(comma) => change({ decimal_comma: comma ? comma === "true" : undefined })}
+      />
+      <Select
+        name="Dates"
+        value={choices.date_order}
+        options={ORDERS}
+        onChange={(order) => change({ date_order: order || undefined })}
+      />
+      {choices.encoding && (
+        <Select
+          name="Characters"
+          value={choices.encoding}
+          options={ENCODINGS}
+          onChange={(encoding) => change({ encoding })}
+        />
+      )}
+      {choices.content === "stock" && (
+        <label class="choice">
+          <span>Stock as of</span>
+          <input type="date" value={choices.as_of} onChange={(event) => change({ as_of: event.currentTarget.value })} />
+          <small>Else after the last movement</small>
+        </label>
+      )}
+    </>
+  );
+}
+
 export function TableChoices({ table, onChange }: Props) {
   const { choices, fields, samples, rows, problem } = table;
   const { name, headings = [], columns = {}, content = "none" } = choices;
@@ -96,9 +140,9 @@ export function TableChoices({ table, onChange }: Props) {
   const contentList = (
     <Select
       name="Content"
-      value={content}
-      options={CONTENTS}
-      onChange={(chosen) => change({ content: chosen as Choices["content"], columns: undefined })}
+      value={choices.content}
+      options={choices.content ? CONTENTS : { "": "Not recognized", ...CONTENTS }}
+      onChange={(chosen) => change({ content: (chosen || undefined) as Choices["content"], columns: undefined })}
     />
   );
   return (
@@ -123,37 +167,7 @@ export function TableChoices({ table, onChange }: Props) {
                 onChange={(heading) => change({ columns: { ...columns, [field]: heading } })}
               />
             ))}
-          <Select
-            name="Numbers"
-            value={String(choices.decimal_comma ?? "")}
-            options={DECIMALS}
-            onChange={(comma) => change({ decimal_comma: comma ? comma === "true" : undefined })}
-          />
-          <Select
-            name="Dates"
-            value={choices.date_order}
-            options={ORDERS}
-            onChange={(order) => change({ date_order: order || undefined })}
-          />
-          {choices.encoding && (
-            <Select
-              name="Characters"
-              value={choices.encoding}
-              options={ENCODINGS}
-              onChange={(encoding) => change({ encoding })}
-            />
-          )}
-          {content === "stock" && (
-            <label class="choice">
-              <span>Stock as of</span>
-              <input
-                type="date"
-                value={choices.as_of}
-                onChange={(event) => change({ as_of: event.currentTarget.value })}
-              />
-              <small>Else after the last movement</small>
-            </label>
-          )}
+          <Formats table={table} onChange={onChange} />
         </div>
       )}
       <Codes table={table} onChange={onChange} />

@@ -151,6 +151,22 @@ function WhereaboutsTables({ impact, pageSize }: { impact: Impact; pageSize: num
   );
 }
 
+const OrderTable = ({ impact, pageSize }: { impact: Impact; pageSize: number }) => (
+  <Card title="Orders">
+    <Table
+      rows={impact.orders.toSorted((a, b) => b.relation.localeCompare(a.relation))}
+      pageSize={pageSize}
+      empty="No order uses these lots"
+      columns={{
+        Order: (row) => <ActorLink address={`${row.plant}/order/${row.order}`} />,
+        Plant: (row) => row.plant,
+        Lot: lotLink,
+        Relation: (row) => RELATIONS[row.relation],
+      }}
+    />
+  </Card>
+);
+
 /** With `trace`, the tables have the descriptions, dates and addresses of a report. */
 export function ImpactTables({ impact, pageSize, trace }: { impact: Impact; pageSize: number; trace?: Records }) {
   const lots = new Map(trace?.lots.map((one) => [`${one.plant}/${one.batch}`, one]));
@@ -212,19 +228,7 @@ export function ImpactTables({ impact, pageSize, trace }: { impact: Impact; page
           }}
         />
       </Card>
-      <Card title="Orders">
-        <Table
-          rows={impact.orders.toSorted((a, b) => b.relation.localeCompare(a.relation))}
-          pageSize={pageSize}
-          empty="No order uses these lots"
-          columns={{
-            Order: (row) => <ActorLink address={`${row.plant}/order/${row.order}`} />,
-            Plant: (row) => row.plant,
-            Lot: lotLink,
-            Relation: (row) => RELATIONS[row.relation],
-          }}
-        />
-      </Card>
+      <OrderTable impact={impact} pageSize={pageSize} />
     </>
   );
 }

@@ -1,6 +1,6 @@
 // layer: actors
 // An upload becomes an import only whole, and only against the history that it was checked with.
-#define BOOST_TEST_MODULE history_import
+#define BOOST_TEST_MODULE history_pages
 #include "actors/inventory/history/history_import.hpp"
 
 #include "actors/quality/recall_drill.hpp"

@@ -1,0 +1,83 @@
+"""Layouts in which a row, a column or a table could be lost without a word."""
+
+import unittest
+
+from history_case import BAKERY, DISPATCH, GOODS_IN, Case
+from history_files import preview, review, send
+
+MB51 = b"Posting Date,Material,Batch,Movement Type,Quantity,Customer\n2025-03-01,A,A1,101,100,\n"
+
+
+class Layouts(Case):
+    def lots(self, supplier_lot):
+        return [one["batch"] for one in self.recall(supplier_lot)["batches"]]
+
+    def totals(self, files):
+        return {one["action"]: one["quantities"][0]["quantity"] for one in preview(self.cluster, self.plant, files)["totals"]}
+
+    def test_ingredients_below_their_batch(self):
+        made = b"Date,Batch,Product,Qty made,Ingredient lot,Qty used\n2025-03-02,B-1,BUN,1000,DOUGH-1,480\n,,,,SEED-1,20\n"
+        self.load(BAKERY | {"made.csv": made + b"2025-03-02,,BUN,,BAG-1,1000\n"})
+        self.assertEqual((self.lots("S-1"), self.lots("P-1"), self.balance("B-1")["entered"]), (["SEED-1", "B-1"], ["BAG-1", "B-1"], "1000"))
+        self.assertEqual(self.remarks({"made.csv": made + b"2025-03-09,,BUN,,BAG-1,5\n"}),
+                         [("unread", 4, "The row names no lot, but BUN has lots")])
+
+    def test_ingredients_and_rework_beside_their_batch(self):
+        self.load({"in.csv": GOODS_IN, "2025.csv": b"""Date,Batch,Product,Qty made,Dough lot,Dough kg,Seed lot,Seed g,Rework lot,Rework
+2025-03-02,B-0,BUN,100,DOUGH-1,40,SEED-1,500,,
+2025-03-03,B-1,BUN,100,DOUGH-1,40,,,B-0,10
+"""})
+        self.assertEqual((self.lots("S-1"), self.stock("SEED-1"), self.stock("DOUGH-1")), (["SEED-1", "B-0", "B-1"], 19.5, 420))
+
+    def test_a_column_of_lots_that_is_not_read(self):
+        files = BAKERY | {"made.csv": b"Batch,Product,Qty made,Ingredient lot,Qty used,Topping\nB-1,BUN,1000,DOUGH-1,480,SEED-1\n"}
+        self.assertEqual(self.remarks(files), [("ambiguous", 1, "These columns have lot numbers, but are not read: Topping")])
+
+    def test_a_table_is_left_out_only_by_choice(self):
+        files = {"in.csv": GOODS_IN, "2025.csv": b"Date,Item,Lot,Buyer,Qty\n2025-03-04,SEED,SEED-1,Hotel,5\n"}
+        saved = [table["choices"] for table in preview(self.cluster, self.plant, files)["tables"]]
+        self.assertEqual(send(self.cluster, self.plant, files, "accept=true", saved).json["outcome"], "refused")
+        self.assertEqual(self.load(files, choices=[saved[1] | {"content": "none"}])["movements"], 3)
+
+    def test_a_title_decides_only_by_its_words(self):
+        self.assertEqual(self.totals({"in.csv": GOODS_IN, "Household.csv": DISPATCH.replace(b"B-1", b"BAG-1")})["departure"], "1000")
+
+    def test_sums_cancelled_rows_and_rows_without_a_lot(self):
+        out = b"Date,Item,Lot,Customer,Qty,Status\n2025-03-04,BAG,BAG-1,C1,5,Confirmed\n2025-03-04,BAG,BAG-1,C3,7,Cancelled\n"
+        files = {"in.csv": GOODS_IN, "out.csv": out + b",,,C2,6,\n,BAG Total,,,18,\n"}
+        self.assertEqual((self.totals(files)["departure"], [remark[:2] for remark in self.remarks(files)]), ("5", [("unread", 4)]))
+
+    def test_rows_above_a_second_header(self):
+        out = DISPATCH + b"\nDate,Delivery note,Customer,Batch,Quantity,Unit\n2025-03-06,D-3,Kiosk,B-1,1,pcs\n"
+        self.assertEqual((self.totals(BAKERY | {"out.csv": out})["departure"], len(self.remarks(BAKERY | {"out.csv": out}))), ("1000", 2))
+
+    def test_mixed_signs_are_ambiguous(self):
+        out = b"Batch,Customer,Qty\nB-1,A,100\nB-1,B,-5\nB-1,C,-7\n"
+        self.assertEqual([remark[:2] for remark in self.remarks(BAKERY | {"out.csv": out})], [("ambiguous", 2)])
+
+    def test_another_spelling_of_a_lot(self):
+        files = BAKERY | {"out.csv": b"Item,Batch,Customer,Qty\nBUN,b1,Hotel,15\n"}
+        self.assertEqual(self.remarks(files), [("ambiguous", 2, "No row brings lot b1, so it is read as B-1")])
+
+    def test_a_status_under_any_heading_blocks_stock(self):
+        self.load({"in.csv": GOODS_IN, "st.csv": b"Material,Lot,Stock,Verdict\nSEED,SEED-1,20,Blocked\nBAG,BAG-1,1000,OK\n"})
+        self.assertEqual([self.cluster.state(self.plant, f"batches/{lot}")["allocatable"] for lot in ("SEED-1", "BAG-1")], ["0", "1000"])
+
+    def test_blocked_stock_needs_a_stock_list(self):
+        files = {"mb51.csv": MB51 + b"2025-03-02,A,A1,344,-100,\n2025-03-02,A,A1,344,100,\n"}
+        self.assertIn("Add a stock list", self.remarks(files)[0][2])
+
+    def test_a_return_under_a_new_number(self):
+        self.load({"mb51.csv": MB51 + b"2025-03-02,A,A1,601,-100,C1\n2025-03-03,A,R1,653,40,C1\n2025-03-04,A,R1,601,-40,C2\n"})
+        self.assertEqual((self.causes("A1"), [one["customer"] for one in self.recall("A1")["possible_shipments"]]),
+                         (["history_returned"], ["C2"]))
+        self.assertEqual([gap["cause"] for gap in review(self.cluster, self.plant)["gaps"]], ["returned"])
+
+    def test_another_table_does_not_end_the_doubt_of_unread_rows(self):
+        self.load({"in.csv": GOODS_IN, "out.csv": b"Item,Batch,Customer,Qty\nSEED,SEED-1,Hotel,some\n"}, accept=True)
+        self.assertEqual(self.load({"in.csv": GOODS_IN + b"2025-03-02,SEED,SEED-2,SEEDS,S-2,1,kg,DN-4\n"})["replaces"], [])
+        self.assertEqual(self.causes("S-1"), ["history_unread"])
+
+
+if __name__ == "__main__":
+    unittest.main()
