@@ -110,6 +110,17 @@ bool is_sample(const step& s, const lot::PostMovementT& c) {
   return c.movement.starts_with("33") && s.ctx.from().from.starts_with("inspection/");
 }
 
+/// A sample that names no place is drawn from the stock of its own inspection.
+std::string location_for(const step& s, const lot::PostMovementT& c, decimal quantity) {
+  if (!is_sample(s, c) || c.movement != "331" || !c.location.empty() || !c.serials.empty())
+    return c.location;
+  for (const auto& one : s.next.lots)
+    if (one.scope && s.ctx.from().from == "inspection/" + one.inspection)
+      for (const auto& place : one.scope->places)
+        if (place.quantity >= quantity) return place.location;
+  return {};
+}
+
 /// The ERP reports a return to the vendor after the goods have left.
 bool is_booked_return(const step& s, const lot::PostMovementT& c) {
   return c.movement == "122" && c.hold.empty() && c.serials.empty() &&
@@ -208,10 +219,11 @@ made post_movement(step& s, const lot::PostMovementT& c) {
   if (!hold.location.empty() && !c.to_location.empty() && rule->to)
     if (auto no = needs(s, feature::holds_follow_stock, "Moving stock out of a held location"))
       return std::move(*no);
+  const auto location = location_for(s, c, *quantity);
   const use wanted{.what = purpose::move,
                    .quantity = *quantity,
                    .type = from,
-                   .location = c.location,
+                   .location = location,
                    .serials = c.serials,
                    .blocks = !place && rule->to == blocked && c.to_location.empty(),
                    .unblocks = !place && is_locked(from) && rule->to.has_value(),

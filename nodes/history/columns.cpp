@@ -10,7 +10,7 @@
 namespace millrace::past {
 namespace {
 
-constexpr std::string_view content_letters = " mrphsbv";
+constexpr std::string_view content_letters = " mrphsbvhrh";
 
 constexpr std::array<field_row, field_count> field_rows{{
     {"input_lot", "Ingredient lot", "p",
@@ -115,7 +115,10 @@ constexpr std::array<std::string_view, content_names.size()> title_words{
     "dispatch despatch ship goodsout sales outbound versand ausgang",
     "stock inventory bestand mb52",
     "block hold quarantin sperr",
-    "move mb51 bewegung"};
+    "move mb51 bewegung",
+    "return retour rückgabe",
+    "",
+    "scrap waste disposal ausschuss"};
 
 std::vector<std::string_view> words_in(std::string_view list) {
   std::vector<std::string_view> out;
@@ -146,11 +149,7 @@ bool values_fit(field which, const column& one) {
     return tables::read_number(text, tables::decimal_sign::point) ||
            tables::read_number(text, tables::decimal_sign::comma);
   };
-  if (which == field::stock_type)
-    return std::ranges::any_of(one.samples, [](const std::string& text) {
-      return is_among(plain_name(text),
-                      "blocked hold onhold held quarantine quarantined rejected gesperrt");
-    });
+  if (which == field::stock_type) return std::ranges::any_of(one.samples, means_stopped);
   if (which == field::date) return all_samples(one, is_date);
   if (which == field::quantity) return all_samples(one, is_number) && !all_samples(one, is_date);
   return which == field::unit && all_samples(one, [&](const std::string& text) {
@@ -182,6 +181,16 @@ bool has_word(std::string_view title, std::string_view word) {
   for (auto at = folded.find(word); at != std::string::npos; at = folded.find(word, at + 1))
     if (at == 0 || std::isalpha(static_cast<unsigned char>(folded[at - 1])) == 0) return true;
   return false;
+}
+
+/// "Flour lot" and "Batch no. 2" do, and "Batch size" does not.
+bool names_a_lot(std::string_view heading) {
+  auto plain = plain_name(heading);
+  plain.erase(plain.find_last_not_of("0123456789") + 1);
+  return std::ranges::any_of(words_in("lot batch charge"), [&](const auto word) {
+    const auto at = plain.rfind(word);
+    return at != std::string::npos && names(plain.substr(at), word) && has_word(heading, word);
+  });
 }
 
 /// SAP lists a quantity in the base unit and one in the unit of entry.
@@ -234,6 +243,16 @@ bool is_among(std::string_view word, std::string_view list) {
   return false;
 }
 
+bool means_stopped(std::string_view text) {
+  constexpr std::size_t shortest = 4, longest = 12;
+  text.remove_prefix(text.rfind('/') + 1);
+  return text.size() >= shortest && text.size() <= longest &&
+         std::isalpha(static_cast<unsigned char>(text[0])) != 0 &&
+         is_among(plain_name(text),
+                  "blocked hold onhold held quarantine quarantined rejected "
+                  "gesperrt quarantäne sperrlager");
+}
+
 bool is_known_heading(std::string_view heading) {
   static const auto all = [] {
     std::vector<std::string_view> out;
@@ -263,18 +282,25 @@ content propose_content(std::string_view title, std::span<const column> columns)
       (has(field::movement) || (has(field::from) && has(field::to))))
     return content::movements;
   if (has(field::input_quantity) || has(field::input_material)) return content::production;
-  if (first_named("unrestricted freiverwendbar labst stock onhand bestand", columns) && has_lot)
-    return content::stock;
-  if (!has_lot && !has_amount && has(field::material)) return content::materials;
+  if (named(content::customer_returns))
+    return has_customer           ? content::customer_returns
+           : has(field::supplier) ? content::supplier_returns
+                                  : content::none;
+  if (named(content::scrap)) return content::scrap;
+  if (has_word(title, "opening") || has_word(title, "anfang")) return content::none;
+  if (first_named("unrestricted freiverwendbar labst", columns)) return content::stock;
   if (has_customer) return content::shipments;
+  if (!has_lot && !has_amount && has(field::material) && !has(field::date))
+    return content::materials;
+  if (named(content::stock) && columns.size() > 2) return content::stock;
   if (has(field::lot) && !has(field::supplier) && !named(content::receipts) &&
       !further_inputs_in(columns, propose_columns(content::production, columns)).empty())
     return content::production;
-  for (const auto what :
-       {content::stock, content::receipts, content::shipments, content::production})
+  for (const auto what : {content::receipts, content::shipments, content::production})
     if (named(what) && columns.size() > 2) return what;
-  if (has_lot && (has(field::until) || has(field::reason))) return content::blocks;
-  return has(field::supplier) || has(field::supplier_lot) ? content::receipts : content::none;
+  if (has_lot && (has(field::until) || (has(field::reason) && !has_amount))) return content::blocks;
+  if (has(field::supplier) || has(field::supplier_lot)) return content::receipts;
+  return has_lot && first_named("stock onhand bestand", columns) ? content::stock : content::none;
 }
 
 column_choice propose_columns(content what, std::span<const column> columns) {
@@ -300,9 +326,8 @@ std::vector<std::size_t> further_inputs_in(std::span<const column> columns,
                                            const column_choice& chosen) {
   std::vector<std::size_t> out;
   for (std::size_t i = 0; i + 1 < columns.size(); ++i) {
-    const auto& heading = columns[i].heading;
-    if ((has_word(heading, "lot") || has_word(heading, "batch") || has_word(heading, "charge")) &&
-        !chosen.uses(i) && !chosen.uses(i + 1) && !is_known_heading(heading) &&
+    if (names_a_lot(columns[i].heading) && !chosen.uses(i) && !chosen.uses(i + 1) &&
+        !is_known_heading(columns[i].heading) &&
         (columns[i + 1].samples.empty() || values_fit(field::quantity, columns[i + 1])))
       out.push_back(i++);
   }

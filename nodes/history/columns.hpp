@@ -20,10 +20,14 @@ enum class content : std::uint8_t {
   shipments,
   stock,
   blocks,
-  movements
+  movements,
+  customer_returns,
+  supplier_returns,
+  scrap
 };
-inline constexpr std::array<std::string_view, 8> content_names{
-    "none", "materials", "receipts", "production", "shipments", "stock", "blocks", "movements"};
+inline constexpr std::array<std::string_view, 11> content_names{
+    "none",   "materials", "receipts",         "production",       "shipments", "stock",
+    "blocks", "movements", "customer_returns", "supplier_returns", "scrap"};
 
 /// In the order in which they take columns, so the specific ones come first.
 enum class field : std::uint8_t {
@@ -103,6 +107,8 @@ class column_choice {
 [[nodiscard]] std::string plain_name(std::string_view heading);
 /// Whether `word` is one of the words in `list`, which blanks separate.
 [[nodiscard]] bool is_among(std::string_view word, std::string_view list);
+/// Whether a status, a location or a heading says that stock may not be used.
+[[nodiscard]] bool means_stopped(std::string_view text);
 [[nodiscard]] bool is_known_heading(std::string_view heading);
 
 /// `title` is the name of the sheet or file.

@@ -51,6 +51,7 @@ class table_reader {
     cells_.start(row);
     base_ = {.source = number_, .line = static_cast<std::uint32_t>(row.line)};
     found_.clear();
+    if (!continues_batch()) above_ = {};
     if (cells_.meaning(field::plant) == "ignore") return leave_out("Other plants");
     if (is_sum_row()) return leave_out("Sums");
     if (is_not_done()) return leave_out("Cancelled or not done");
@@ -139,7 +140,7 @@ class table_reader {
     const auto repeats = [this](field which, const std::string& above) {
       return cells_.text(which).empty() || cells_.text(which) == above;
     };
-    return has_inputs() && !above_.row.lot.empty() &&
+    return has_inputs() && cells_.fault.empty() && !above_.row.lot.empty() &&
            are_empty({field::lot, field::order, field::quantity}) &&
            repeats(field::date, above_.date) && repeats(field::material, above_.material);
   }
@@ -191,11 +192,19 @@ class table_reader {
       case content::materials:
         return read_material_row();
       case content::receipts:
-        return add(type_named("receipt"));
+        add(type_named("receipt"));
+        return block_if_stopped();
+      case content::customer_returns:
+        return add(type_named("customer_return"));
+      case content::supplier_returns:
+        return add(type_named("supplier_return"));
+      case content::scrap:
+        return add(type_named("scrap"));
       case content::shipments:
         return add(type_named("shipment"));
       case content::production:
-        return read_production();
+        read_production();
+        return block_if_stopped();
       case content::stock:
         return read_stock();
       case content::blocks:
@@ -203,6 +212,14 @@ class table_reader {
       case content::movements:
         return read_movement();
     }
+  }
+
+  void block_if_stopped() {
+    if (found_.empty() || base_.lot.empty() || !cells_.says_stopped()) return;
+    auto row = base_;
+    row.what = action::block;
+    row.until = {};
+    found_.push_back({row, type_named("count")});
   }
 
   void read_material_row() {
@@ -292,8 +309,10 @@ class table_reader {
     using batch::StockType;
     const auto stated = plain_name(cells_.text(field::stock_type));
     const bool is_free =
-        stated.empty() || is_among(stated, "unrestricted free available released ok frei");
-    const auto own = is_free ? StockType::unrestricted
+        stated.empty() || is_among(stated,
+                                   "unrestricted free available released ok frei approved "
+                                   "passed pass accepted active good freigegeben");
+    const auto own = is_free && !cells_.says_stopped() ? StockType::unrestricted
                      : is_among(stated, "qualityinspection inspection quarantine")
                          ? StockType::quality_inspection
                          : StockType::blocked;
@@ -316,7 +335,9 @@ class table_reader {
   void read_block() {
     auto row = base_;
     row.what = action::block;
-    row.until = cells_.time(field::until, tables::date_means::start_of_day);
+    const bool stays = is_among(plain_name(cells_.text(field::until)), "no n open nein offen") ||
+                       cells_.has_value("rejected");
+    row.until = stays ? timestamp() : cells_.time(field::until, tables::date_means::start_of_day);
     row.reference = texts_.keep(cells_.text(field::reason));
     if (row.reference.size() > description_bytes_max)
       cells_.fail(field::reason, "has more than 500 bytes");
@@ -333,6 +354,7 @@ class table_reader {
       if (type.type->is != form::ignored) add(type);
       return;
     }
+    if (!out_.first_stop && means_stopped(cells_.text(field::to))) out_.first_stop = base_;
     for (const auto side : {field::from, field::to}) {
       auto kind = cells_.meaning(side);
       if (kind.empty()) return cells_.fail(side, "is empty");

@@ -234,26 +234,28 @@ void ledger::doubt_remainders() {
 /// Goods that come back under a number that has not been shipped may be of any lot that their
 /// customer had got.
 void ledger::follow_returns() {
-  std::multimap<std::string_view, const movement*> unknown;  // by material
+  constexpr std::string_view anyone = "\n";
+  // By material and customer: the lots of such returns, the latest first.
+  std::map<std::pair<std::string_view, std::string_view>,
+           std::set<std::pair<timestamp, std::string_view>, std::greater<>>>
+      unknown;
   for (const auto& [id, lot] : lots_) {
-    decimal away;
+    std::map<std::string_view, timestamp> latest;  // by customer
     for (const auto& m : lot.moved) {
-      if (m.what == action::departure) away += m.quantity;
-      if (m.what != action::customer_return) continue;
-      if (away.is_zero() && (!lot.totals.has_origin || lot.totals.shipped.is_zero()))
-        unknown.emplace(m.material, &m);
+      if (m.what == action::departure) break;
+      if (m.what == action::customer_return) latest[m.partner] = latest[anyone] = m.at;
     }
+    if (lot.totals.has_origin && lot.totals.shipped.is_positive()) continue;
+    for (const auto& [customer, at] : latest) unknown[{lot.material, customer}].emplace(at, id);
   }
   for (const auto& m : all_) {
-    if (m.what != action::departure) continue;
-    for (auto [at, end] = unknown.equal_range(m.material); at != end; ++at) {
-      const auto& back = *at->second;
-      auto& named = lots_.at(m.lot).totals.returned_as;
-      if (back.lot != m.lot && m.at <= back.at && named.size() < suspects_named_max &&
-          (m.partner.empty() || back.partner.empty() || m.partner == back.partner) &&
-          std::ranges::count(named, back.lot) == 0)
-        named.emplace_back(back.lot);
-    }
+    if (m.what != action::departure || unknown.empty()) continue;
+    auto& named = lots_.at(m.lot).totals.returned_as;
+    for (const auto customer : {m.partner.empty() ? anyone : m.partner, std::string_view()})
+      for (const auto& [at, other] : unknown[{m.material, customer}]) {
+        if (at < m.at || named.size() == suspects_named_max) break;
+        if (other != m.lot && std::ranges::count(named, other) == 0) named.emplace_back(other);
+      }
   }
 }
 

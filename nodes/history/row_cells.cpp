@@ -136,6 +136,20 @@ timestamp row_cells::time(field which, tables::date_means date_only) {
   return text(which).empty() ? timestamp() : time_in(which, std::string(text(which)), date_only);
 }
 
+bool row_cells::says_stopped() const {
+  for (std::size_t i = 0; i < std::min(row_->cells.size(), table_.columns.size()); ++i)
+    if (const auto& cell = row_->cells[i];
+        means_stopped(cell) || (!cell.empty() && means_stopped(table_.columns[i].heading) &&
+                                is_among(plain_name(cell), "yes y x true ja")))
+      return true;
+  return false;
+}
+
+bool row_cells::has_value(std::string_view plain) const {
+  return std::ranges::any_of(row_->cells,
+                             [&](const auto& cell) { return plain_name(cell) == plain; });
+}
+
 bool row_cells::is_merged(field which) const {
   const auto& at = chosen_[which];
   return at && std::ranges::count(row_->merged, *at) != 0;

@@ -34,6 +34,10 @@ class row_cells {
   /// Whether the cell only repeats a merged cell of the row above.
   [[nodiscard]] bool is_merged(field which) const;
 
+  /// Whether any cell is a word such as "Quarantine", or a "yes" below such a heading.
+  [[nodiscard]] bool says_stopped() const;
+  [[nodiscard]] bool has_value(std::string_view plain) const;
+
   void fail(field which, const std::string& cause);
   std::string fault;
 

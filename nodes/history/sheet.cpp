@@ -260,7 +260,7 @@ std::vector<sheet> sheets_of(const uploaded_file& file, const std::string& plant
     prepare(out.back(), plant_id, choices);
     return out;
   }
-  const auto titles = tables::visible_sheets(file.bytes);
+  const auto titles = tables::sheet_names(file.bytes);
   if (!titles) add(file.name).problem = titles.error().detail;
   std::size_t unpacked = 0;
   for (const auto& title : titles ? *titles : std::vector<std::string>()) {

@@ -41,7 +41,13 @@ std::optional<decimal> convert_standard(decimal quantity, std::string_view from,
 
 std::string loose_spelling(std::string_view number) {
   auto out = fold_case(number);
-  std::erase_if(out, [](char c) { return c == ' ' || c == '-' || c == '_'; });
+  const auto is_digit = [&](std::size_t at) {
+    return at < out.size() && out[at] >= '0' && out[at] <= '9';
+  };
+  for (auto at = out.size(); at-- != 0;)  // 1-11 is not 11-1
+    if ((out[at] == ' ' || out[at] == '-' || out[at] == '_') &&
+        !(is_digit(at - 1) && is_digit(at + 1)))
+      out.erase(at, 1);
   return out.erase(0, out.find_first_not_of('0'));
 }
 
@@ -166,13 +172,14 @@ class matcher {
       const auto repeats = [&](field which) {
         return table.chosen[which] && table.columns[*table.chosen[which]].samples == samples;
       };
-      if (!table.chosen.uses(i) && !repeats(field::lot) && !repeats(field::material) &&
+      if (!table.chosen.uses(i) && std::ranges::count(table.offered_inputs, i) == 0 &&
+          !repeats(field::lot) && !repeats(field::material) &&
           2 * std::ranges::count_if(samples, is_lot) > std::ssize(samples))
         headings += (headings.empty() ? "" : ", ") + table.columns[i].heading;
     }
     if (!headings.empty() && table.problem.empty())
-      draft_.noted.add(level::ambiguous, number, 1,
-                       "These columns have lot numbers, but are not read: " + headings);
+      draft_.noted.add(level::unread, number, 1,
+                       "Choose or delete these columns, which have lot numbers: " + headings);
   }
 
   /// Ids and materials. A number that no lot has may be a supplier's.
@@ -389,6 +396,19 @@ void compare_with_stored(upload& out, const plant_picture& site) {
                         "reference. Both count. If this row corrects it, remove that import first");
 }
 
+constexpr std::size_t unpacked_bytes_max = 256U << 20U;
+
+bool is_read(const sheet& one) { return one.problem.empty() && one.what != content::none; }
+
+/// A short table may have no day above 12. It then takes the order on which the others agree.
+void share_date_order(std::vector<sheet>& sheets) {
+  std::set<tables::date_order> orders;
+  for (const auto& one : sheets) orders.insert(one.order);
+  orders.erase(tables::date_order::unknown);
+  for (auto& one : sheets)
+    if (orders.size() == 1) one.order = *orders.begin();
+}
+
 error too_many_rows(std::size_t rows, const std::string& what) {
   return {"request.too_large", "A plant's history has at most 1,000,000 rows and movements, but " +
                                    what + ' ' + std::to_string(rows) +
@@ -403,17 +423,21 @@ result<upload> read_upload(const std::vector<uploaded_file>& files,
   constexpr auto most = actors::history_import::movements_max;
   upload out;
   draft read;
-  std::size_t rows = 0;
+  std::size_t rows = 0, unpacked = 0;
   for (const auto& file : files)
     for (auto& one : sheets_of(file, site.id, choices)) {
-      const bool is_read = one.problem.empty() && one.what != content::none;
-      if (rows += is_read ? one.rows : 0; rows > most)
+      if (rows += is_read(one) ? one.rows : 0; rows > most)
         return too_many_rows(rows, "with " + one.name() + " the files have");
-      if (is_read)
-        read_rows(one, static_cast<std::uint32_t>(out.sheets.size()), site.zone, texts, read);
-      one.text = {};
+      if (unpacked += one.text.text.size(); unpacked > unpacked_bytes_max)
+        return error{"request.too_large",
+                     "The workbooks of one upload have at most 256 MiB of text."};
       out.sheets.push_back(std::move(one));
     }
+  share_date_order(out.sheets);
+  for (std::uint32_t i = 0; i < out.sheets.size(); ++i) {
+    if (is_read(out.sheets[i])) read_rows(out.sheets[i], i, site.zone, texts, read);
+    out.sheets[i].text = {};
+  }
   matcher(read, site, texts, out).run();
   read.rows.insert(read.rows.end(), out.rows.begin(), out.rows.end());
   out.rows = std::move(read.rows);

@@ -221,12 +221,11 @@ std::size_t sheet_text::row_at(std::size_t line) const {
                                          continued_lines.begin());
 }
 
-result<std::vector<std::string>> visible_sheets(std::string_view bytes) {
+result<std::vector<std::string>> sheet_names(std::string_view bytes) {
   const auto package = workbook_package::open(bytes);
   if (!package) return package.error();
   std::vector<std::string> out;
-  for (const auto& one : package->sheets())
-    if (!one.hidden) out.push_back(one.name);
+  for (const auto& one : package->sheets()) out.push_back(one.name);
   return out;
 }
 

@@ -35,6 +35,7 @@ struct sheet_text {
 /// The same, but an empty sheet is no error, and has no text.
 [[nodiscard]] result<sheet_text> read_any_sheet(std::string_view bytes, const std::string& name,
                                                 bool decimal_comma);
-[[nodiscard]] result<std::vector<std::string>> visible_sheets(std::string_view bytes);
+/// With the hidden ones.
+[[nodiscard]] result<std::vector<std::string>> sheet_names(std::string_view bytes);
 
 }  // namespace millrace::tables

@@ -186,8 +186,10 @@ class Packing(Case):
         self.s.inspect("I1", "Z", location="B")
         self.assertEqual([self.s.do("P2", "move", to_location=place) for place in "BD"], ["batch.inspection_stock", "ok"])
         self.assertEqual(self.s.do("P1", "move", to_location="E"), "ok")
+        for name in "I1", "I2":
+            self.s.send("qms", f"inspections/{name}/draw-sample", {"sample": "1"} | amount(int(name[1])))
         self.s.decide("I2", "accept")
-        becomes(lambda: self.s.stock("Z"), {("D", "unrestricted"): 10, ("E", "quality_inspection"): 10})
+        becomes(lambda: self.s.stock("Z"), {("D", "unrestricted"): 8, ("E", "quality_inspection"): 9})
 
     def test_a_pallet_stays_among_stock_that_its_inspection_does_not_cover(self):
         self.s.untested("Z", 10, location="B")

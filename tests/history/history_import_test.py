@@ -192,6 +192,15 @@ class LaterChanges(Case):
         self.load({"in.csv": GOODS_IN})
         self.assertEqual(self.free_and_all(), ("0", 20))
 
+    def test_stock_that_the_erp_has_blocked_is_shipped_by_a_later_import_but_not_freed(self):
+        self.send("erp", "transfer-stock", quantity="20", unit="KGM", from_location="A", to_stock="blocked")
+        self.remove(1)
+        self.load({"in.csv": GOODS_IN})
+        self.load({"out.csv": b"Date,Customer,Batch,Quantity\n2025-03-04,Hotel,SEED-1,5\n"})
+        self.assertEqual(self.free_and_all(), ("0", 15))
+        self.remove(4)
+        self.assertEqual(self.free_and_all(), ("0", 20))
+
     def test_a_block_of_the_history_reaches_stock_that_has_moved(self):
         self.send("wms", "transfer-stock", quantity="1", unit="KGM", from_location="A", to_location="B")
         self.load({"blocks.csv": b"Lot,Blocked on,Released on\nSEED-1,2025-03-04,\n"})

@@ -1,9 +1,12 @@
 """Layouts in which a row, a column or a table could be lost without a word."""
 
+import io
 import unittest
+import zipfile
 
 from history_case import BAKERY, DISPATCH, GOODS_IN, Case
 from history_files import preview, review, send
+from past_model import as_workbook
 
 MB51 = b"Posting Date,Material,Batch,Movement Type,Quantity,Customer\n2025-03-01,A,A1,101,100,\n"
 
@@ -31,7 +34,7 @@ class Layouts(Case):
 
     def test_a_column_of_lots_that_is_not_read(self):
         files = BAKERY | {"made.csv": b"Batch,Product,Qty made,Ingredient lot,Qty used,Topping\nB-1,BUN,1000,DOUGH-1,480,SEED-1\n"}
-        self.assertEqual(self.remarks(files), [("ambiguous", 1, "These columns have lot numbers, but are not read: Topping")])
+        self.assertEqual(self.remarks(files), [("unread", 1, "Choose or delete these columns, which have lot numbers: Topping")])
 
     def test_a_table_is_left_out_only_by_choice(self):
         files = {"in.csv": GOODS_IN, "2025.csv": b"Date,Item,Lot,Buyer,Qty\n2025-03-04,SEED,SEED-1,Hotel,5\n"}
@@ -62,6 +65,42 @@ class Layouts(Case):
     def test_a_status_under_any_heading_blocks_stock(self):
         self.load({"in.csv": GOODS_IN, "st.csv": b"Material,Lot,Stock,Verdict\nSEED,SEED-1,20,Blocked\nBAG,BAG-1,1000,OK\n"})
         self.assertEqual([self.cluster.state(self.plant, f"batches/{lot}")["allocatable"] for lot in ("SEED-1", "BAG-1")], ["0", "1000"])
+
+    def test_a_row_that_says_stopped_in_any_column(self):
+        self.load({"in.csv": b"Date,Item,Lot,Supplier,Qty,Result\n2025-03-01,A,A1,V,5,Rejected\n2025-03-01,A,A2,V,5,\n2025-03-01,A,A3,V,5,\n"
+                             b"2025-03-01,A,A4,V,5,\n2025-03-01,A,A5,V,5,\n2025-03-01,A,A6,V,5,\n2025-03-01,A,A7,V,5,\n",
+                   "stock.csv": b"Item,Lot,Qty,Location,On hold,QA status\nA,A1,5,,,\nA,A2,5,WH/Quarantine,,OK\nA,A3,5,,Yes,\n"
+                                b"A,A4,5,,,\nA,A5,5,,,\nA,A6,5,,No,Approved\nA,A7,5,,,\n",
+                   "holds.csv": b"Lot,Date,Decision,Released\nA4,2025-03-02,Rejected,2025-03-03\nA5,2025-03-02,,No\nA7,2025-03-02,,2025-03-03\n"})
+        self.assertEqual([self.cluster.state(self.plant, f"batches/A{n}")["allocatable"] for n in range(1, 8)], ["0"] * 5 + ["5"] * 2)
+
+    def test_returns_and_waste_are_no_shipments(self):
+        files = BAKERY | {"Returns.csv": b"Date,Lot,Customer,Qty\n2025-03-09,B-1,Hotel,50\n",
+                          "Waste.csv": b"Date,Lot,Qty,Reason\n2025-03-10,B-1,20,Stale\n"}
+        self.load(files)
+        self.assertEqual(self.balance("B-1"), {"entered": "1050", "shipped": "1000", "scrapped": "20", "in_stock": "30"})
+
+    def test_further_columns_do_not_change_the_content(self):
+        files = {"a.csv": b"Date,Item,Lot,Supplier,Qty,Stock\n", "b.csv": b"Date,Customer,Lot,Qty,On hand\n",
+                 "Stock.csv": b"Item,Lot,Batch weight,Cases,Quantity\n", "Opening stock.csv": b"Item,Lot,Quantity\n"}
+        self.assertEqual([one["choices"].get("content") for one in preview(self.cluster, self.plant, files)["tables"]],
+                         ["receipts", "shipments", "stock", None])
+
+    def test_a_hidden_sheet_is_read(self):
+        book = as_workbook({"Sales": [["Customer", "Lot", "Qty"], ["Hotel", "BAG-1", 5]]})
+        with zipfile.ZipFile(io.BytesIO(book)) as shown, zipfile.ZipFile(hidden := io.BytesIO(), "w") as out:
+            for name in shown.namelist():
+                out.writestr(name, shown.read(name).replace(b'<sheet name="Sales"', b'<sheet state="hidden" name="Sales"'))
+        self.assertIn(b'state="hidden"', hidden.getvalue())
+        self.assertEqual(self.totals({"in.csv": GOODS_IN, "year.xlsx": hidden.getvalue()})["departure"], "5")
+
+    def test_a_short_table_takes_the_date_order_of_the_others(self):
+        files = {"in.csv": GOODS_IN.replace(b"2025-03-01", b"03/21/2025"), "out.csv": b"Date,Customer,Lot,Qty\n04/05/2025,Hotel,BAG-1,5\n"}
+        self.assertEqual(self.load(files)["last_at"], "2025-04-04T22:00:00Z")
+
+    def test_the_ingredients_of_a_cancelled_batch_join_no_other(self):
+        made = b"Batch,Product,Qty made,Ingredient lot,Qty used,Status\nB-1,BUN,9,SEED-1,5,\nB-2,BUN,9,SEED-1,1,Cancelled\n,,,SEED-1,9,\n"
+        self.assertEqual(self.totals({"in.csv": GOODS_IN, "made.csv": made})["issue"], "5")
 
     def test_blocked_stock_needs_a_stock_list(self):
         files = {"mb51.csv": MB51 + b"2025-03-02,A,A1,344,-100,\n2025-03-02,A,A1,344,100,\n"}

@@ -31,7 +31,7 @@ class Model(unittest.TestCase):
         for seed, faults in itertools.product(range(SEEDS), (0, 2)):
             with self.subTest(seed=seed, faults=faults):
                 plant = f"p{next(self.plants)}"
-                past = Past(hash((seed, len(self.id()))), 30, faults)
+                past = Past(hash((seed, len(self._testMethodName))), 30, faults)
                 self.cluster.commission(plant)
                 for files in uploads_of(past):
                     load(self.cluster, plant, files)

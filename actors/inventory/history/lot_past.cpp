@@ -31,7 +31,7 @@ decimal stopped_in(const std::vector<lot::StockLineT>& lines) {
 }
 
 /// Stock that has moved since it was carried over stays where it is. The history then changes only
-/// its total, and may block it. What others have blocked stays, or a later import would free it.
+/// its total, and may block it. No correction frees what others have blocked.
 void change_moved_stock(const step& s, std::vector<lot::StockLineT> wanted,
                         lot::PastRecordedT& event) {
   const auto before = past_of(s.next);
@@ -40,10 +40,19 @@ void change_moved_stock(const step& s, std::vector<lot::StockLineT> wanted,
   if (more.is_positive()) event.put = take_last(wanted, more);
   if (more.is_negative())
     event.taken = stock_picture(s.next).choose({claim_kind::departure, -more});
-  std::erase_if(event.taken, [&](const auto& line) {
-    return line.type != lot::StockType::unrestricted && event.past->opening.is_zero() &&
-           std::ranges::count(before.stock, line.type, &lot::StockLineT::type) == 0;
-  });
+  const auto& past = *event.past;
+  auto may_take_stopped =  // what the history has stopped, or has newly given away
+      stopped_in(before.stock) +
+      std::max(decimal(), past.consumed + past.shipped - before.consumed - before.shipped);
+  for (auto line : std::exchange(event.taken, {})) {
+    if (line.type != lot::StockType::unrestricted && past.opening.is_zero()) {
+      line.quantity = std::min<decimal>(line.quantity, may_take_stopped);
+      may_take_stopped -= line.quantity;
+    }
+    deposit(event.taken, line);
+  }
+  if (stopped_in(s.next.stock) > stopped_in(before.stock))
+    for (auto& line : event.put) line.type = lot::StockType::blocked;
   to_block -= stopped_in(event.put);
   for (auto line : surplus_of(s.next.stock, event.taken)) {
     if (line.type != lot::StockType::unrestricted || !to_block.is_positive()) continue;

@@ -2,6 +2,7 @@
 // entry for it, with the stock that it covers there.
 #include <algorithm>
 
+#include "actors/inventory/facts/facts.hpp"
 #include "actors/inventory/portions/decisions.hpp"
 #include "actors/policy/rules.hpp"
 
@@ -64,6 +65,18 @@ lot::LotT entry_from(const step& s, lot::LotT sent, const std::string& via) {
   sent.scope->elsewhere = {};
   sent.scope->places.clear();
   return sent;
+}
+
+/// The stock of a production whose reversal is parked was never made, so it is covered last.
+void place_on_made_stock(step& s, lot::InspectionScopeT& scope) {
+  const auto unmade = unmade_stock(s);
+  if (unmade.empty()) return;
+  decimal rest = scope.quantity;
+  for (auto line : surplus_of(uncovered_stock(s.next), unmade)) {
+    line.quantity = std::min<decimal>(line.quantity, rest);
+    rest -= line.quantity;
+    deposit(scope.places, line);
+  }
 }
 
 std::optional<made> narrow_to_location(const step& s, const std::string& location,
@@ -152,6 +165,8 @@ made start_inspection(step& s, const lot::StartInspectionT& c) {
     entry.scope = std::make_unique<lot::InspectionScopeT>(scope_for(s.next, wanted, retested));
   if (!c.location.empty())
     if (auto no = narrow_to_location(s, c.location, wanted, *entry.scope)) return std::move(*no);
+  if (wanted && c.location.empty() && in_force(s.ctx, feature::quality_portions))
+    place_on_made_stock(s, *entry.scope);
   entry.in_process = s.next.arrived.is_zero() && !s.next.order.empty();
   entry.takes_output = entry.in_process && decides_on_output(s, c);
   entry.own_stock_only = !entry.in_process && rule_of(s.ctx, "inspection.stops") == "covered_stock";

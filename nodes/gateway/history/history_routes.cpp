@@ -177,7 +177,8 @@ void get_history_sample(core&, const call_ptr& c) {
 void declare_history_types(route_table& routes) {
   routes.type("HistoryChoices",
               R"({name, headings?: string[] "Later tables with these headings are read alike",
-      content?: `none`|`materials`|`receipts`|`production`|`shipments`|`stock`|`blocks`|`movements`,
+      content?: `none`|`materials`|`receipts`|`production`|`shipments`|`stock`|`blocks`|`movements`|
+                `customer_returns`|`supplier_returns`|`scrap`,
       columns?: map<string> "The heading of each field",
       values?: map<map<string>> "By field: what each value means",
       further_inputs?: boolean "Read pairs of columns such as Flour lot and Flour kg",

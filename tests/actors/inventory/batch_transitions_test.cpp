@@ -247,6 +247,11 @@ BOOST_AUTO_TEST_CASE(every_quality_by_every_command) {
          c.handling_units = {"PAL-1"};
        })),
        cells("=")},
+      {Command::RecordPast, by<actors::batch>(System::ops, fill_with<RecordPastT>([](auto& c) {
+                                                c.material = "OTHER";
+                                                c.past = std::make_unique<PastT>();
+                                              })),
+       cells("-material_unknown")},
       {Command::CorrectLocation, by_order(fill_with<CorrectLocationT>([](auto& c) {
          c.booked = std::make_unique<StockLineT>();
        })),

@@ -341,6 +341,9 @@ BOOST_AUTO_TEST_CASE(every_command_in_every_life) {
              wms(unload),
              {"-allocation_unknown", "-allocation_unknown", "-allocation_unknown", "-shipped",
               "-cancelled"}},
+            {Command::RecordPast,  // a reported shipment keeps its own items
+             [](subject& g) { g.when(goods::RecordPastT(), System::ops); },
+             {"planned", "allocated", "picked", "shipped", "cancelled"}},
             {Command::NoteIssue,
              [&](subject& g) { g.when_from("batch/B-1", issue); },
              {"planned", "allocated", "picked", "shipped", "cancelled"}}};

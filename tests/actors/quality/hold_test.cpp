@@ -547,6 +547,8 @@ BOOST_AUTO_TEST_CASE(every_status_by_every_command_and_delivery) {
   process::ExtendT extend;
   extend.batch = "A";
   extend.descendants = {"Z"};
+  process::InformCustomerT inform;
+  inform.customer = "Nobody";
   process::CloseRecallT close;
   close.reason = "goods are back";
   process::HeedT heed;
@@ -589,6 +591,7 @@ BOOST_AUTO_TEST_CASE(every_status_by_every_command_and_delivery) {
       {Command::Lifted, lot("B", lifted("B")), cells("contained . . . . releasing . .")},
       {Command::CloseRecall, by<hold_kind>(System::qms, close),
        cells("-no_recall -no_recall -no_recall -no_recall = -no_recall -no_recall -no_recall")},
+      {Command::InformCustomer, by<hold_kind>(System::qms, inform), cells("-customer_unknown")},
       {Command::Heed,  // of a lot that this hold never reached
        [heed](given<hold_kind>& g) { g.when_from("hold/H-9", heed, "lyon"); }, cells("=")},
       {Command::FreeUnits, lot("A", units), cells("=")},

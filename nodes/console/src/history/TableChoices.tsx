@@ -16,6 +16,9 @@ const CONTENTS = {
   stock: "Stock list",
   blocks: "Blocks",
   movements: "Goods movements",
+  customer_returns: "Returns from customers",
+  supplier_returns: "Returns to suppliers",
+  scrap: "Scrap",
 };
 const DECIMALS = { "": "As the values show", false: "1,234.5", true: "1.234,5" };
 const ORDERS = { "": "As the values show", dmy: "Day, month, year", mdy: "Month, day, year", ymd: "Year, month, day" };
