@@ -104,7 +104,7 @@ class Authorization(unittest.TestCase):
                 continue
             query = {p["name"]: QUERY[p["name"]] for p in operation.get("parameters", []) if p.get("required") and p["name"] in QUERY}
             for token, paths in shown.items():
-                body = self.at_lyon(token, method, path, urllib.parse.urlencode(query)).body.decode()
+                body = self.at_lyon(token, method, path, urllib.parse.urlencode(query)).body.decode("latin-1")
                 if re.search(f"{SECRET}|lyon(?! is outside)", body):
                     paths.append(path)
         self.assertGreater(len(shown["reader"]), 12)
@@ -192,7 +192,7 @@ class SideDoors(unittest.TestCase):
     def showing(self, token, plant, pattern):
         connection = connect(self.cluster.live)
         self.addCleanup(connection.close)
-        bodies = {target: exchange(connection, token, "GET", target).body.decode() for target in set(self.targets(plant))}
+        bodies = {target: exchange(connection, token, "GET", target).body.decode("latin-1") for target in set(self.targets(plant))}
         return sorted(target for target, body in bodies.items() if re.search(pattern, body))
 
     def streamed(self, token, plant):

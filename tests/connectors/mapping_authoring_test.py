@@ -46,6 +46,15 @@ class Offline(WithFiles):
         messages = json.loads(document("asyncapi"))["components"]["messages"].values()
         self.assertEqual(covered, {message["x-delivery"] for message in messages if "x-delivery" in message})
 
+    def test_the_starter_of_an_mes_reports_consumption_and_production(self):
+        rules = json.loads(run("mapping", "new", "--system", "mes").stdout)["inbound"]["rules"]
+        self.assertLessEqual({"report-consumption", "report-production"}, {rule["commands"][0]["command"] for rule in rules})
+
+    def test_a_wrong_command_gets_the_list_of_commands(self):
+        wrong = {"rules": [{"commands": [{"kind": "order", "id": "1", "command": "consume"}]}]}
+        done = run("mapping", "check", self.file({"mapping": "m", "version": 1, "inbound": wrong}), "--system", "mes")
+        self.assertRegex(done.stdout + done.stderr, "not a command of order, which has: .*report-consumption")
+
     def test_new_overwrites_nothing(self):
         again = run("mapping", "new", self.file("mine"), "--system", "mes")
         self.assertEqual((again.returncode, (self.folder / "given.json").read_text()), (2, '"mine"'))

@@ -403,6 +403,13 @@ class ConfigFiles(unittest.TestCase):
                 self.assertIn("lyon", self.config("export", node, "--timeout", "5", code=3).stderr)
         self.assertFalse(self.files.exists())
 
+    def test_the_calling_client_is_no_difference(self):
+        target = self.target()
+        own = token_for(target, "operator")
+        self.assertEqual(self.changes(target, "--token", own), {})
+        self.config("apply", target, "--prune", "--token", own)
+        self.config("diff", target, "--token", own)
+
     def test_the_callers_rights(self):
         target = self.target()
         local, reader = token_for(target, "local", plants=["hamburg"]), token_for(target, "ci", read_only=True)
@@ -410,7 +417,6 @@ class ConfigFiles(unittest.TestCase):
             self.assertIn("only to hamburg", self.config(verb, target, "--token", local, code=2).stderr)
             self.config(verb, target, "--token", local, "--plant", "hamburg,lyon", code=2)
             self.config(verb, target, "--token", "dev-erp", code=2)
-        self.assertIn("lock itself out", self.config("apply", target, "--prune", "--token", token_for(target, "me"), code=1).stderr)
 
         shutil.rmtree(self.files)
         self.assertIn("Only hamburg", self.config("export", target, "--token", local, "--plant", "hamburg").stderr)

@@ -83,6 +83,17 @@ class Records(unittest.TestCase):
         self.assertIn("Did you mean `list`?", self.cli("order lst", 2))
         self.assertRegex(self.cli("--help"), r"(?s)Daily work:\s+order, lot, hold.*recall.*Connecting systems")
 
+    def test_a_drill_over_several_plants_is_not_for_a_reader_of_some(self):
+        with Cluster() as cluster:
+            for plant in "a", "b":
+                cluster.commission(plant)
+                load(cluster, plant, FILES)
+            drill = cluster.request("POST", "/v1/recall-drills", {"supplier_lot": "L-17", "wait_s": 1}).json
+            token = cluster.request("POST", "/v1/clients", {"name": "n", "systems": ["qms"], "plants": ["a", "enterprise"]}).json["token"]
+            path = f"/v1/plants/{drill['kept_in']}/drills/{drill['report']['drill']}/file"
+            self.assertEqual(cluster.get(path)["items"][0]["row"]["text"], drill["file"])
+            self.assertEqual(cluster.request("GET", path, headers={"Authorization": f"Bearer {token}"}).status, 403)
+
     def test_a_customer_is_recorded_as_informed_only_if_goods_reached_it(self):
         self.cluster.commission("c")
         load(self.cluster, "c", {name: content.replace(b"-1", b"-9") for name, content in FILES.items()})

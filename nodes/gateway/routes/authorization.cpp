@@ -49,17 +49,18 @@ result<void> authorize_scope(const call& c) {
   return route_denied("This operation concerns every plant, but this client is limited to some.");
 }
 
-bool asks_for_raw_records(const call& c) {
+/// For an actor's rows or events.
+bool asks_for_details(const call& c) {
   const auto& op = *c.matched;
   if (op.kind == nullptr || op.table == nullptr || op.is_command) return false;
-  return api::keeps_raw_records(*op.kind) &&
-         (op.table != &op.kind->state || c.target.get("history") == "true");
+  return op.table != &op.kind->state || c.target.get("history") == "true";
 }
 
 }  // namespace
 
 result<void> authorize_route(const call& c) {
-  if (asks_for_raw_records(c) && !may_correct_records(c.who))
+  if (asks_for_details(c) && api::keeps_raw_records(*c.matched->kind) &&
+      !may_correct_records(c.who))
     return route_denied(
         "An input's rows and events can hold secrets, so they need an operator who is not "
         "read-only. `millrace endpoint rejected` shows the records without secrets.");
@@ -73,6 +74,10 @@ result<void> authorize_route(const call& c) {
   if (const auto* kind = c.matched->kind; operates && !may_read(c.who, kind))
     return route_denied(kind->collection +
                         " concern every plant, but this client is limited to some.");
+  if (asks_for_details(c) && c.matched->kind->name == "recall_drill" &&
+      !may_read_details(c.who, c.matched->kind))
+    return route_denied(
+        "A drill's report may concern every plant, but this client is limited to some.");
   return authorize_scope(c);
 }
 
