@@ -32,10 +32,23 @@ std::size_t holds_in_force(const lot::StateT& state) {
 }
 
 /// Whether a hold covers the very units, handling units or location that the allocation names.
+/// Whether the allocations at its location need stock that a hold keeps there, as on a pallet.
+bool needs_held_stock(const step& s, const lot::AllocationT& one) {
+  if (one.location.empty() || !one.packed_in.empty() || !one.serials.empty() || !any_hold(s.next) ||
+      held_whole(s.next) || !in_force(s.ctx, feature::quality_portions))
+    return false;
+  constexpr auto usable = lot::StockType::unrestricted;
+  const auto free = quantity_at(unheld_stock_of(s.next).lines, one.location, usable);
+  decimal allocated;
+  for (const auto& other : s.next.allocations)
+    if (other.location == one.location) allocated += other.quantity;
+  return free < allocated && free < quantity_at(s.next.stock, one.location, usable);
+}
+
 bool is_held(step& s, const lot::AllocationT& one) {
   const auto location = location_of(s, one);
   return held_unit(s, one.serials) || unit_at_held_place(s, s.next, one.serials) ||
-         held_handling_unit(s, one.packed_in) ||
+         held_handling_unit(s, one.packed_in) || needs_held_stock(s, one) ||
          (!location.empty() && !held_whole(s.next) && held_at(s.next, location));
 }
 

@@ -266,6 +266,21 @@ class Holding(Case):
     def hold(self, unit):
         self.assertEqual(self.s.do(unit, "place-hold", "qms", hold="H", reason="damaged"), "ok")
 
+    def test_a_shipment_that_needs_the_pallet_at_its_location_loses_its_allocation(self):
+        self.s.receive("X", 500, location="B")
+        shipment = self.s.plan(C=80)
+        self.s.send("wms", f"{shipment}/allocate", {"item": "C", "batch": "X", "location": "A"} | amount(80))
+        self.hold("SOLO")
+        becomes(lambda: self.s.lot("X")["allocations"], [])
+
+    def test_one_of_two_holds_does_not_dispose_of_the_pallet(self):
+        self.hold("SOLO")
+        self.assertEqual(self.s.do("SOLO", "place-hold", "qms", hold="H2", reason="wet"), "ok")
+        regrade = {"posting": "R", "batch": "G", "material": "D", "hold": "H"} | amount(30)
+        self.assertEqual(self.s.outcome("qms", "batches/X/regrade", regrade), "batch.held")
+        self.s.free("X", "H2")
+        self.assertEqual(self.s.outcome("qms", "batches/X/regrade", regrade), "ok")
+
     def test_a_hold_stops_that_pallet_and_no_other_stock_or_shipment(self):
         self.s.ship("X", 5)
         shipment = self.s.plan(C=40, D=20)

@@ -7,6 +7,7 @@
 #include "actors/inventory/batch_waves.hpp"
 #include "actors/inventory/facts/facts.hpp"
 #include "actors/inventory/held/locked_stock.hpp"
+#include "actors/inventory/packing/packing.hpp"
 #include "actors/inventory/portions/decisions.hpp"
 #include "actors/inventory/unit_places.hpp"
 #include "cluster/feature_level.hpp"
@@ -110,6 +111,8 @@ std::optional<stock_lines> lines_of_units(step& s, const lot::StateT& state, con
 taking take_under(step& s, use wanted, const lot::HoldEntryT& hold, bool stays) {
   taking out{{}, {}, {wanted.serials.begin(), wanted.serials.end()}};
   if (auto why = name_units(s, hold, wanted.quantity, out.serials)) return {std::move(why)};
+  if (auto why = stays || wanted.blocks ? std::nullopt : other_hold_on_stock_of(s, hold))
+    return {std::move(why)};
   if (stays && hold.moved_units.size() > inline_serials_max && !wanted.serials.empty())
     return {obstacle{lot::Refusal::too_many,
                      "More than 5,000 units have been moved by name under hold " + hold.hold +

@@ -313,6 +313,18 @@ std::optional<obstacle> why_not_loaded(step& s, const std::vector<std::string>& 
   return std::nullopt;
 }
 
+std::optional<obstacle> other_hold_on_stock_of(step& s, const lot::HoldEntryT& hold) {
+  if (!hold.own_stock_only || (s.next.holds.size() < 2 && !s.next.more_holds)) return std::nullopt;
+  for (std::string after;;) {
+    const auto rows = s.ctx.rows<lot::PackedRowT>("packed", {}, after, s.page());
+    for (const auto& [key, row] : rows)
+      if (row.group != 0 && std::ranges::count(row.holds, hold.hold) != 0)
+        if (auto why = other_hold_on(s, row, hold.hold)) return why;
+    if (rows.size() < s.page()) return std::nullopt;
+    after = rows.back().first;
+  }
+}
+
 std::optional<obstacle> held_handling_unit(step& s, const std::vector<std::string>& ids) {
   if (!any_hold(s.next)) return std::nullopt;
   for (const auto& id : ids)

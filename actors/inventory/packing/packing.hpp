@@ -14,6 +14,8 @@ namespace millrace::actors::batches {
 /// The first of those handling units on which a hold is open.
 [[nodiscard]] std::optional<obstacle> held_handling_unit(step& s,
                                                          const std::vector<std::string>& ids);
+/// Two holds on one handling unit mean the same pieces, so neither may dispose of them alone.
+[[nodiscard]] std::optional<obstacle> other_hold_on_stock_of(step& s, const lot::HoldEntryT& hold);
 
 // ---- packed_stock ----
 /// The stock of this lot that is directly in one handling unit.
