@@ -21,7 +21,8 @@ class Layouts(Case):
     def test_ingredients_below_their_batch(self):
         made = b"Date,Batch,Product,Qty made,Ingredient lot,Qty used\n2025-03-02,B-1,BUN,1000,DOUGH-1,480\n,,,,SEED-1,20\n"
         self.load(BAKERY | {"made.csv": made + b"2025-03-02,,BUN,,BAG-1,1000\n"})
-        self.assertEqual((self.lots("S-1"), self.lots("P-1"), self.balance("B-1")["entered"]), (["SEED-1", "B-1"], ["BAG-1", "B-1"], "1000"))
+        self.assertEqual((self.lots("S-1"), self.lots("P-1"), self.balance("B-1")["entered"]),
+                         (["SEED-1", "B-1"], ["BAG-1", "B-1"], "1000"))
         self.assertEqual(self.remarks({"made.csv": made + b"2025-03-09,,BUN,,BAG-1,5\n"}),
                          [("unread", 4, "The row names no lot, but BUN has lots")])
 
@@ -67,11 +68,12 @@ class Layouts(Case):
         self.assertEqual([self.cluster.state(self.plant, f"batches/{lot}")["allocatable"] for lot in ("SEED-1", "BAG-1")], ["0", "1000"])
 
     def test_a_row_that_says_stopped_in_any_column(self):
-        self.load({"in.csv": b"Date,Item,Lot,Supplier,Qty,Result\n2025-03-01,A,A1,V,5,Rejected\n2025-03-01,A,A2,V,5,\n2025-03-01,A,A3,V,5,\n"
-                             b"2025-03-01,A,A4,V,5,\n2025-03-01,A,A5,V,5,\n2025-03-01,A,A6,V,5,\n2025-03-01,A,A7,V,5,\n",
+        self.load({"in.csv": b"Date,Item,Lot,Supplier,Qty,Result\n2025-03-01,A,A1,V,5,Rejected\n"
+                             + b"".join(b"2025-03-01,A,A%d,V,5,\n" % n for n in range(2, 8)),
                    "stock.csv": b"Item,Lot,Qty,Location,On hold,QA status\nA,A1,5,,,\nA,A2,5,WH/Quarantine,,OK\nA,A3,5,,Yes,\n"
                                 b"A,A4,5,,,\nA,A5,5,,,\nA,A6,5,,No,Approved\nA,A7,5,,,\n",
-                   "holds.csv": b"Lot,Date,Decision,Released\nA4,2025-03-02,Rejected,2025-03-03\nA5,2025-03-02,,No\nA7,2025-03-02,,2025-03-03\n"})
+                   "holds.csv": b"Lot,Date,Decision,Released\nA4,2025-03-02,Rejected,2025-03-03\nA5,2025-03-02,,No\n"
+                                b"A7,2025-03-02,,2025-03-03\n"})
         self.assertEqual([self.cluster.state(self.plant, f"batches/A{n}")["allocatable"] for n in range(1, 8)], ["0"] * 5 + ["5"] * 2)
 
     def test_returns_and_waste_are_no_shipments(self):

@@ -117,13 +117,17 @@ result<api_call> upload_of(const history_options& o, const std::string& plant) {
                      contents.emplace_back(std::move(*bytes))});
   }
   const auto boundary = sha256_hex(contents.front()).substr(0, 40);
+  auto body = http::write_form_data(parts, boundary);
+  // The node reads all of it before it responds, so a large upload gets longer than --timeout.
+  constexpr std::size_t bytes_per_ms_min = 100;
+  const auto reading_ms = static_cast<long>(body.size() / bytes_per_ms_min);
   return api_call{.method = "POST",
                   .target = with_query(plant + "/history", {{"dry_run", o.dry_run ? "true" : ""},
                                                             {"accept", o.accept ? "true" : ""}}),
-                  .body = http::write_form_data(parts, boundary),
+                  .body = std::move(body),
                   .headers = {{"Content-Type", "multipart/form-data; boundary=" + boundary}},
                   .owners = history_owners,
-                  .attempt_ms = 1'000L * o.session.timeout_s};
+                  .attempt_ms = 1'000L * o.session.timeout_s + reading_ms};
 }
 
 result<int> import_files(api_session& api, const history_options& o, const std::string& plant) {

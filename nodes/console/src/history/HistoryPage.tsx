@@ -48,7 +48,7 @@ export function HistoryPage() {
 
 function PlantHistory({ plant }: { plant: string }) {
   const query = useGet("/v1/plants/{plant}/history-imports", { plant });
-  const state: State = query.data?.items[0]?.state ?? {};
+  const state: Partial<State> = query.data?.items[0]?.state ?? {};
   if (query.data && !state.imports?.length)
     return (
       <Card>
@@ -258,7 +258,7 @@ const removeForm = (plant: string, number?: number): Form => ({
     ),
 });
 
-function Imports({ plant, state: { imports = [], failures = [] } }: { plant: string; state: State }) {
+function Imports({ plant, state: { imports = [], failures = [] } }: { plant: string; state: Partial<State> }) {
   return (
     <Card title="Imports">
       {failures.length > 0 && <Notice tone="bad" title="Not everything could be applied" items={failures} />}

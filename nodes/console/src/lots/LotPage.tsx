@@ -106,7 +106,7 @@ export function LotPage({ plant, id }: Subject) {
 
 function LotFacts({ state, plant }: { state: State; plant: string }) {
   const material = useGet("/v1/plants/{plant}/materials/{id}", { plant, id: state.material }).data;
-  const amount = (of?: string) => quantity({ quantity: of, unit: state.unit });
+  const amount = (of?: string | number) => quantity({ quantity: of, unit: state.unit });
   const first = state.in_plant_since ?? (state.past ? undefined : state.received_at);
   return (
     <Facts
