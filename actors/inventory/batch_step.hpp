@@ -192,6 +192,9 @@ void evolve_scopes(lot::StateT& state, const std::vector<lot::StockLineT>& stock
 /// Whether the receipt names another supplier or supplier lot than the state.
 [[nodiscard]] bool from_other_source(const lot::StateT& state, const lot::ReceivedT& e);
 [[nodiscard]] made receive(step& s, const lot::ReceiveT& c);
+/// The rejection if stock of that material cannot enter this lot; else nullopt.
+[[nodiscard]] std::optional<made> why_not_of_material(const step& s, const std::string& id,
+                                                      bool is_defined);
 /// The same as a part of a larger decision; the rejection, or nullopt.
 [[nodiscard]] std::optional<made> take_receipt(step& s, lot::ReceiveT c);
 [[nodiscard]] made reverse_receipt(step& s, const lot::ReverseReceiptT& c);

@@ -182,16 +182,21 @@ made receive(step& s, const lot::ReceiveT& c) {
   return no ? std::move(*no) : s.done();
 }
 
+std::optional<made> why_not_of_material(const step& s, const std::string& id, bool is_defined) {
+  if (!is_defined)
+    return made::refuse(lot::Refusal::material_unknown,
+                        "Material " + id + " is not defined at this plant.");
+  if (!s.next.material.empty() && s.next.material != id)
+    return made::refuse(lot::Refusal::material_mismatch,
+                        "This lot is of material " + s.next.material + ".");
+  return std::nullopt;
+}
+
 std::optional<made> take_receipt(step& s, lot::ReceiveT c) {
   c.supplier = std::string(trim_blanks(c.supplier));
   c.supplier_lot = std::string(trim_blanks(c.supplier_lot));
   const auto* known = s.ctx.look_up<material>(c.material);
-  if (!known)
-    return made::refuse(lot::Refusal::material_unknown,
-                        "Material " + c.material + " is not defined at this plant.");
-  if (!s.next.material.empty() && s.next.material != c.material)
-    return made::refuse(lot::Refusal::material_mismatch,
-                        "This lot is of material " + s.next.material + ".");
+  if (auto no = why_not_of_material(s, c.material, known != nullptr)) return no;
   const auto quantity =
       convert_increment(*known, s.next.arrived, c.quantity, c.unit, known->base_unit);
   if (!quantity)

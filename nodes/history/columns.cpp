@@ -224,6 +224,11 @@ bool column_choice::uses(std::size_t position) const {
          });
 }
 
+std::string_view column_choice::cell(std::span<const std::string> row, field which) const {
+  const auto& at = (*this)[which];
+  return at && *at < row.size() ? std::string_view(row[*at]) : std::string_view();
+}
+
 std::string plain_name(std::string_view heading) {
   if (const auto bracket = heading.find_last_of("([");
       bracket != std::string_view::npos && bracket != 0 &&

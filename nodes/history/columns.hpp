@@ -95,6 +95,8 @@ class column_choice {
     return columns_.at(static_cast<std::size_t>(which));
   }
   [[nodiscard]] bool uses(std::size_t position) const;
+  /// Empty if the field has no column, or the row is too short.
+  [[nodiscard]] std::string_view cell(std::span<const std::string> row, field which) const;
 
   /// Columns with the lots of further ingredients. The next column has the quantity.
   std::vector<std::size_t> further_inputs;

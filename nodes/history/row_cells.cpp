@@ -37,10 +37,7 @@ void row_cells::turn_to_input(std::size_t lot_column) {
   chosen_[field::input_material] = chosen_[field::input_unit] = std::nullopt;
 }
 
-std::string_view row_cells::text(field which) const {
-  const auto& at = chosen_[which];
-  return at && *at < row_->cells.size() ? std::string_view(row_->cells[*at]) : std::string_view();
-}
+std::string_view row_cells::text(field which) const { return chosen_.cell(row_->cells, which); }
 
 void row_cells::fail(field which, const std::string& cause) {
   const auto& at = chosen_[which];

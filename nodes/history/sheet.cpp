@@ -122,14 +122,14 @@ void survey_values(sheet& one) {
         samples.push_back(row.cells[i]);
     const auto note = [&](auto& values, auto... fields) {
       for (const auto which : {fields...})
-        if (const auto value = one.cell(row, which);
+        if (const auto value = one.chosen.cell(row.cells, which);
             values.size() < surveyed_values_max && !values.contains(value))
           values.emplace(value);
     };
     note(numbers, field::quantity, field::input_quantity, field::inspection, field::blocked);
     note(dates, field::date, field::expires, field::until);
     for (const auto which : coded_fields)
-      if (const auto value = one.cell(row, which); !value.empty()) {
+      if (const auto value = one.chosen.cell(row.cells, which); !value.empty()) {
         auto& known = one.codes[which];
         const auto found = known.find(value);
         ++(found != known.end() ? found : known.emplace(value, coded_value()).first)->second.rows;
@@ -226,11 +226,6 @@ json_value::array options_for(field which) {
 }
 
 }  // namespace
-
-std::string_view sheet::cell(const tables::row& row, field which) const {
-  const auto& at = chosen[which];
-  return at && *at < row.cells.size() ? std::string_view(row.cells[*at]) : std::string_view();
-}
 
 std::string_view sheet::meaning(field which, std::string_view value) const {
   return value.empty() ? std::string_view() : codes.at(which).find(value)->second.meaning;

@@ -43,7 +43,6 @@ struct sheet {
   tables::sheet_text text;  // of a workbook
 
   [[nodiscard]] std::string name() const { return file == title ? file : file + ", " + title; }
-  [[nodiscard]] std::string_view cell(const tables::row& row, field which) const;
   [[nodiscard]] std::string_view meaning(field which, std::string_view value) const;
   /// Stops when `visit` returns false. Error: csv.invalid.
   [[nodiscard]] result<void> each_row(const std::function<bool(const tables::row&)>& visit) const;

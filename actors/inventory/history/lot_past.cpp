@@ -148,12 +148,7 @@ void put_departure(const lot::StateT& state, const lot::PastRowT& row, timestamp
 made record_past(step& s, const lot::RecordPastT& c) {
   if (auto no = needs(s, feature::history, "History")) return std::move(*no);
   const auto* known = s.ctx.look_up<material>(c.material);
-  if (!known)
-    return made::refuse(lot::Refusal::material_unknown,
-                        "Material " + c.material + " is not defined at this plant.");
-  if (!s.next.material.empty() && s.next.material != c.material)
-    return made::refuse(lot::Refusal::material_mismatch,
-                        "This lot is of material " + s.next.material + '.');
+  if (auto no = why_not_of_material(s, c.material, known != nullptr)) return std::move(*no);
   auto event = event_for(s, *c.past);
   event.material = c.material;
   event.unit = known->base_unit;
