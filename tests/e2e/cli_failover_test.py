@@ -60,6 +60,10 @@ STEPS = [
     ("endpoint retry documents 1 --plant hamburg", 1, "rejected"),
     ("endpoint correct documents 1 {dir}/paper.csv --plant hamburg", 1, "rejected"),
     ("endpoint discard documents 1 --plant hamburg --reason test", 0, "Discarded"),
+    ("history import {dir}/receipts.csv --plant hamburg --accept", 0, "receipts"),
+    ("history review --plant hamburg", (0, 1), "supplier lot"),
+    ("history list --plant hamburg", 0, "receipts.csv"),
+    ("history remove 1 --plant hamburg --reason test", 0, "Updating the lots"),
     ("plant catch-up hamburg {dir}/paper.csv", 0, "paper.csv"),
     ("plant fallback-list hamburg", 0, "cracks"),
     ("plant conflicts hamburg", 0, "knows all"),
@@ -97,6 +101,7 @@ class CliFailover(unittest.TestCase):
     def test_every_command_moves_on_to_the_next_node(self):
         directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         (directory / "paper.csv").write_text("what,report,batch,reason,occurred_at\nhold,H,B,cracks,2026-01-05T08:00:00Z\n")
+        (directory / "receipts.csv").write_text("date,material,batch,quantity,unit,supplier\n2025-01-05,M,OLD,5,EA,ACME\n")
         subprocess.run("umask 077; openssl genpkey -algorithm ed25519 -out key && openssl pkey -in key -pubout -out key.pub",
                        shell=True, check=True, cwd=directory)
         values = {"dir": directory, "root": ROOT, "erp": self.enterContext(Stub()).url, "urls": self.urls, "first": self.cluster.url}
