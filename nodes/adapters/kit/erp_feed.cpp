@@ -2,6 +2,7 @@
 #include "nodes/adapters/kit/erp_feed.hpp"
 
 #include <algorithm>
+#include <span>
 
 #include "actors/common/row_keys.hpp"
 #include "cluster/base/sha256.hpp"
@@ -19,7 +20,39 @@ bool has_come_back(const json_value& output, const production_moves& all,
          std::ranges::count(all.inputs, lot_of(output), lot_of) > 0;
 }
 
+constexpr std::string_view link_prefix = "inputs of ";
+
+bool is_link(const input_record& record) { return record.key.starts_with(link_prefix); }
+
 }  // namespace
+
+void erp_feed::offer(erp_session& s, std::size_t model, rows found, timestamp read_again,
+                     page_records& out) {
+  std::erase_if(found, [&](const auto& row) {
+    const auto key = seen_key(model, row);
+    return seen_.contains(key) || offered_.contains(key);
+  });
+  for (const auto& row : found)
+    if (const auto at = timestamp::parse(changed_at(row));
+        read_again == timestamp() || (at && *at >= read_again))
+      offered_[seen_key(model, row)] = s.server_time().micros();
+  add_records(model, found, out);
+}
+
+// Models are read one after another, so a production that is booked in between shows its links
+// first. A link that comes before its movements cannot be placed in the order of the lot's uses.
+void erp_feed::insert_late_movements(erp_session& s, sweep_window window, std::size_t first,
+                                     page_records& out) {
+  const auto late = out.size();
+  for (bool more = movements_.has_value(); more && s.ok();) {
+    auto found = read(*movements_, window);
+    more = found.size() == window.limit;
+    if (more) window.after = id_of(found.back());
+    offer(s, *movements_, std::move(found), {}, out);
+  }
+  const auto at = [&](std::size_t n) { return out.begin() + static_cast<std::ptrdiff_t>(n); };
+  std::rotate(at(first), at(late), out.end());
+}
 
 result<input_page> erp_feed::poll(erp_session& s, const std::string& cursor) {
   const auto position = json_value::parse(cursor.empty() ? "{}" : cursor);
@@ -44,13 +77,12 @@ result<input_page> erp_feed::poll(erp_session& s, const std::string& cursor) {
     idle &= found.empty();
     window.after = found.size() < window.limit ? 0 : id_of(found.back());
     if (window.after == 0) ++model;
-    std::erase_if(found, [&](const auto& row) { return seen_.contains(seen_key(swept, row)); });
+    const auto recent = timestamp::from_micros(next);
+    const auto first = page.records.size();
     // The first sweep reads all history, of which only the end will be read again.
-    for (const auto& row : found)
-      if (const auto at = timestamp::parse(changed_at(row));
-          since != 0 || (at && at->micros() >= next))
-        offered_[seen_key(swept, row)] = s.server_time().micros();
-    add_records(swept, found, page.records);
+    offer(s, swept, std::move(found), since == 0 ? recent : timestamp(), page.records);
+    if (std::ranges::any_of(std::span(page.records).subspan(first), is_link))
+      insert_late_movements(s, {recent, 0, window.limit}, first, page.records);
   }
   // A restore may take back no more than what was booked during this sweep.
   if (s.ok() && !page.records.empty()) anchor = check_anchor(anchor, page.records);
@@ -110,7 +142,8 @@ void add_outputs(erp_session& s, std::string_view model, const production_moves&
     auto inputs = all.inputs;
     if (field(output, "own").truth())
       std::erase_if(inputs, [](const json_value& used) { return field(used, "own").truth(); });
-    const auto source = reference_to(model, id_of(output)), key = "inputs of " + source;
+    const auto source = reference_to(model, id_of(output));
+    const auto key = std::string(link_prefix) + source;
     const auto print =
         documents::fingerprint(output.set("model", output_model).set("inputs", inputs).dump());
     const auto known = s.need(value_of_key(s.endpoint(), key));

@@ -9,6 +9,7 @@
 
 #include <functional>
 #include <map>
+#include <optional>
 
 #include "nodes/adapters/kit/erp_session.hpp"
 #include "nodes/adapters/kit/erp_unbooked_inputs.hpp"
@@ -39,7 +40,9 @@ class erp_feed {
   void acknowledge() { seen_.merge(offered_); }
 
  protected:
-  explicit erp_feed(std::size_t models) : models_(models) {}
+  /// `movements` is the model whose rows the `output_model` records refer to.
+  explicit erp_feed(std::size_t models, std::optional<std::size_t> movements = {})
+      : models_(models), movements_(movements) {}
 
   /// The changed rows of the sweep's n-th model.
   virtual rows read(std::size_t model, const sweep_window& window) = 0;
@@ -53,7 +56,15 @@ class erp_feed {
   virtual json_value check_anchor(const json_value& anchor, page_records& out) = 0;
 
  private:
+  /// Adds the records of the rows that are news. Rows changed from `read_again` on are remembered.
+  void offer(erp_session& s, std::size_t model, rows found, timestamp read_again,
+             page_records& out);
+  /// Puts the movements that were booked during this sweep before the records from `first` on.
+  void insert_late_movements(erp_session& s, sweep_window window, std::size_t first,
+                             page_records& out);
+
   std::size_t models_;
+  std::optional<std::size_t> movements_;
   std::map<std::string, std::int64_t> seen_;     // record key -> when it was read, in microseconds
   std::map<std::string, std::int64_t> offered_;  // the same for the last page
 };

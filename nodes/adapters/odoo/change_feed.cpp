@@ -510,7 +510,8 @@ void describe_posting(session& s, json_value& line, page_records& out) {
 
 }  // namespace
 
-change_feed::change_feed(session& s) : erp_feed(swept_count), session_(s) {}
+change_feed::change_feed(session& s)
+    : erp_feed(swept_count, static_cast<std::size_t>(swept::lines)), session_(s) {}
 
 std::set<std::string> change_feed::take_touched() { return std::exchange(touched_, {}); }
 

@@ -380,10 +380,12 @@ constexpr swept_model swept_models[] = {{"product.product", changed_products, ad
                                         {"production", changed_productions, add_productions},
                                         {output_model, changed_production_moves, add_links},
                                         {"stock.location", changed_locations, nullptr}};
+constexpr std::size_t moves_model = 1;
+static_assert(swept_models[moves_model].name == "stock.move");
 
 }  // namespace
 
-change_feed::change_feed() : erp_feed(std::size(swept_models)) {}
+change_feed::change_feed() : erp_feed(std::size(swept_models), moves_model) {}
 
 result<input_page> change_feed::poll(session& s, const std::string& cursor) {
   session_ = &s;
