@@ -208,7 +208,7 @@ finding enough_to_grant(const question& q) {
 }
 
 /// A parked consumption has taken its stock, although the lot still lists it. Handing that stock
-/// out again would hand out a unit that is gone, or the pieces that a hold on a quantity keeps.
+/// out again would hand out a unit that is gone, or the pieces that a hold on a part keeps.
 /// So would handing out the stock of a production whose reversal is parked.
 finding not_used_already(const question& q) {
   const auto& [s, state, wanted] = q;
@@ -218,7 +218,8 @@ finding not_used_already(const question& q) {
   if (is_disposal || (wanted.serials.empty() && !any_hold(state))) return std::nullopt;
   if (quantity_in(unmade_stock(s)).is_zero() && !has_unposted_use(s)) return std::nullopt;
   const auto picture = picture_of(s, state);
-  if (wanted.serials.empty() && !picture.has_unplaced_holds()) return std::nullopt;
+  const bool takes_usable = wanted.type == StockType::unrestricted;
+  if (wanted.serials.empty() && !picture.has_unplaced_holds() && !takes_usable) return std::nullopt;
   const serial_set named(wanted.serials.begin(), wanted.serials.end());
   for (const auto& [exception, code, report] : s.ctx.parked<lot::schema, lot::ConsumeT>()) {
     for (const auto& unit : report.serials)
@@ -229,7 +230,8 @@ finding not_used_already(const question& q) {
   const auto others = wanted.what == purpose::ship ? decimal() : allocated_total(state);
   const auto quantity = wanted.partial ? std::min(wanted.quantity, state.allocatable)
                                        : wanted.quantity - wanted.from_own_hold;
-  if (!named.empty() || picture.spare() - others >= quantity) return std::nullopt;
+  const auto left = picture.has_unplaced_holds() ? picture.spare() : picture.unheld_present();
+  if (!named.empty() || left - others >= quantity) return std::nullopt;
   return held_because("Parked reports have used or reversed " + text_of(absent_quantity(s), state) +
                       ", so what is left may be held. " + open_holds(state).detail);
 }

@@ -197,6 +197,19 @@ class Lots(unittest.TestCase):
         self.receive(40, location="0001")
         self.send("qms", "batches/L/place-hold", hold="H", reason="wet", location="1", code="batch.short_stock")
 
+    def test_an_allocation_that_a_parked_report_has_used_does_not_ship_held_stock(self):
+        self.receive(17, location="STORE")
+        self.receive(70, location="DOCK", receipt="second")
+        for shipment, quantity in ("D1", 16), ("D2", 1):
+            self.send("wms", f"shipments/{shipment}/plan", customer="C", items=[{"item": "1", "material": "M"} | each(quantity)])
+            self.send("wms", f"shipments/{shipment}/allocate", item="1", batch="L", location="STORE", **each(quantity))
+            self.send("wms", f"shipments/{shipment}/pick", as_allocated=True)
+        self.order("O")
+        self.consume("O", quantity="16", location="STORE", code="batch.short_stock")
+        self.send("qms", "batches/L/place-hold", hold="H", reason="wet", location="DOCK")
+        self.send("wms", "shipments/D1/ship", code="batch.held")
+        self.send("wms", "shipments/D2/ship")
+
     def test_many_unit_holds_and_a_lot_hold(self):
         self.receive(200, serials=[f"U{n}" for n in range(200)])
         for n in range(135):

@@ -57,6 +57,14 @@ decimal stock_picture::marked_line::left_within(depth limit) const {
   return line->quantity - chosen;
 }
 
+decimal stock_picture::unheld_present() const {
+  decimal sum;
+  for (const auto& one : lines_)
+    if (one.line->type == lot::StockType::unrestricted)
+      sum += std::min(one.unheld, one.line->quantity - one.absent);
+  return sum;
+}
+
 bool stock_picture::may_be_held(const std::vector<lot::StockLineT>& lines) const {
   decimal unrestricted;
   for (const auto& one : lines_) {

@@ -43,6 +43,8 @@ class stock_picture {
   [[nodiscard]] bool has_unplaced_holds() const { return unplaced_.is_positive(); }
   /// How much can leave while those holds still find their stock.
   [[nodiscard]] decimal spare() const { return movable_ - absent_; }
+  /// The unrestricted stock outside held places, without what parked reports took from there.
+  [[nodiscard]] decimal unheld_present() const;
   /// Whether these lines of the lot include stock that a hold on a part may cover.
   [[nodiscard]] bool may_be_held(const std::vector<lot::StockLineT>& lines) const;
   /// Whether holds on quantities lack their stock, now that the lines `gone` have left. Blocked
