@@ -134,7 +134,9 @@ class Suspicion:
         """Those that a careful worker takes: the clean ones first, then those for which others can stand in."""
         suspect = self.suspects(pieces)
         if worst or not suspect:
-            return sorted(pieces, key=lambda piece: (piece not in suspect, bool(piece.pallet)))[:count]
+            # A held pallet keeps its pieces, also when the floor has lost track of the lot's pallets.
+            on_held = {piece for hold in self.holds.values() if hold.on_pallet for piece in filter(hold.marks, suspect)}
+            return sorted(pieces, key=lambda piece: (piece not in suspect, bool(piece.pallet) or piece in on_held))[:count]
         firm = {piece for hold in self.holds.values() for piece in filter(hold.search(), suspect) if not hold.marks_any_instead(piece)}
         chosen = sorted(pieces, key=lambda piece: (piece in suspect, piece in firm, bool(piece.pallet)))[:count]
         self.exchange_unnamed(chosen, self.holds.values(), onto=False)
