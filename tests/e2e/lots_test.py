@@ -205,10 +205,11 @@ class Lots(unittest.TestCase):
             self.send("wms", f"shipments/{shipment}/allocate", item="1", batch="L", location="STORE", **each(quantity))
             self.send("wms", f"shipments/{shipment}/pick", as_allocated=True)
         self.order("O")
-        self.consume("O", quantity="16", location="STORE", code="batch.short_stock")
         self.send("qms", "batches/L/place-hold", hold="H", reason="wet", location="DOCK")
-        self.send("wms", "shipments/D1/ship", code="batch.held")
+        self.consume("O", quantity="60", location="DOCK", code="batch.held")
         self.send("wms", "shipments/D2/ship")
+        self.consume("O", quantity="20", location="STORE", code="batch.short_stock")
+        self.send("wms", "shipments/D1/ship", code="batch.held")
 
     def test_many_unit_holds_and_a_lot_hold(self):
         self.receive(200, serials=[f"U{n}" for n in range(200)])
