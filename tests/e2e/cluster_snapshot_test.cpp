@@ -83,8 +83,9 @@ BOOST_AUTO_TEST_CASE(a_node_that_the_journals_have_passed_comes_back_by_a_snapsh
   }
   c.start(late);
   c.wait_ready(late);
+  c.eventually("it has installed a snapshot",
+               [&] { return c.log(late).find("snapshot.installed") != std::string::npos; });
   c.eventually("it has caught up", [&] { return level(c); });
-  BOOST_TEST(c.log(late).find("snapshot.installed") != std::string::npos, c.log(late));
   sum += add(c, late, "after", 5);
   c.eventually("its history reaches as far back as the others'", [&] {
     return first_event(c, late) <= std::max(first_event(c, 1), first_event(c, 2));

@@ -55,10 +55,15 @@ std::string write(const std::string& text) {
 bool has(const std::string& in, const std::string& what) {
   return in.find(what) != std::string::npos;
 }
+/// Of orders and lots. Holds and the platform add events in their own time.
 std::size_t events_of(const std::string& plant_name) {
   const auto page =
       node::the().send("GET", "/v1/events?limit=1000&after=0&plant=" + plant_name, "ops");
-  return page.body.find("items")->items().size();
+  return static_cast<std::size_t>(
+      std::ranges::count_if(page.body.find("items")->items(), [](const auto& event) {
+        return event.text("type").starts_with("inventory.") ||
+               event.text("type").starts_with("production.");
+      }));
 }
 
 }  // namespace
