@@ -27,10 +27,12 @@ void register_kinds(kind_registry& kinds) {
   registry.add(make_kind<erp_migration>());
   registry.add(make_kind<onboarding>());
   registry.add(make_kind<branch>());
+  registry.add(make_kind<field_index>());
   registry.add(make_kind<material>());
   registry.add(make_kind<master_data_sync>());
   registry.add(make_kind<work_center>());
   registry.add(make_kind<supplier>());
+  registry.add(make_kind<customer>());
   registry.add(make_kind<order>());
   registry.add(make_kind<order_release>());
   registry.add(make_kind<planned_lot>());

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "schemas/model.hpp"
+#include "schemas/native.hpp"
 
 namespace millrace {
 
@@ -35,6 +36,7 @@ struct principal {
   std::string name;
   system_set systems = 0;
   std::string on_behalf_of;
+  timestamp signed_in_at = {};  // when that person last proved their identity, if it is known
 };
 
 }  // namespace millrace

@@ -62,6 +62,8 @@ struct caller {
   std::string_view from;        // message: sender "kind/id"
   std::string_view from_plant;  // message: sender's plant
   std::string_view on_behalf_of;
+  timestamp signed_in_at = {};  // see principal
+  std::string_view signature_meaning = {};
   [[nodiscard]] bool speaks_for(System s) const {
     return (systems >> static_cast<unsigned>(s)) & 1u;
   }

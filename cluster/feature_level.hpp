@@ -53,6 +53,8 @@ enum class feature : level_number {
   handling_units = 5,
   history = 5,
   recall_records = 5,
+  custom_fields = 5,
+  subscriptions = 5,
 };
 
 struct feature_note {
@@ -105,6 +107,9 @@ inline constexpr std::array features{
     feature_note{feature::history, "imported history"},
     feature_note{feature::recall_records,
                  "kept drills, informed customers, and the documents of receipts"},
+    feature_note{feature::custom_fields, "a plant's own fields, and customers"},
+    feature_note{feature::subscriptions,
+                 "subscriptions, rescheduling by planning, and times for a given quantity"},
 };
 
 struct program_levels {

@@ -48,6 +48,9 @@ inline constexpr std::array error_catalogue{
     error_entry{205, "approval.needed", 409, "The command needs four-eyes approval"},
     error_entry{206, "approval.same_person", 409,
                 "The requester may not approve their own command"},
+    error_entry{207, "signature.sign_in", 403, "The signature needs a recent sign-in by a person"},
+    error_entry{208, "signature.meaning", 422,
+                "The signature's meaning is not in the plant's list"},
     // addressing
     error_entry{300, "route.unknown", 404, "No such resource"},
     error_entry{301, "plant.unknown", 404, "No such plant"},

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "actors/common/custom_fields.hpp"
 #include "actors/common/id_lists.hpp"
 #include "actors/common/lot_number.hpp"
 #include "actors/common/paging.hpp"
@@ -196,6 +197,8 @@ made dispatch(step& s, const lot::CommandUnion& c) {
       return adjust_stock(s, *c.AsAdjustStock());
     case lot::Command::TransferStock:
       return transfer_stock(s, *c.AsTransferStock());
+    case lot::Command::SetFields:
+      return s.done();
     case lot::Command::SetReference:
       return set_reference(s, *c.AsSetReference());
     case lot::Command::Consume:
@@ -267,6 +270,16 @@ void note_shared_number(step& s) {
 
 /// Stock may have become available: whoever waits for this material looks
 /// again.
+/// A lot that starts as a part of another takes over its fields.
+field_list fields_in(const lot::CommandUnion& command, const lot::StateT& state) {
+  if (const auto* c = command.AsReceive()) return c->custom_fields;
+  if (const auto* c = command.AsMadeFrom()) return c->custom_fields;
+  if (const auto* c = command.AsSetFields()) return c->custom_fields;
+  const auto* c = command.AsTakeIn();
+  return c && state.arrived.is_zero() && state.custom_fields.empty() ? c->custom_fields
+                                                                     : field_list();
+}
+
 made finished(step& s, const lot::StateT& before, made out,
               const lot::CommandUnion* command = nullptr, const answer* response = nullptr) {
   if (!out.events.empty()) {
@@ -302,11 +315,15 @@ decision<batch::schema> batch::decide(const schema::state& state, const schema::
                                       context& ctx) {
   if (auto fault = posting_date_fault(batches::posting_date_in(command)))
     return decision<schema>::refuse_with("request.invalid", std::move(*fault));
-  batches::step s(ctx, state);
-  if (ctx.sequence() == 0 && (command.AsPlaceHold() || command.AsStartInspection()))
-    if (auto no = batches::announce_planned_lot(s)) return std::move(*no);
-  auto out = batches::dispatch(s, command);
-  return batches::finished(s, state, std::move(out), &command);
+  const auto decide_stock = [&] {
+    batches::step s(ctx, state);
+    if (ctx.sequence() == 0 && (command.AsPlaceHold() || command.AsStartInspection()))
+      if (auto no = batches::announce_planned_lot(s)) return std::move(*no);
+    auto out = batches::dispatch(s, command);
+    return batches::finished(s, state, std::move(out), &command);
+  };
+  return with_fields_set<lot::FieldsSetT>(state.custom_fields, batches::fields_in(command, state),
+                                          ctx, decide_stock);
 }
 
 decision<batch::schema> batch::on_discarded(const schema::state& state,

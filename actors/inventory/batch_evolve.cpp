@@ -425,6 +425,7 @@ void evolve_standing(lot::StateT& state, const lot::EventUnion& event, timestamp
   evolve_holds(state, event, at);
   evolve_quality(state, event, at);
   if (const auto* e = event.AsPackingChanged()) evolve_packing(state, *e);
+  if (const auto* e = event.AsFieldsSet()) state.custom_fields = e->custom_fields;
 }
 
 /// False when the event contradicts the state.
@@ -483,6 +484,7 @@ bool evolve_state(lot::StateT& state, const lot::EventUnion& event, timestamp at
     case Event::ExpiryChanged:
     case Event::Announced:
     case Event::PackingChanged:
+    case Event::FieldsSet:
       evolve_standing(state, event, at);
       break;
     case Event::NONE:

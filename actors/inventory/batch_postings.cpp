@@ -170,6 +170,7 @@ class erp_follower {
       posting.at = s_.ctx.now();
       posting.erp_batch = s_.next.erp_id.empty() ? id : s_.next.erp_id;
       posting.posting_date = posting_date_of(s_.ctx, posting.posting_date, posting.at);
+      posting.custom_fields = s_.next.custom_fields;
       s_.d.deliver(System::erp, key, posting, "usage~" + std::to_string(++n) + '~' + tag,
                    Lane::hold);
       s_.d.booking(booking, n < all.size());

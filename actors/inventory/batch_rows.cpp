@@ -242,6 +242,7 @@ void put_stock_rows(const lot::StateT& state, const lot::EventUnion& event, evol
   if (const auto* e = event.AsConsumed()) put_consumed(state, evo, *e);
   if (const auto* e = event.AsConsumptionReversed()) put_consumption_reversed(evo, *e);
   if (const auto* e = event.AsShipped()) put_shipped(state, evo, *e);
+  if (const auto* e = event.AsPastRecorded()) put_past_rows(state, *e, evo);
 }
 
 }  // namespace
@@ -255,6 +256,7 @@ void put_rows(const lot::StateT& state, const lot::EventUnion& event, evolution&
     case lot::Event::Consumed:
     case lot::Event::ConsumptionReversed:
     case lot::Event::Shipped:
+    case lot::Event::PastRecorded:
       return put_stock_rows(state, event, evo);
     case lot::Event::OutputLinked:
     case lot::Event::InputLinked:
@@ -269,8 +271,6 @@ void put_rows(const lot::StateT& state, const lot::EventUnion& event, evolution&
       return put_holds(state, event, evo);
     case lot::Event::PackingChanged:
       return put_packing(*event.AsPackingChanged(), evo);
-    case lot::Event::PastRecorded:
-      return put_past_rows(state, *event.AsPastRecorded(), evo);
     case lot::Event::NONE:
     case lot::Event::Announced:
     case lot::Event::PartsNotified:
@@ -283,6 +283,7 @@ void put_rows(const lot::StateT& state, const lot::EventUnion& event, evolution&
     case lot::Event::Picked:
     case lot::Event::StockTransferred:
     case lot::Event::ReferenceSet:
+    case lot::Event::FieldsSet:
     case lot::Event::HeldStockUsed:
     case lot::Event::InspectionStarted:
     case lot::Event::InspectionCancelled:

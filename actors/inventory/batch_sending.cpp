@@ -103,6 +103,7 @@ std::optional<made> refusal_of(step& s, const sending& c, decimal quantity) {
 
 void ask_to_take(step& s, const sending& c, decimal quantity, lot::StockType arrives) {
   lot::TakeInT ask;
+  ask.custom_fields = s.next.custom_fields;
   ask.batch = s.ctx.id();
   ask.posting = c.posting;
   ask.movement = c.movement;

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 
+#include "actors/common/custom_fields.hpp"
 #include "actors/logistics/shipment_parts.hpp"
 
 namespace millrace::actors {
@@ -436,8 +437,9 @@ void conclude(step& s) {
 
 }  // namespace shipments
 
-decision<shipment::schema> shipment::decide(const schema::state& state,
-                                            const schema::command& command, context& ctx) {
+static decision<shipment::schema> decide_goods(const shipment::schema::state& state,
+                                               const shipment::schema::command& command,
+                                               context& ctx) {
   using millrace::shipment::Command;
   shipments::step s{ctx, state, {}};
   switch (command.type) {
@@ -464,13 +466,25 @@ decision<shipment::schema> shipment::decide(const schema::state& state,
       return shipments::report_departure(s, *command.AsReportDeparture());
     case Command::Reverse:
       return shipments::reverse(s, *command.AsReverse());
+    case Command::SetFields:
+      return s.done();
     case Command::RecordPast:
       return shipments::record_past(s, *command.AsRecordPast());
     case Command::NoteIssue:
       return shipments::post_later_issue(s, command.AsNoteIssue()->batch,
                                          *command.AsNoteIssue()->issued);
   }
-  return decision<schema>::fault("a shipment has no such command");
+  return decision<shipment::schema>::fault("a shipment has no such command");
+}
+
+decision<shipment::schema> shipment::decide(const schema::state& state,
+                                            const schema::command& command, context& ctx) {
+  field_list given;
+  if (const auto* c = command.AsPlan()) given = c->custom_fields;
+  if (const auto* c = command.AsReportDeparture()) given = c->custom_fields;
+  if (const auto* c = command.AsSetFields()) given = c->custom_fields;
+  return with_fields_set<millrace::shipment::FieldsSetT>(
+      state.custom_fields, given, ctx, [&] { return decide_goods(state, command, ctx); });
 }
 
 result<void> shipment::evolve(schema::state& state, const schema::event& event, evolution& evo) {

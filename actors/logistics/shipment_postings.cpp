@@ -3,6 +3,7 @@
 
 #include "actors/logistics/shipment_parts.hpp"
 #include "actors/policy/plant_time.hpp"
+#include "schemas/masterdata/customer_kind.hpp"
 
 namespace millrace::actors::shipments {
 
@@ -55,6 +56,10 @@ void post_goods_issue(step& s, const goods::DepartureT& gone, const lot::Shipped
   }
   auto issue = posting_of<goods::GoodsIssueT>(s, gone, left, left.taken);
   if (is_fact) use_lot_quantity(s, issue);
+  issue.custom_fields = s.next.custom_fields;
+  if (in_force(s.ctx, feature::custom_fields))
+    if (const auto* known = s.ctx.look_up_state<millrace::customer::schema>(issue.customer))
+      issue.customer_fields = known->custom_fields;
   issue.posting_date = plant_date(s.ctx, gone.occurred_at);
   s.d.deliver(System::erp, delivery_key(s), issue, "issue~" + gone.item + '~' + gone.batch)
       .booking(left.booking);

@@ -283,7 +283,9 @@ void apply_addition(goods::StateT& state, const goods::EventUnion& event, timest
 }
 
 void past_recorded(goods::StateT& state, const goods::PastRecordedT& e) {
+  auto fields = std::move(state.custom_fields);
   state = {};
+  state.custom_fields = std::move(fields);
   state.from_history = true;
   state.departures = e.departures;
   state.life = e.departures.empty() ? Life::cancelled : Life::shipped;
@@ -379,10 +381,10 @@ static void allocated(goods::StateT& state, const goods::AllocatedT& e) {
   }
 }
 
-void apply(goods::StateT& state, const goods::EventUnion& event, timestamp at) {
-  state.from_history = false;
+static void apply_to_goods(goods::StateT& state, const goods::EventUnion& event, timestamp at) {
   switch (event.type) {
     case goods::Event::NONE:
+    case goods::Event::FieldsSet:
       return;
     case goods::Event::PastRecorded:
       return past_recorded(state, *event.AsPastRecorded());
@@ -449,6 +451,14 @@ void apply(goods::StateT& state, const goods::EventUnion& event, timestamp at) {
       return;
   }
   if (state.life != Life::cancelled) state.life = life_of(state);
+}
+
+void apply(goods::StateT& state, const goods::EventUnion& event, timestamp at) {
+  if (const auto* set = event.AsFieldsSet())
+    state.custom_fields = set->custom_fields;
+  else
+    state.from_history = false;
+  apply_to_goods(state, event, at);
 }
 
 }  // namespace millrace::actors::shipments

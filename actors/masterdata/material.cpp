@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <memory>
 
+#include "actors/common/custom_fields.hpp"
 #include "actors/common/duration.hpp"
 #include "actors/common/paging.hpp"
 #include "actors/common/waiters.hpp"
@@ -108,6 +109,9 @@ made define(const StateT& state, const DefineT& asked, context& ctx) {
     c.effective_from = kept->effective_from;
     c.effective_to = kept->effective_to;
   }
+  if (!in_force(ctx, feature::subscriptions))  // older nodes would scale these times wrongly
+    for (auto& step : c.routing)
+      if (std::exchange(step.times_for, nullptr)) step.machine_time = step.labour_time = "";
   if (auto no = materials::keep_owned(state, c, ctx)) return std::move(*no);
   if (ctx.sequence() != 0 && state.base_unit != c.base_unit)
     return made::refuse(Refusal::base_unit_fixed,
@@ -295,7 +299,12 @@ std::optional<made> decide_on_master(const StateT& state, const CommandUnion& co
                                      context& ctx) {
   switch (command.type) {
     case Command::Define:
-      return define(state, *command.AsDefine(), ctx);
+      return with_fields_set<FieldsSetT>(state.custom_fields, command.AsDefine()->custom_fields,
+                                         ctx,
+                                         [&] { return define(state, *command.AsDefine(), ctx); });
+    case Command::SetFields:
+      return with_fields_set<FieldsSetT>(state.custom_fields, command.AsSetFields()->custom_fields,
+                                         ctx, [] { return made(); });
     case Command::SetInspectionPlan:
       return set_inspection_plan(state, *command.AsSetInspectionPlan(), ctx);
     case Command::WithdrawInspectionPlan:
@@ -326,6 +335,7 @@ made take_master(const StateT& state, const TakeMasterT& c, context& ctx) {
   if (materials::fetch_archived(d, state, c, ctx)) return d;
   taken.events.front().AsMasterTaken()->lots_indexed = starts_indexed(state, ctx);
   d.events.push_back(std::move(taken.events.front()));
+  index_fields(d, state.custom_fields, c.master->custom_fields, ctx);
   tell_waiters(d, state, {}, "master");
   return d;
 }
@@ -355,6 +365,7 @@ decision<material::schema> material::decide(const schema::state& state,
     case Command::ClaimUnits:
       return materials::claim_units(*command.AsClaimUnits(), ctx);
     case Command::Define:
+    case Command::SetFields:
     case Command::SetInspectionPlan:
     case Command::WithdrawInspectionPlan:
     case Command::SetConversions:
@@ -412,6 +423,9 @@ result<void> material::evolve(schema::state& state, const schema::event& event, 
       return {};
     case Event::PlantDataSet:
       state.location = event.AsPlantDataSet()->location;
+      return {};
+    case Event::FieldsSet:
+      state.custom_fields = event.AsFieldsSet()->custom_fields;
       return {};
     case Event::MarkedObsolete:
       state.obsolete = true;

@@ -32,6 +32,7 @@ void copy_owned(To& to, const From& from) {
   to.group = from.group;
   to.erp_id = from.erp_id;
   to.obsolete = from.obsolete;
+  to.custom_fields = from.custom_fields;
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include <array>
 
 #include "actors/common/acted_before.hpp"
+#include "actors/common/custom_fields.hpp"
 #include "actors/common/waiters.hpp"
 #include "actors/masterdata/supplier_parts.hpp"
 #include "actors/policy/keep_owned.hpp"
@@ -36,12 +37,15 @@ void publish(step& s, const std::string& plant) {
   copy.reason = s.next.reason;
   copy.since = s.next.since;
   copy.by = s.next.by;
+  copy.custom_fields = s.next.custom_fields;
   s.d.tell<sp::schema>(s.ctx.id(), copy, Lane::release, plant);
 }
 
 /// The master as the command leaves it, told to every plant. What the supplier is called stays
 /// where `told` says nothing.
-made change(step& s, sp::StatusSetT event, const sp::DescribeT& told) {
+made change(step& s, sp::StatusSetT event, const sp::DescribeT& told, field_list fields) {
+  index_fields(s.d, s.next.custom_fields, fields, s.ctx);
+  event.custom_fields = std::move(fields);
   event.name = told.name.empty() ? s.next.name : told.name;
   event.erp_id = told.erp_id.empty() ? s.next.erp_id : told.erp_id;
   event.version = s.next.version + 1;
@@ -79,7 +83,7 @@ made set_status(step& s, sp::Status status, const std::string& reason, const std
   event.reason = reason;
   event.by = who_of(s.ctx, person);
   event.since = s.next.status == status ? s.next.since : s.ctx.now();
-  return change(s, std::move(event), told);
+  return change(s, std::move(event), told, s.next.custom_fields);
 }
 
 made approve(step& s, const sp::ApproveT& c) {
@@ -93,13 +97,15 @@ made approve(step& s, const sp::ApproveT& c) {
 made describe(step& s, const sp::DescribeT& c) {
   if (auto no = not_master(s)) return std::move(*no);
   if (auto no = not_its_names(s, c)) return std::move(*no);
-  if (!is_news(s.next, c)) return s.done();
+  auto fields = with_fields(s.next.custom_fields, c.custom_fields, s.ctx);
+  if (!fields) return made::refuse_with(fields.error().code, fields.error().detail);
+  if (!is_news(s.next, c) && are_same_fields(*fields, s.next.custom_fields)) return s.done();
   sp::StatusSetT event;  // the status as it is
   event.status = s.next.status;
   event.reason = s.next.reason;
   event.by = s.next.by;
   event.since = s.next.since;
-  return change(s, std::move(event), c);
+  return change(s, std::move(event), c, *std::move(fields));
 }
 
 made restrict_supplier(step& s, const sp::RestrictT& c) {
@@ -243,6 +249,8 @@ made take_master(step& s, const sp::TakeMasterT& c) {
   event.by = c.by;
   event.version = c.version;
   event.since = c.since;
+  event.custom_fields = c.custom_fields;
+  index_fields(s.d, s.next.custom_fields, c.custom_fields, s.ctx);
   s.emit(std::move(event));
   if (better) tell_waiters(s.d, s.next, "supplier", sp::WaitersToldT());
   return s.done();

@@ -21,6 +21,7 @@ void status_set(sp::StateT& state, const sp::StatusSetT& e) {
   state.status = e.status;
   state.name = e.name;
   state.erp_id = e.erp_id;
+  state.custom_fields = e.custom_fields;
   state.reason = e.reason;
   state.by = e.by;
   state.version = e.version;

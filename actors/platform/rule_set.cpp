@@ -5,6 +5,7 @@
 #include <set>
 
 #include "actors/policy/rules.hpp"
+#include "cluster/feature_level.hpp"
 
 namespace millrace::actors {
 
@@ -29,6 +30,9 @@ made set_rules(const StateT& state, const SetT& c, context& ctx) {
       return made::refuse(Refusal::rule_unknown, "There is no rule " + one.name + '.');
     if (const auto sound = check_rule(one.name, one.value); !sound)
       return made::refuse(Refusal::value_invalid, sound.error().detail + '.');
+    if (one.name.starts_with("signature.") && !in_force(ctx, feature::subscriptions))
+      return made::refuse(Refusal::rule_unknown,
+                          "Older nodes would ignore " + one.name + ". Finish the upgrade first.");
     const auto* before = find(state, one.name);
     if (before == nullptr || before->value != one.value) event.rules.push_back(one);
   }

@@ -9,6 +9,7 @@
 #include "actors/policy/owned_fields.hpp"
 #include "actors/policy/plant.hpp"
 #include "actors/policy/second_person.hpp"
+#include "schemas/text.hpp"
 
 namespace millrace::actors {
 
@@ -67,6 +68,17 @@ const rule_entry* find_rule(std::string_view name) {
   return asked == approvable_commands.end() ? nullptr : &asked->rule;
 }
 
+std::vector<std::string> listed_words(std::string_view value) {
+  std::vector<std::string> out;
+  while (!value.empty()) {
+    const auto comma = std::min(value.find(','), value.size());
+    if (const auto word = trim_blanks(value.substr(0, comma)); !word.empty())
+      out.emplace_back(word);
+    value.remove_prefix(std::min(comma + 1, value.size()));
+  }
+  return out;
+}
+
 result<void> check_rule(std::string_view name, std::string_view value) {
   const auto* rule = find_rule(name);
   if (rule == nullptr) return invalid(name, "is not in the catalogue");
@@ -74,6 +86,9 @@ result<void> check_rule(std::string_view name, std::string_view value) {
     case rule_type::choice:
       if (is_choice(rule->choices, value)) return {};
       return invalid(name, "must be one of " + words_of(rule->choices));
+    case rule_type::words:
+      if (!listed_words(value).empty()) return {};
+      return invalid(name, "must be one or more words, separated by commas");
     case rule_type::whole: {
       std::int64_t number = 0;
       const auto [end, failed] = std::from_chars(value.data(), value.data() + value.size(), number);

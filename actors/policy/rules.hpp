@@ -20,6 +20,7 @@ enum class rule_type : std::uint8_t {
   choice,  // one of `choices`
   whole,   // a whole number within the bounds
   number,  // a decimal within the bounds; empty = none
+  words,   // one or more, separated by commas
 };
 
 struct rule_entry {
@@ -115,6 +116,13 @@ inline constexpr std::array rule_catalogue{
     rule_entry{"recall.doubt_backflush", rule_type::choice, "at_named_locations",
                "where a backflush may have taken a recalled lot instead of the lot that it chose",
                "at_named_locations|everywhere|nowhere"},
+    rule_entry{"signature.person", rule_type::choice, "no",
+               "yes: a signature needs a person who has just signed in, and a listed meaning",
+               "no|yes"},
+    rule_entry{"signature.sign_in_s", rule_type::whole, "300", "how recent that sign-in must be",
+               "", 1, 86'400},
+    rule_entry{"signature.meanings", rule_type::words, "approved,rejected,reviewed,released",
+               "the meanings that such a signature may have", ""},
     rule_entry{"work.page_size", rule_type::whole, "200",
                "how many items one decision handles before the work continues in the next", "", 2,
                1000},
@@ -122,6 +130,8 @@ inline constexpr std::array rule_catalogue{
 
 /// The catalogue's entry; null = no such rule.
 [[nodiscard]] const rule_entry* find_rule(std::string_view name);
+/// The value of a rule of the type `words`.
+[[nodiscard]] std::vector<std::string> listed_words(std::string_view value);
 /// Why that value cannot be set: request.invalid.
 [[nodiscard]] result<void> check_rule(std::string_view name, std::string_view value);
 

@@ -10,6 +10,7 @@
 #include "actors/policy/cut_off.hpp"
 #include "actors/policy/ownership.hpp"
 #include "actors/policy/rules.hpp"
+#include "actors/policy/signer.hpp"
 #include "cluster/approval.hpp"
 #include "schemas/quality/inspection_generated.h"
 
@@ -50,6 +51,7 @@ class guarded_kind final : public kind {
                                evolution& evo) const override {
     const auto* command = std::get_if<command_input>(&in);
     if (command == nullptr || ctx.from().is_actor) return inner_->decide(state, in, ctx, evo);
+    if (auto refusal = unproven_signer(*command, ctx)) return *std::move(refusal);
     const auto* rule = alone_rule_for(*command);
     const auto free = freedom_of(rule, ctx);
     if (free == freedom::forbidden) return refuse_alone(*rule);
@@ -73,6 +75,17 @@ class guarded_kind final : public kind {
   }
 
  private:
+  std::optional<decided> unproven_signer(const command_input& in, context& ctx) const {
+    const auto* what = model().command(in.command);
+    const auto proven = what == nullptr ? result<void>() : check_signer(*what, ctx);
+    if (proven) return std::nullopt;
+    decided out;
+    out.outcome = engine::Outcome::refused;
+    out.code = proven.error().code;
+    out.detail = proven.error().detail;
+    return out;
+  }
+
   /// Null when nobody need be asked.
   const approvable* asked_for(const command_input& in, context& ctx) const {
     const auto* what = model().command(in.command);

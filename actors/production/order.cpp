@@ -206,6 +206,8 @@ made decide_command(const po::StateT& state, const po::CommandUnion& command, co
       return release(state, *command.AsRelease(), ctx);
     case Command::Change:
       return change(state, *command.AsChange(), ctx);
+    case Command::Reschedule:
+      return reschedule(state, *command.AsReschedule(), ctx);
     case Command::Cancel:
       return cancel(state, *command.AsCancel(), ctx);
     case Command::ReportConsumption:

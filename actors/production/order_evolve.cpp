@@ -34,6 +34,7 @@ result<void> created(po::StateT& state, const po::OrderCreatedT& e) {
   state.mes_id = e.order->mes_id;
   state.batch = e.order->batch;
   state.serials = e.order->serials;
+  state.custom_fields = e.order->custom_fields;
   state.operations = e.order->operations;
   state.components = e.order->components;
   state.over_delivery_percent = copy(e.over_delivery_percent);
@@ -145,6 +146,7 @@ result<void> order_changed(po::StateT& state, const po::OrderChangedT& e) {
   changed(state, *e.order);
   state.batch = e.order->batch;
   state.serials = e.order->serials;
+  state.custom_fields = e.order->custom_fields;
   change_ended(state);
   return {};
 }

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "actors/common/custom_fields.hpp"
 #include "actors/masterdata/material.hpp"
 #include "actors/policy/rules.hpp"
 #include "actors/production/order_parts.hpp"
@@ -34,6 +35,12 @@ bool has_reports(const po::StateT& state) {
   for (const auto& lot : state.outputs)
     if (!lot.removed) return true;
   return false;
+}
+
+bool has_begun(po::Dispatch status) {
+  return status == po::Dispatch::running || status == po::Dispatch::suspended ||
+         status == po::Dispatch::completed || status == po::Dispatch::aborted ||
+         status == po::Dispatch::closed;
 }
 
 void tell_release_cancelled(made& d, const po::StateT& state, context& ctx,
@@ -112,6 +119,7 @@ made apply_change(const po::StateT& state, release_process::ChangeT tell, const 
   if (tell.adjust) limit_to_released(tell, state);
   if (state.release_waits || (tell.adjust && state.life != po::Life::created))
     d.tell<release_process::schema>(ctx.id(), tell, Lane::release);
+  index_fields(d, state.custom_fields, tell.order->custom_fields, ctx);
   po::OrderChangedT event;
   event.order = std::move(tell.order);
   event.reason = reason;
@@ -154,7 +162,10 @@ void restock(made& d, const po::StateT& state, context& ctx) {
 made create(const po::StateT&, const po::CreateT& c, context& ctx) {
   if (ctx.sequence() != 0) return made::refuse(po::Refusal::exists, "The order exists already.");
   if (auto why = unknown_fields(c, ctx)) return std::move(*why);
+  auto fields = with_fields({}, c.custom_fields, ctx);
+  if (!fields) return made::refuse_with(fields.error().code, fields.error().detail);
   auto plan = planned(c);
+  plan.custom_fields = *std::move(fields);
   po::OrderCreatedT event;
   event.over_delivery_percent = copy(c.over_delivery_percent);
   event.under_delivery_percent = copy(c.under_delivery_percent);
@@ -177,8 +188,9 @@ made create(const po::StateT&, const po::CreateT& c, context& ctx) {
     if (const auto rule = decimal::parse(rule_of(ctx, "tolerance.under_delivery_percent")))
       event.under_delivery_percent = std::make_unique<decimal>(*rule);
   fit_to_level(plan, ctx);
-  event.order = std::make_unique<po::SnapshotT>(std::move(plan));
   made d;
+  index_fields(d, {}, plan.custom_fields, ctx);
+  event.order = std::make_unique<po::SnapshotT>(std::move(plan));
   d.emit(std::move(event));
   return d;
 }
@@ -189,7 +201,10 @@ made change(const po::StateT& state, const po::ChangeT& c, context& ctx) {
     return made::refuse(po::Refusal::answer_pending,
                         "The MES has not responded to the previous request yet. Retry later.");
   if (auto why = unknown_fields(c, ctx)) return std::move(*why);
+  auto fields = with_fields(state.custom_fields, c.custom_fields, ctx);
+  if (!fields) return made::refuse_with(fields.error().code, fields.error().detail);
   auto wanted = snapshot_of(state);
+  wanted.custom_fields = *std::move(fields);
   if (c.due.given()) wanted.due = c.due;
   if (c.start.given()) wanted.start = c.start;
   if (!c.batch.empty()) wanted.batch = c.batch;
@@ -235,6 +250,27 @@ made change(const po::StateT& state, const po::ChangeT& c, context& ctx) {
   event.reason = c.reason;
   event.command = ctx.command_id();
   return std::move(d.emit(std::move(event)).wait());
+}
+
+made reschedule(const po::StateT& state, const po::RescheduleT& c, context& ctx) {
+  if (!in_force(ctx, feature::subscriptions)) return needs_upgrade("rescheduling an order");
+  if (state.life > po::Life::released) return wrong_life(state, "rescheduled");
+  if (has_reports(state) || has_begun(state.dispatch))
+    return made::refuse(po::Refusal::started,
+                        "The MES has reported work on the order, so only the ERP can change it.");
+  const timestamp start = c.start.given() ? c.start : state.start;
+  const timestamp due = c.due.given() ? c.due : state.due;
+  if (!c.start.given() && !c.due.given())
+    return made::refuse_with("request.invalid", "Give start, due or both.");
+  if (due.given() && start > due)
+    return made::refuse_with("request.invalid", "The order would start at " + start.to_string() +
+                                                    ", after it is due at " + due.to_string() +
+                                                    '.');
+  po::ChangeT dates;
+  dates.start = c.start;
+  dates.due = c.due;
+  dates.reason = c.reason;
+  return change(state, dates, ctx);
 }
 
 made conclude_change(const po::StateT& state, const po::ConcludeChangeT& c, context& ctx) {

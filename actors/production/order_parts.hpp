@@ -18,6 +18,7 @@ using made = decision<po::schema>;
 // order_life.cpp
 made create(const po::StateT& state, const po::CreateT& c, context& ctx);
 made change(const po::StateT& state, const po::ChangeT& c, context& ctx);
+made reschedule(const po::StateT& state, const po::RescheduleT& c, context& ctx);
 made conclude_change(const po::StateT& state, const po::ConcludeChangeT& c, context& ctx);
 made cancel(const po::StateT& state, const po::CancelT& c, context& ctx);
 made conclude_cancel(const po::StateT& state, const po::ConcludeCancelT& c, context& ctx);

@@ -25,8 +25,9 @@ std::vector<po::OperationT> plan_operations(
     operation.work_center = step.work_center;
     operation.description = step.description;
     operation.setup_time = step.setup_time;
-    operation.machine_time = duration_scaled(step.machine_time, quantity, base);
-    operation.labour_time = duration_scaled(step.labour_time, quantity, base);
+    const auto timed = step.times_for ? *step.times_for : base;
+    operation.machine_time = duration_scaled(step.machine_time, quantity, timed);
+    operation.labour_time = duration_scaled(step.labour_time, quantity, timed);
     operation.confirmation_required = step.confirmation_required;
     operation.milestone = step.milestone;
     operation.planned = quantity;
@@ -191,6 +192,7 @@ po::SnapshotT snapshot_of(const po::StateT& state) {
   out.mes_id = state.mes_id;
   out.batch = state.batch;
   out.serials = state.serials;
+  out.custom_fields = state.custom_fields;
   out.operations = state.operations;
   out.components = state.components;
   return out;

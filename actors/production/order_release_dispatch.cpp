@@ -6,6 +6,7 @@
 
 #include "actors/production/order_release_parts.hpp"
 #include "cluster/feature_level.hpp"
+#include "schemas/masterdata/material_kind.hpp"
 
 namespace millrace::actors::release_parts {
 
@@ -29,6 +30,7 @@ pr::DispatchT dispatch_of(const pr::StateT& state, const po::SnapshotT& order, c
   out.mes_id = order.mes_id;
   out.batch = order.batch;
   out.serials = order.serials;
+  out.custom_fields = order.custom_fields;
   out.type = order.type;
   out.material = order.material;
   out.revision = order.revision;
@@ -134,6 +136,7 @@ void deliver_change(draft& work, const pr::ChangeT& c, std::string_view tag) {
   call.start = c.order->start;
   call.batch = c.order->batch;
   call.serials = c.order->serials;
+  call.custom_fields = c.order->custom_fields;
   if (c.replanned) {
     auto plan = dispatch_of({}, *c.order, work.ctx);
     call.operations = std::move(plan.operations);
@@ -185,9 +188,12 @@ void pass(draft& work, std::vector<pr::CheckT> checks) {
   tell.dispatched = !to_mes;
   tell.set_aside = to_backflush(work.next);
   work.d.tell<po::schema>(work.ctx.id(), tell, Lane::release);
-  if (to_mes)
-    work.d.deliver(System::mes, key_of(work.ctx),
-                   dispatch_of(work.next, *work.next.order, work.ctx), "dispatch", Lane::release);
+  if (to_mes) {
+    auto dispatch = dispatch_of(work.next, *work.next.order, work.ctx);
+    if (const auto* product = work.ctx.look_up_state<millrace::material::schema>(dispatch.material))
+      dispatch.material_fields = product->custom_fields;
+    work.d.deliver(System::mes, key_of(work.ctx), dispatch, "dispatch", Lane::release);
+  }
   if (to_erp) call_erp(work);
   work.d.cancel_timer(timeout_timer);
   pr::PassedT event;

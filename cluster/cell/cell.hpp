@@ -49,6 +49,7 @@ struct stimulus {
   std::uint64_t fingerprint = 0;
   std::string principal;
   std::string on_behalf_of;
+  timestamp signed_in_at = {};
   std::string correlation;
   std::string causation;
   std::string if_match;           // "g.sequence", empty = none

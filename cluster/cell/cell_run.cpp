@@ -334,7 +334,8 @@ void cell::run::frame(stimulus& s, asked& a) {
       a.command = s.command;
       a.body = s.body;
       a.in = command_input{s.command, s.body};
-      a.from = {s.principal, s.systems, false, {}, {}, s.on_behalf_of};
+      a.from = {s.principal, s.systems,      false,          {},
+                {},          s.on_behalf_of, s.signed_in_at, s.signature_meaning};
       a.origin = s.id;
       break;
     case engine::Source::message:
@@ -888,15 +889,22 @@ bool cell::run::approved(stimulus& s, asked& a) {
     return no("approval.same_person", kept.principal + " has asked for it");
   if (command->is_signed && (s.signature_meaning.empty() || s.signature_reason.empty()))
     return no("signature.missing", command->wire_name + " needs the approver's signature");
-  a.from = {s.principal, s.systems, false, {}, {}, s.on_behalf_of};
+  a.from = {s.principal, s.systems,      false,          {},
+            {},          s.on_behalf_of, s.signed_in_at, s.signature_meaning};
   if (auto d = decide_on_copy(a, true); d.outcome == engine::Outcome::refused) {
     if (context_.blind.empty()) return no(d.code, std::move(d.detail));
     return answer(a, std::move(d), -1), false;
   }
   a.approver = requester_text(s.principal, s.on_behalf_of);
   const auto asked_as = only_system(kept.system);
-  a.from = {asker.client, static_cast<system_set>(asked_as | s.systems), false, {}, {},
-            asker.person};
+  a.from = {asker.client,
+            static_cast<system_set>(asked_as | s.systems),
+            false,
+            {},
+            {},
+            asker.person,
+            s.signed_in_at,
+            s.signature_meaning};
   return true;
 }
 

@@ -34,6 +34,7 @@ stimulus stimulus_of(request&& r, const table_model* command) {
   s.body = std::move(r.body);
   s.principal = std::move(r.from.name);
   s.on_behalf_of = std::move(r.from.on_behalf_of);
+  s.signed_in_at = r.from.signed_in_at;
   s.correlation = std::move(r.correlation);
   append_trace_context(s.correlation, r.trace_context);
   s.causation = std::move(r.causation);

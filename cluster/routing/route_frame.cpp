@@ -45,6 +45,7 @@ route::RequestT pack(const request& r) {
   t.principal = r.from.name;
   t.systems = r.from.systems;
   t.on_behalf_of = r.from.on_behalf_of;
+  t.signed_in_at = r.from.signed_in_at;
   t.system = r.system;
   t.correlation = r.correlation;
   t.causation = r.causation;
@@ -68,7 +69,7 @@ request unpack(route::RequestT& t, const std::string& plant) {
   r.command = t.command;
   r.body = std::move(t.body);
   r.key = std::move(t.key);
-  r.from = {std::move(t.principal), t.systems, std::move(t.on_behalf_of)};
+  r.from = {std::move(t.principal), t.systems, std::move(t.on_behalf_of), t.signed_in_at};
   r.system = t.system;
   r.correlation = std::move(t.correlation);
   r.causation = std::move(t.causation);

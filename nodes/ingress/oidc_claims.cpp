@@ -120,6 +120,8 @@ result<identity> identity_from_claims(const json_value& claims, const oidc_setti
       person_key(person).empty())
     return invalid_token("The token names no person in the claim " + provider.person_claim + '.');
   out.who.on_behalf_of = person;
+  if (const auto at = numeric_date(claims.find("auth_time")); at && *at <= now.plus_ms(skew_ms))
+    out.who.signed_in_at = *at;
   out.persons = false;
   return out;
 }

@@ -6,7 +6,7 @@ namespace millrace::api {
 namespace {
 
 void declare_rules(description& out, const schema_model& model) {
-  out.types["Rule"] = R"({name, type: `choice`|`whole`|`number`, default, meaning,
+  out.types["Rule"] = R"({name, type: `choice`|`whole`|`number`|`words`, default, meaning,
       choices?: string[], minimum?: integer, maximum?: integer, adopted?: boolean, value?,
       level?, version?: integer})";
   out.types["RuleLevel"] = "`enterprise`|`region`|`plant`";

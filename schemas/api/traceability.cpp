@@ -102,7 +102,7 @@ void declare_recall(description& out) {
         held: boolean}[] "The doubts' lots and what was made from them; on the first page",
       possible_shipments: {...ShippedItem, quantity: DecimalString, handling_units?: string[]}[] "Of those lots",
       searched: {plant, history_from?: Time}[] "The plants that were searched for receipts",
-      inputs: {plant, endpoint, read_until?: Time, current: boolean}[], doubts: Doubt[],
+      inputs: {plant, endpoint, read_until?: Time, may_miss?, current: boolean}[], doubts: Doubt[],
       parked: string[], received: integer, made_of_it: integer, next?, complete: boolean,
       incomplete: string[]})";
   out.add({.route = "GET /v1/views/recall",

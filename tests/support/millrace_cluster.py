@@ -271,6 +271,12 @@ class Cluster:
         assert got.status == 200, f"{path}: {got.status} {got.body.decode()}"
         return got.json
 
+    def client_for(self, system: str) -> dict[str, str]:
+        """The headers of a new client, for a system that has no development token."""
+        got = self.request("POST", "/v1/clients", {"name": system, "systems": [system], "reason": "test"})
+        assert got.status in (200, 201), got
+        return {"Authorization": f"Bearer {got.json['token']}"}
+
     def commission(self, plant: str, time_zone: str = "Europe/Berlin") -> None:
         self.must("ops", plant, "commission", {"region": "local", "time_zone": time_zone})
 

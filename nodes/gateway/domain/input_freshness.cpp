@@ -5,6 +5,7 @@
 
 #include "cluster/api/bindings.hpp"
 #include "nodes/gateway/upkeep/upkeep.hpp"
+#include "nodes/services/endpoints/endpoint_factory.hpp"
 
 namespace millrace::gateway {
 namespace {
@@ -17,6 +18,14 @@ constexpr int unawaited_age_ms_max = 60'000;
 actors::doubts::question question_of(input_freshness::concern what) {
   return what == input_freshness::concern::receipts ? actors::doubts::question::receipts
                                                     : actors::doubts::question::movements;
+}
+
+std::string what_it_may_miss(const endpoints::definition& endpoint) {
+  const auto* protocol = connectors::find_connector(endpoint.connector);
+  if (protocol == nullptr || !protocol->may_miss) return {};
+  const auto given =
+      connectors::validate_settings(protocol->settings, endpoints::values_of(endpoint));
+  return given ? protocol->may_miss(*given) : "";
 }
 
 }  // namespace
@@ -97,6 +106,10 @@ void input_freshness::read_ledgers(const std::shared_ptr<round>& r) {
   const auto reads = std::move(r->reads);
   for (const auto& [site, set] : r->sets) {
     if (reads->is_unavailable(site)) continue;
+    for (const auto& one : set.endpoints)
+      if (const auto known = readings_.find(site + '/' + one.definition->name);
+          known != readings_.end())
+        known->second.may_miss = what_it_may_miss(*one.definition);
     const auto [entry, is_new] = seen_.try_emplace(site);
     auto& [systems, asked] = entry->second;
     systems = {.plant = site, .history = systems.history};

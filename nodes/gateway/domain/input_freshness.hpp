@@ -12,6 +12,7 @@ struct input_reading {
   std::string plant, endpoint;
   std::string read_until = {};  // empty = unknown
   bool current = false;         // it has read all that its source had when the request arrived
+  std::string may_miss = {};    // see connector::may_miss
 };
 
 /// Belongs to one request, and runs on its thread.

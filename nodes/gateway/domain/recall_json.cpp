@@ -189,6 +189,7 @@ void write_recall(json_object& o, const recall_origin& from, const recall_result
           .text("plant", one.plant)
           .text("endpoint", one.endpoint)
           .some("read_until", one.read_until)
+          .some("may_miss", one.may_miss)
           .flag("current", one.current);
   }
   const auto origins = std::max(found.origin_count, found.origins.size());

@@ -23,6 +23,8 @@ std::string_view type_name(actors::rule_type type) {
       return "whole";
     case actors::rule_type::number:
       return "number";
+    case actors::rule_type::words:
+      return "words";
   }
   return {};
 }
@@ -39,7 +41,7 @@ void append_rule(const actors::rule_entry& rule, const millrace::plant::StateT* 
       append_json_string(rest.substr(0, bar), all.next());
       rest.remove_prefix(std::min(bar + 1, rest.size()));
     }
-  } else {
+  } else if (rule.type != actors::rule_type::words) {
     o.number("minimum", static_cast<std::uint64_t>(rule.least));
     o.number("maximum", static_cast<std::uint64_t>(rule.most));
   }

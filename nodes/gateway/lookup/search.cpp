@@ -9,6 +9,7 @@
 #include <array>
 #include <tuple>
 
+#include "actors/common/custom_fields.hpp"
 #include "actors/inventory/history/history_import.hpp"
 #include "actors/inventory/stock.hpp"
 #include "nodes/gateway/domain/recall.hpp"
@@ -90,6 +91,7 @@ class number_search : public std::enable_shared_from_this<number_search> {
         find_supplier_lot(*reads, site.plant, text);
       }
       find_serial(*reads, site.plant);
+      find_by_custom_field(*reads, site.plant);
       find_by_words(*reads, site.plant);
     }
     reads->run([self = shared_from_this()] { self->ask_message_log(); });
@@ -110,7 +112,7 @@ class number_search : public std::enable_shared_from_this<number_search> {
                    const std::string& text) {
     // An order's processes have the order's numbers, and a planned lot has its lot's.
     if (kind.name == "order_release" || kind.name == "production_confirmation" ||
-        kind.name == "planned_lot")
+        kind.name == "planned_lot" || kind.name == "field_index")
       return;
     if (is_actor_id(text))
       reads.actor({site, kind.name, text}, [this](const actor_view& v) {
@@ -163,6 +165,18 @@ class number_search : public std::enable_shared_from_this<number_search> {
       if (indexed) query.filters = {{"tracking", "serial"}};
       reads.list(query, look_up);
     });
+  }
+
+  void find_by_custom_field(read_group& reads, const std::string& site) {
+    std::set<std::string> values;
+    for (const auto& text : spellings_) values.insert(fold_case(text));
+    for (const auto& value : values)
+      reads.rows({site, "field_index", std::string(actors::field_index_id)}, "values",
+                 value + '\x1f', [this, &reads, site](const row_view& r) {
+                   const auto row = unpack_table<field_index::ValueRowT>(r.row);
+                   if (field_hits_++ <= limit_)
+                     add_actor(reads, {{site, row.kind, row.id}, "custom_field"});
+                 });
   }
 
   void add_listed(read_group& reads, const list_query& query, const std::string& match) {
@@ -276,6 +290,7 @@ class number_search : public std::enable_shared_from_this<number_search> {
   std::string text_;
   const std::set<std::string> spellings_ = spellings_of(text_);
   std::uint32_t limit_;
+  std::size_t field_hits_ = 0;
   std::vector<search_hit> hits_;
   std::set<std::array<std::string, 3>> receipts_;  // plant, lot, supplier
   std::set<std::pair<std::string, std::string>> customers_;
@@ -303,7 +318,7 @@ void get_search(core& g, const call_ptr& c) {
 
 void add_search_route(route_table& routes) {
   routes.type("SearchHit", R"({plant, kind, collection, id,
-      match: string "id, id_prefix, supplier_lot, serial, document, customer, description, or an indexed field such as erp_id",
+      match: string "id, id_prefix, supplier_lot, serial, document, customer, description, custom_field, or an indexed field such as erp_id",
       serial?, supplier?, supplier_lot?, material?, status?})");
   routes.add(
       {.route = "GET /v1/views/search",

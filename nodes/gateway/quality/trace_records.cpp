@@ -8,6 +8,7 @@
 #include "nodes/gateway/domain/recall.hpp"
 #include "nodes/gateway/quality/quality_routes.hpp"
 #include "nodes/gateway/quality/trace_workbook.hpp"
+#include "nodes/gateway/quality/traced_fields.hpp"
 #include "nodes/gateway/upkeep/internal_call.hpp"
 #include "nodes/health/cluster_json.hpp"
 #include "schemas/masterdata/material_generated.h"
@@ -106,6 +107,10 @@ class trace_records : public std::enable_shared_from_this<trace_records> {
     trace_compact_recall(g_, call_, from, [self = shared_from_this()](const recall_result& found) {
       for (const auto& one : found.reasons)
         if (one.why != "more_pages") self->gaps_.insert(text_of(one));
+      for (const auto& input : found.inputs)
+        if (!input.may_miss.empty())
+          self->limits_.insert("Endpoint " + input.endpoint + " of " + input.plant + " can miss " +
+                               input.may_miss + '.');
       self->take(found.traced, found.shipments, {});
       self->take(found.possible, found.possible_shipments, "May be affected");
       self->trace_next();
@@ -165,6 +170,12 @@ class trace_records : public std::enable_shared_from_this<trace_records> {
 
   void read_lot(read_group& reads, const actor_view& v, traced_lot& lot) {
     lot.state = unpack_table<batch::StateT>(v.state);
+    fields_.add(g_, v);
+    fields_.read(g_, reads, {v.where.plant, "material", lot.state.material});
+    fields_.read(g_, reads, {v.where.plant, "order", lot.state.order});
+    fields_.read(g_, reads, {v.where.plant, "supplier", lot.state.supplier});
+    for (const auto& other : lot.state.other_suppliers)
+      fields_.read(g_, reads, {v.where.plant, "supplier", other});
     if (const auto [entry, is_new] = descriptions_.try_emplace({v.where.plant, lot.state.material});
         is_new)
       reads.actor({v.where.plant, "material", lot.state.material},
@@ -215,6 +226,11 @@ class trace_records : public std::enable_shared_from_this<trace_records> {
                    record.text("customer"), [&known = entry->second](const row_view& r) {
                      known = *unpack_table<history_import::CustomerRowT>(r.row).customer;
                    });
+    for (const auto& record : records_) {
+      const auto* kind = record.text("event") == "shipment" ? "shipment" : "order";
+      fields_.read(g_, *reads, {record.text("plant"), kind, record.text("document")});
+      fields_.read(g_, *reads, {record.text("plant"), "customer", record.text("customer")});
+    }
     reads->run([self = shared_from_this()] { self->respond(); });
   }
 
@@ -244,10 +260,13 @@ class trace_records : public std::enable_shared_from_this<trace_records> {
           std::move(record));
     }
     const auto& customer = customers_[{key.first, record.text("customer")}];
-    return with_lot(
-        record_with({{"customer_name", customer.name}, {"customer_address", customer.address}},
-                    std::move(record)),
-        key);
+    const address described{key.first, "customer", record.text("customer")};
+    return with_lot(record_with({{"customer_name", customer.name},
+                                 {"customer_address", customer.address},
+                                 {"customer_name", fields_.name_of(described)},
+                                 {"customer_address", fields_.value(described, "address")}},
+                                std::move(record)),
+                    key);
   }
 
   /// Backwards, every lot needs a supplier or inputs.
@@ -298,6 +317,8 @@ class trace_records : public std::enable_shared_from_this<trace_records> {
         .set("prepared_at", wall_clock().to_string());
     head_.set("prepared_by", by.on_behalf_of.empty() ? by.name : by.on_behalf_of);
     head_.set("lots", std::move(lots)).set("records", std::move(records_));
+    head_.set("custom_fields", fields_.all())
+        .set("limits", json_value::array(limits_.begin(), limits_.end()));
     head_.set("complete", gaps_.empty())
         .set("incomplete", json_value::array(gaps_.begin(), gaps_.end()));
     if (call_->target.get("format") != "xlsx") return call_->json(200, head_.dump());
@@ -319,7 +340,8 @@ class trace_records : public std::enable_shared_from_this<trace_records> {
   std::map<lot_key, history_import::CustomerT> customers_;
   std::map<std::string, std::string> zones_;
   json_value::array records_;
-  std::set<std::string> gaps_, unavailable_;
+  std::set<std::string> gaps_, limits_, unavailable_;
+  traced_fields fields_;
 };
 
 }  // namespace
@@ -334,6 +356,8 @@ void add_trace_records_route(route_table& routes) {
                 document?, supplier?, supplier_lot?, input_plant?, input_batch?, input_material?,
                 input_description?, input_quantity?: DecimalString, input_unit?, customer?,
                 customer_name?, customer_address?, remark?}[],
+      custom_fields: {plant, kind, id, name, value}[],
+      limits: string[] "What the inputs cannot see",
       complete: boolean, incomplete: string[]})");
   routes.add({.route = "GET /v1/views/trace-records",
               .summary = "List the receipts, transformations and shipments of a recall, a hold or "

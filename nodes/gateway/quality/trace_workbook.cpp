@@ -66,6 +66,7 @@ tables::written_sheet report_sheet(const json_value& trace) {
     add(name, trace.text(member));
   add("Trace", health::items(trace, "incomplete").empty() ? "Complete" : "INCOMPLETE");
   for (const auto& gap : health::items(trace, "incomplete")) add("Incomplete because", gap.text());
+  for (const auto& limit : health::items(trace, "limits")) add("Limit", limit.text());
   add("FSMA 204",
       "Records has one row for each receipt, each input of a transformation and each shipment. The "
       "traceability lot code is Supplier lot for a receipt, else Lot.");
@@ -100,7 +101,14 @@ std::vector<tables::written_sheet> trace_sheets(const json_value& trace,
     for (const auto& column : record_columns)
       row.push_back(cell_of(record, column.member, zone == zones.end() ? "UTC" : zone->second));
   }
-  return {report_sheet(trace), std::move(records)};
+  std::vector sheets{report_sheet(trace), std::move(records)};
+  if (health::items(trace, "custom_fields").empty()) return sheets;
+  auto& own = sheets.emplace_back(
+      tables::written_sheet{"Custom fields", {{"Plant", "Kind", "Id", "Field", "Value"}}});
+  for (const auto& one : health::items(trace, "custom_fields"))
+    own.rows.push_back(
+        {one.text("plant"), one.text("kind"), one.text("id"), one.text("name"), one.text("value")});
+  return sheets;
 }
 
 }  // namespace millrace::gateway

@@ -252,6 +252,11 @@ BOOST_AUTO_TEST_CASE(every_quality_by_every_command) {
                                                 c.past = std::make_unique<PastT>();
                                               })),
        cells("-material_unknown")},
+      {Command::SetFields, by<actors::batch>(System::erp, fill_with<SetFieldsT>([](auto& c) {
+                                               c.custom_fields.emplace_back().name = "origin";
+                                               c.custom_fields.back().value = "NO";
+                                             })),
+       cells("=")},
       {Command::CorrectLocation, by_order(fill_with<CorrectLocationT>([](auto& c) {
          c.booked = std::make_unique<StockLineT>();
        })),

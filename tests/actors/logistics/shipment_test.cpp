@@ -344,6 +344,14 @@ BOOST_AUTO_TEST_CASE(every_command_in_every_life) {
             {Command::RecordPast,  // a reported shipment keeps its own items
              [](subject& g) { g.when(goods::RecordPastT(), System::ops); },
              {"planned", "allocated", "picked", "shipped", "cancelled"}},
+            {Command::SetFields,
+             [](subject& g) {
+               goods::SetFieldsT c;
+               c.custom_fields.emplace_back().name = "truck";
+               c.custom_fields.back().value = "HH-1";
+               g.when(c, System::erp);
+             },
+             {"planned", "allocated", "picked", "shipped", "cancelled"}},
             {Command::NoteIssue,
              [&](subject& g) { g.when_from("batch/B-1", issue); },
              {"planned", "allocated", "picked", "shipped", "cancelled"}}};

@@ -239,6 +239,9 @@ BOOST_AUTO_TEST_CASE(too_many_waiters_are_sent_to_their_timer) {
 }
 
 BOOST_AUTO_TEST_CASE(every_state_by_every_command) {
+  SetFieldsT fields;
+  fields.custom_fields.emplace_back().name = "gtin";
+  fields.custom_fields.back().value = "4012345000016";
   transition_table<subject> t;
   t.name_of = [](const StateT& s) {
     const std::string whose = s.local ? "local" : s.master_version == 0 ? "defined" : "copy";
@@ -299,6 +302,7 @@ BOOST_AUTO_TEST_CASE(every_state_by_every_command) {
       {Command::MarkObsolete, erp(obsolete),
        cells("defined+obsolete -obsolete local+obsolete -from_master")},
       {Command::SetPlantData, by<subject>(System::mes, place), cells("=")},
+      {Command::SetFields, erp(fields), cells("= = = -from_master")},
       {Command::AwaitChange, from<subject>("order_release/1000042", await), cells("=")},
       {Command::StockChanged, from<subject>("batch/HSG-1", StockChangedT()), cells("=")},
       {Command::NoteSerials, from<subject>("batch/HSG-1", serials), cells("=")},

@@ -21,7 +21,8 @@ async function challengeFor(verifier: string) {
     .replaceAll("=", "");
 }
 
-export async function startSignIn() {
+/** With `afresh`, the provider asks for the credentials even if it has a session. */
+export async function startSignIn(afresh = false) {
   if (!isSecureContext) throw new Error("Single sign-on needs HTTPS. Open the console at its https:// address.");
   const { authorization_endpoint, scope, client } = await provider();
   const [state, verifier] = [randomHex(16), randomHex(32)];
@@ -31,6 +32,7 @@ export async function startSignIn() {
   const target = new URL(authorization_endpoint);
   for (const [name, value] of Object.entries(query)) target.searchParams.set(name, value);
   if (localStorage.getItem(KEY) === "signed out") target.searchParams.set("prompt", "login");
+  if (afresh) target.searchParams.set("max_age", "0");
   location.assign(target);
 }
 

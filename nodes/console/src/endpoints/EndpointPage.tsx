@@ -304,7 +304,7 @@ function Editor({ initial, stored, connectors }: { initial: Draft; stored?: Endp
       actions={
         <>
           {isChanged && <button onClick={() => setDraft(saved ? draftOf(saved) : initial)}>Discard changes</button>}
-          {saved && !saved.feed && messages}
+          {saved && (!saved.feed || connector.settings.some((one) => one.name === "template")) && messages}
         </>
       }
     >

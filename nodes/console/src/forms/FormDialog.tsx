@@ -1,7 +1,8 @@
 // The open form lives outside the page, so a live update cannot discard what the user has typed.
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { writes } from "../api/client";
+import { ApiError, writes } from "../api/client";
+import { startSignIn } from "../api/oidc";
 import { Store, useStore } from "../lib/store";
 import type { Fields } from "../lib/util";
 import { ErrorNotice } from "../ui/states";
@@ -45,7 +46,17 @@ function FormDialog({ form }: { form: Form }) {
     try {
       setOutcome(await action((fromDraft(schema, draft) ?? {}) as Fields));
     } catch (error) {
-      setOutcome(<ErrorNotice error={error as Error} />);
+      const signIn = () => void startSignIn(true).catch((failure: Error) => toast(failure.message));
+      setOutcome(
+        <>
+          <ErrorNotice error={error as Error} />
+          {error instanceof ApiError && error.problem.code === "signature.sign_in" && (
+            <button type="button" onClick={signIn}>
+              Sign in again
+            </button>
+          )}
+        </>,
+      );
     }
     setBusy(false);
     writes.set(writes.value + 1);

@@ -7,7 +7,7 @@ import { Loaded, Notice } from "../ui/states";
 import { Table } from "../ui/Table";
 import { ActorLink, Day } from "../ui/values";
 import { subjectName, subjectOf } from "./impact";
-import { ExportWorkbook, Receipts, ReportFacts, Signatures, described } from "./records";
+import { CustomFields, ExportWorkbook, Receipts, ReportFacts, Signatures, described } from "./records";
 
 export function BackwardPage() {
   const params = { ...subjectOf(useRoute().query), direction: "up" };
@@ -47,6 +47,7 @@ export function BackwardPage() {
                 }}
               />
             </Card>
+            <CustomFields {...trace} />
             <Signatures />
           </>
         )}

@@ -11,7 +11,7 @@ import { downloadCsv } from "./csv";
 import { type Impact, subjectOf, useImpact } from "./impact";
 import { ImpactTables, Totals, Warnings } from "./ImpactTables";
 import { PlacedHold } from "./RecallPage";
-import { ExportWorkbook, Receipts, type Records, ReportFacts, Signatures, described } from "./records";
+import { CustomFields, ExportWorkbook, Receipts, type Records, ReportFacts, Signatures, described } from "./records";
 
 function MaterialTotals({ impact, trace }: { impact: Impact; trace: Records }) {
   const rows = [...Map.groupBy(impact.lots, ({ material, unit }) => `${material}/${unit}`).values()];
@@ -96,6 +96,7 @@ export function ReportPage() {
                 <PlacedHold {...impact} />
                 {hold && <HoldProgress id={hold} plant={hold_plant ?? impact.origins[0]?.plant} />}
                 <ImpactTables impact={impact} pageSize={Infinity} trace={trace} />
+                <CustomFields {...trace} />
                 <Signatures />
               </>
             )}

@@ -33,6 +33,7 @@ export function ReportFacts({
   prepared_by,
   prepared_at,
   complete,
+  limits,
   lots,
 }: Records) {
   const plant = lots[0]?.plant;
@@ -47,6 +48,7 @@ export function ReportFacts({
           "Prepared by": prepared_by,
           "As of": <Time at={prepared_at} plant={plant} />,
           Trace: complete ? "Complete" : "Incomplete",
+          Limits: limits.join(" ") || undefined,
         }}
       />
     </Card>
@@ -69,6 +71,24 @@ export function Receipts({ title, records }: { title: string; records: Records["
           Quantity: quantity,
           Received: ({ at, plant }) => <Day at={at} plant={plant} />,
           "Delivery note": ({ document }) => document,
+        }}
+      />
+    </Card>
+  );
+}
+
+export function CustomFields({ custom_fields }: Records) {
+  if (!custom_fields.length) return null;
+  return (
+    <Card title="Custom fields">
+      <Table
+        rows={custom_fields}
+        pageSize={Infinity}
+        columns={{
+          Of: ({ kind }) => (kind === "batch" ? "lot" : kind),
+          Id: ({ plant, kind, id }) => <ActorLink address={`${plant}/${kind}/${id}`} />,
+          Field: ({ name }) => name,
+          Value: ({ value }) => value,
         }}
       />
     </Card>
