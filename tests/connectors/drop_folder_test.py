@@ -47,6 +47,32 @@ class Folders(DocumentCase):
         self.arrives("archive/slow.csv")
         self.expect("batches/A", arrived="1250")
 
+    def test_a_last_row_that_may_be_cut_off_waits_for_a_person(self):
+        self.watch("file", incomplete_ms=50)
+        whole, rejected = "Lot;Material;Expiry;Quantity\nA;M;;1\nB;M;;1250\n", f"/v1/plants/{self.plant}/endpoints/erp/rejected"
+        drop(self.inbox, "upload.csv", whole[:-3])
+        kept, = eventually("the row is kept", lambda: self.cluster.get(rejected)["items"])
+        self.assertIn("may be cut off", kept["reason"])
+        self.assertEqual((self.state("batches/A")["arrived"], self.state("batches/B")), ("1", {}))
+        drop(self.inbox, "upload.csv", whole)
+        self.wait_for("batches/B", arrived="1250")
+        self.expect("batches/A", arrived="1")
+        drop(self.inbox, "other.csv", f"{HEADER}C;M;7;")
+        last, = eventually("that row is kept too", lambda: [one for one in self.cluster.get(rejected)["items"] if one["id"] != kept["id"]])
+        self.must("ops", f"endpoints/erp/rejected/{last['id']}/retry")
+        self.wait_for("batches/C", arrived="7")
+
+    def test_a_cut_file_is_not_read_if_its_repeat_would_count_again(self):
+        self.watch("file", incomplete_ms=50, duplicates="file")
+        drop(self.inbox, "upload.csv", f"{HEADER}A;M;7;\nB;M;1")
+        self.arrives("error/upload.csv")
+        self.assertEqual(self.state("batches/A"), {})
+
+    def test_a_sender_that_writes_no_final_line_break(self):
+        self.watch("file", incomplete_ms=50, final_line_break="false")
+        drop(self.inbox, "upload.csv", f"{HEADER}A;M;7;")
+        self.wait_for("batches/A", arrived="7")
+
     def test_marker_files(self):
         self.watch("file", ready="marker")
         for name in "AB":

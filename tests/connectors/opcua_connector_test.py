@@ -625,11 +625,24 @@ class Historian(OneNode, unittest.TestCase):
         database.start()
         self.expect_summary(start)
 
-    def test_sql_query_through_odbc(self):
+    def test_sql_query_through_odbc(self, column="datetime(3)"):
         database, start = self.keep(MariaDb()), 1_700_000_000_000
         rows = ", ".join(f"('TI-1', '{utc(start + second * 1000):%F %T}', {value}, {192 * good})" for second, value, good in SERIES)
-        database.run(f"CREATE TABLE samples (tag text, at datetime(3), value double, quality int)$$ INSERT INTO samples VALUES {rows}")
-        dsn = f"Driver=MariaDB Unicode;SERVER=127.0.0.1;PORT={database.port};DATABASE=mes;USER=millrace"
+        database.run(f"SET GLOBAL time_zone = '-06:00'$$ SET time_zone = '+00:00'$$"
+                     f"CREATE TABLE samples (tag text, at {column}, value double, quality int)$$ INSERT INTO samples VALUES {rows}")
+        self.read_through_odbc(f"Driver=MariaDB Unicode;SERVER=127.0.0.1;PORT={database.port};DATABASE=mes;USER=millrace", start)
+
+    def test_mariadb_on_local_time_with_a_timestamp_column(self):
+        self.test_sql_query_through_odbc("timestamp(3)")
+
+    def test_postgres_on_local_time_through_odbc(self):
+        database, start = self.keep(Postgres()), 1_700_000_000_000
+        rows = ", ".join(f"('TI-1', '{utc(start + second * 1000)}', {value}, {192 * good})" for second, value, good in SERIES)
+        database.run("CREATE TABLE samples (tag text, at timestamptz, value float8, quality int); GRANT SELECT ON samples TO millrace;"
+                     f"ALTER ROLE millrace SET timezone = 'America/Chicago'; INSERT INTO samples VALUES {rows}")
+        self.read_through_odbc(f"Driver=PostgreSQL Unicode;Server=127.0.0.1;Port={database.port};Database=postgres;Uid=millrace", start)
+
+    def read_through_odbc(self, dsn, start):
         self.assertEqual(self.cluster.request("POST", "/v1/secrets/dsn", {"value": dsn}).status, 200)
         self.add_endpoint("sql", odbc="dsn", history_delay_s=0, history_gap_s=30, history_query=QUERY)
         self.start_run("TI-1", start)

@@ -21,6 +21,8 @@ namespace {
 
 using documents::row_handler;
 
+constexpr std::string_view cut_format = "cut ";
+
 /// Strings trimmed and in NFC, like the cells of a table.
 json_value with_clean_text(const json_value& value) {
   if (value.is_string()) return to_nfc(trim_blanks(value.text()));
@@ -196,7 +198,33 @@ class file_input final : public documents::drop_folder_input {
     return read || read.error().code == "request.too_large" || (is_json_lines(*text) && ends_line);
   }
 
+  result<void> doubt(input_record& last) const override {
+    if (!last.format.starts_with("csv") || endpoint().settings.text("final_line_break") == "false")
+      return {};
+    if (endpoint().settings.text("duplicates") == "file")  // the whole file would repeat its rows
+      return error{
+          "document.incomplete",
+          "The file ends without a line break, so it may be cut off. No row was read. "
+          "Send it again. If the sender always ends files so, set final_line_break to false."};
+    last.format.insert(0, cut_format);
+    return {};
+  }
+
+  result<mapped_record> translate_cut_row(input_record record) {
+    record.format.erase(0, cut_format.size());
+    const auto is_retry = record.origin.empty();
+    auto mapped = translate(record);
+    if (!mapped || is_retry) return mapped;
+    mapped->what = mapped_record::action::reject;
+    mapped->reason =
+        "The file ends without a line break, so this row may be cut off. If it is whole, retry it. "
+        "Otherwise discard it, and send the file again. If the sender always ends files so, set "
+        "final_line_break to false.";
+    return mapped;
+  }
+
   result<mapped_record> translate(const input_record& record) override {
+    if (record.format.starts_with(cut_format)) return translate_cut_row(record);
     std::istringstream lines(record.format);
     std::string format;
     std::getline(lines, format);
@@ -272,6 +300,11 @@ std::vector<setting> file_settings() {
        .help = "CSV separator. Default: detected.",
        .choices = {",", ";", "|", "tab"}},
       {.name = "sheet", .help = "Sheet of a workbook. Default: the only visible one with cells."},
+      {.name = "final_line_break",
+       .type = setting_type::boolean,
+       .default_value = "true",
+       .help = "Whether the sender ends a CSV file with a line break, so that a last row without "
+               "one may be cut off."},
       {.name = "columns", .type = list, .help = "Text columns that the header must have."},
       {.name = "number_columns", .type = list, .help = "Columns with numbers such as 1.234,5."},
       {.name = "date_columns", .type = list, .help = "Columns with dates such as 24.12.2030."},

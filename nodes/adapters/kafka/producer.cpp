@@ -8,6 +8,7 @@
 #include <cerrno>
 
 #include "nodes/adapters/kit/endpoint_guard.hpp"
+#include "nodes/adapters/kit/servers/logon_pause.hpp"
 
 namespace millrace::connectors::kafka {
 namespace {
@@ -68,6 +69,14 @@ std::string remedy_for(int code) {
   }
 }
 
+/// Before 2.6.1, librdkafka repeats its nonce, against RFC 5802.
+std::string note_on_scram(const setting_values& given) {
+  if (!given.text("sasl_mechanism").starts_with("SCRAM") || rd_kafka_version() >= 0x02060100)
+    return {};
+  return std::string(" (with Kafka 4, SCRAM needs librdkafka 2.6.1, and this node has ") +
+         rd_kafka_version_str() + ')';
+}
+
 std::string numeric_host(const sockaddr* address, int length) {
   std::array<char, NI_MAXHOST> text{};
   getnameinfo(address, static_cast<socklen_t>(length), text.data(), text.size(), nullptr, 0,
@@ -80,10 +89,17 @@ std::string numeric_host(const sockaddr* address, int length) {
 result<std::unique_ptr<producer>> producer::connect(const endpoint_context& context) {
   auto guard = endpoint_guard(context);
   if (!guard) return guard.error();
+  const logon_pause logons(context.settings);
+  if (const auto allowed = logons.check(); !allowed) return allowed.error();
   auto made = std::make_unique<producer>(context, std::move(*guard));
   auto outcome = made->start(context.settings);
   if (outcome) outcome = made->find_topic();
+  if (made->is_logon_refused_)
+    return logons.note_refusal(
+        made->failure("The brokers refuse the sign-in" + note_on_scram(context.settings),
+                      RD_KAFKA_RESP_ERR__AUTHENTICATION));
   if (!outcome) return outcome.error();
+  logons.end();
   return made;
 }
 
@@ -109,6 +125,8 @@ result<void> producer::start(const setting_values& given) {
   rd_kafka_conf_set_opaque(conf.get(), this);
   rd_kafka_conf_set_log_cb(conf.get(), nullptr);
   rd_kafka_conf_set_error_cb(conf.get(), [](rd_kafka_t*, int code, const char* text, void* self) {
+    if (code == RD_KAFKA_RESP_ERR__AUTHENTICATION)
+      static_cast<producer*>(self)->is_logon_refused_ = true;
     if (code != RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN)  // only sums up the earlier ones
       static_cast<producer*>(self)->note_cause(text, false);
   });
@@ -133,10 +151,19 @@ result<void> producer::start(const setting_values& given) {
   return {};
 }
 
+/// librdkafka would repeat a refused sign-in until the timeout, so the first wait is short.
+int producer::await_metadata(const rd_kafka_metadata_t*& found) {
+  constexpr int first_wait_ms = 300;
+  const auto code = rd_kafka_metadata(handle_, 1, nullptr, &found, first_wait_ms);
+  poll();
+  if (code == 0 || is_logon_refused_) return code;
+  return rd_kafka_metadata(handle_, 1, nullptr, &found, timeout_ms_);
+}
+
 /// Asks for all topics, because a broker may create one that a producer names.
 result<void> producer::find_topic() {
   const rd_kafka_metadata_t* found = nullptr;
-  if (const auto code = rd_kafka_metadata(handle_, 1, nullptr, &found, timeout_ms_); code != 0)
+  if (const auto code = await_metadata(found); code != 0)
     return failure("No broker responds", code);
   const std::unique_ptr<const rd_kafka_metadata_t, decltype(&rd_kafka_metadata_destroy)> owner(
       found, rd_kafka_metadata_destroy);

@@ -7,6 +7,7 @@
 #include "nodes/adapters/address_guard.hpp"
 #include "nodes/adapters/connector.hpp"
 
+struct rd_kafka_metadata;
 struct rd_kafka_s;
 
 namespace millrace::connectors::kafka {
@@ -46,6 +47,7 @@ class producer {
 
  private:
   result<void> start(const setting_values& given);
+  int await_metadata(const struct rd_kafka_metadata*& found);
   error failure(const std::string& what, int code);
   void note_cause(std::string cause, bool is_refusal);
 
@@ -54,6 +56,7 @@ class producer {
   address_guard guard_;
   std::mutex mutex_;  // librdkafka's threads write the next two
   std::string cause_, refusal_;
+  bool is_logon_refused_ = false;  // set by `poll`
   rd_kafka_s* handle_ = nullptr;
 };
 

@@ -122,11 +122,17 @@ void erp_mapper::end_order(const documents::order_snapshot& order) {
 }
 
 void erp_mapper::follow_order(documents::order_snapshot order, const std::string& erp_id) {
-  if (t_.state("order", order.id).is_null()) {
+  const auto known = t_.state("order", order.id);
+  if (known.is_null()) {
     auto operations = list();
     for (const auto& operation : endpoint_.settings.list("operations"))
       operations.push(dict({{"operation", operation}}));
-    order.fields.set("operations", operations).set("erp_id", erp_id);
+    if (!order.fields.has("operations")) order.fields.set("operations", operations);
+    order.fields.set("erp_id", erp_id);
+  } else if (known.text("life") != "created") {  // the MES knows the operations by their numbers
+    auto members = order.fields.members();
+    std::erase_if(members, [](const auto& one) { return one.key == "operations"; });
+    order.fields = std::move(members);
   }
   documents::apply_order(t_, std::move(order));
 }

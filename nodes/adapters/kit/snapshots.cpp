@@ -125,7 +125,7 @@ void apply_order(translation& t, order_snapshot order) {
   }
   if (!ends && life != "created") lock_order(t, order, known);
   auto change = members_of(order.fields, {"quantity", "unit", "due", "start", "operations",
-                                          "components", "batch", "serials"});
+                                          "components", "batch", "serials", "custom_fields"});
   if (!ends && !change.members().empty()) send_to_order(t, order, "change", std::move(change));
   if (!order.released_operations.empty()) {  // each snapshot repeats the earlier partial releases
     for (const auto& step : items_of(known, "operations"))

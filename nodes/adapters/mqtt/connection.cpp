@@ -8,6 +8,7 @@
 #include <algorithm>
 
 #include "nodes/adapters/kit/connector_support.hpp"
+#include "nodes/adapters/kit/servers/logon_pause.hpp"
 
 namespace millrace::connectors::mqtt {
 namespace {
@@ -64,14 +65,19 @@ std::string client_id_of(const endpoint_context& context) {
 result<std::unique_ptr<connection>> connection::open(const endpoint_context& context,
                                                      const session_options& options) {
   [[maybe_unused]] static const int initialized = mosquitto_lib_init();
+  const logon_pause logons(context.settings);
+  if (const auto allowed = logons.check(); !allowed) return allowed.error();
   const auto addresses = permitted_addresses(context);
   if (!addresses) return addresses.error();
   error failure;
   for (const auto* local : local_addresses(*addresses)) {
     auto c = std::make_unique<connection>();
     const auto status = c->establish(context.settings, options, local);
+    if (status) logons.end();
     if (status) return c;
     failure = status.error();
+    if (c->is_logon_refused_ && context.settings.has("username"))
+      return logons.note_refusal(std::move(failure));
     if (!c->refusal_.empty() || !c->logged_error_.empty()) break;  // the broker was reached
   }
   return failure;
@@ -100,6 +106,7 @@ void connection::set_callbacks() {
   mosquitto_connect_with_flags_callback_set(client, [](mosquitto*, void* c, int code, int flags) {
     owner_of(c).connected_ = code == 0;
     owner_of(c).resumed_ = (flags & 1) != 0;
+    owner_of(c).is_logon_refused_ = code == 4 || code == 5;  // MQTT 3.1.1, 3.2.2.3
     if (code != 0) owner_of(c).refusal_ = mosquitto_connack_string(code);
   });
   mosquitto_subscribe_callback_set(client, [](mosquitto*, void* c, int, int count, const int* qos) {

@@ -62,7 +62,7 @@ class connection {
   result<void> exchange(std::chrono::milliseconds wait);
   [[nodiscard]] result<void> status_of(int code) const;
 
-  bool connected_ = false, subscribed_ = false, resumed_ = false;
+  bool connected_ = false, subscribed_ = false, resumed_ = false, is_logon_refused_ = false;
   std::string refusal_, logged_error_;
   std::vector<publication> inbox_;
   std::size_t inbox_bytes_ = 0;

@@ -38,6 +38,7 @@ std::vector<setting> mqtt_settings() {
        machines::counter_step_setting(),
        {.name = "states", .type = list, .help = "Metrics whose changes matter, such as the order"},
        {.name = "values", .type = list, .help = "Metrics whose every sample is a record"}});
+  std::ranges::move(machines::source_time_settings(), std::back_inserter(all));
   std::ranges::move(inbound_mapping_settings(), std::back_inserter(all));
   return all;
 }

@@ -19,8 +19,10 @@ class sparkplug_input final : public machines::machine_input {
   sparkplug_input(const endpoint_context& context, std::shared_ptr<endpoint_mapping> rules)
       : machine_input(
             std::move(rules),
-            {context.settings.list("counters"), context.settings.list("states"),
-             context.settings.list("values"), machines::counter_step_max_of(context.settings)},
+            machines::with_time_rules(
+                {context.settings.list("counters"), context.settings.list("states"),
+                 context.settings.list("values"), machines::counter_step_max_of(context.settings)},
+                context.settings),
             {group_prefix(context.settings),
              "Divide the edge nodes among several endpoints with the setting edge_nodes."}),
         context_(context) {}

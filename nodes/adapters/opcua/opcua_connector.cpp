@@ -6,10 +6,12 @@
 #include "nodes/adapters/kit/erp_commands.hpp"
 #include "nodes/adapters/kit/machines/historian_output.hpp"
 #include "nodes/adapters/kit/machines/machine_input.hpp"
+#include "nodes/adapters/kit/servers/clocks.hpp"
 #include "nodes/adapters/opcua/certificates.hpp"
 #include "nodes/adapters/opcua/instructions.hpp"
 #include "nodes/adapters/opcua/items.hpp"
 #include "nodes/adapters/webhook_signature.hpp"
+#include "nodes/common/wall_clock.hpp"
 
 namespace millrace::connectors {
 namespace opcua {
@@ -76,6 +78,7 @@ std::vector<setting> opcua_settings() {
        {.name = "tag_prefix", .help = "Text before a recipe's tag that makes it a node id"}});
   std::ranges::find(all, "verify_interval_s", &setting::name)->help =
       "How often every open hold is read back from the machine";
+  std::ranges::move(machines::source_time_settings(), std::back_inserter(all));
   std::ranges::move(machines::historian_settings(), std::back_inserter(all));
   std::ranges::move(inbound_mapping_settings(), std::back_inserter(all));
   return all;
@@ -155,7 +158,7 @@ result<valid_settings> validate_opcua(const endpoint_context& context) {
 result<std::unique_ptr<output>> open_history_output(const endpoint_context& context) {
   return machines::make_historian_output(
       context,
-      [sessions = std::make_shared<session_cache>(context),
+      [sessions = std::make_shared<session_cache>(context), given = context.settings,
        prefix = context.settings.text("tag_prefix")](
           const std::string& tag, timestamp from, timestamp to) -> result<machines::history_page> {
         if (!is_node_id(prefix + tag))
@@ -163,6 +166,7 @@ result<std::unique_ptr<output>> open_history_output(const endpoint_context& cont
                                             prefix + tag + " is not a node id; set tag_prefix"};
         const auto server = sessions->get();
         auto page = server ? (*server)->history(prefix + tag, from, to) : server.error();
+        if (page && page->refusal.empty()) page->refusal = clock_problem(**server, given);
         if (!page || !page->refusal.empty()) sessions->drop();
         return page;
       });
@@ -185,6 +189,15 @@ check_result check_node(session& server, const item& source, bool needs_history)
   return {name, passed, detail};
 }
 
+check_result check_clock(const session& server, const setting_values& given) {
+  const auto problem = clock_problem(server, given);
+  if (problem.empty()) return {"clock"};
+  const bool matters =
+      given.boolean("history") || (has_items(given) && given.boolean("source_times"));
+  return {"clock", matters ? check_result::verdict::failed : check_result::verdict::passed,
+          "At present, " + problem + '.'};
+}
+
 check_result check_subscription(session& server, std::span<const item> items,
                                 const setting_values& given) {
   const auto granted = subscribe_to(server, items, given);
@@ -201,7 +214,7 @@ std::vector<check_result> check_opcua(const endpoint_context& context) {
   if (!valid) return {checked("settings", valid.error())};
   const auto server = open_session(context);
   if (!server) return {checked("connect", server.error())};
-  std::vector<check_result> checks{{"connect"}};
+  std::vector<check_result> checks{{"connect"}, check_clock(**server, context.settings)};
   for (const auto& one : valid->items) checks.push_back(check_node(**server, one, true));
   if (const auto node = context.settings.text("held_lots"); !node.empty()) {
     checks.push_back(check_node(**server, {item::role::state, {}, {}, node}, false));
@@ -213,6 +226,11 @@ std::vector<check_result> check_opcua(const endpoint_context& context) {
 }
 
 }  // namespace
+
+std::string clock_problem(const session& server, const setting_values& given) {
+  const auto now = gateway::wall_clock();
+  return clock_disagreement(now.plus_ms(server.clock_ahead_ms()), now, given);
+}
 
 bool sends_order_holds(const setting_values& given) { return sends_type(given, order_hold_type); }
 

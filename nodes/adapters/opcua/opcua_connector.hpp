@@ -3,6 +3,7 @@
 #pragma once
 
 #include "nodes/adapters/kit/connector_support.hpp"
+#include "nodes/adapters/opcua/session.hpp"
 
 namespace millrace::connectors {
 
@@ -14,6 +15,8 @@ struct item;
 
 // These take validated settings.
 [[nodiscard]] bool sends_order_holds(const setting_values& given);
+/// See `clock_disagreement`.
+[[nodiscard]] std::string clock_problem(const session& server, const setting_values& given);
 [[nodiscard]] std::unique_ptr<input> make_input(const endpoint_context& context,
                                                 std::shared_ptr<endpoint_mapping> rules,
                                                 std::vector<item> items);

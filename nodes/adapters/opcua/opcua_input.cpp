@@ -26,7 +26,7 @@ machines::watched_metrics watched_of(std::span<const item> items, const setting_
                                                   : out.values;
     if (std::ranges::count(names, one.metric) == 0) names.push_back(one.metric);
   }
-  return out;
+  return machines::with_time_rules(std::move(out), given);
 }
 
 bool has_overflow(const publication& changes) {
@@ -245,6 +245,8 @@ class opcua_input final : public machines::machine_input {
   result<void> recover(std::deque<edge_report>& reports) {
     if (!live_->recovery) return {};
     const auto done = live_->recovery->advance(live_->writer, reports);
+    const bool is_clock_right = clock_problem(*live_->server, context_.settings).empty();
+    for (auto& one : reports) one.is_late = is_clock_right;
     if (!done) return done.error();
     if (*done) live_->recovery.reset();
     if (*done && live_->has_loss) live_.reset();  // the queued values have a hole

@@ -96,6 +96,7 @@ class machine_attempt {
     }
     if (!unmet) return failed(unmet.error());
     if (unmet->empty()) return confirmed();
+    if (auto stopped = refuse_altered_item()) return *std::move(stopped);
     const auto detail = "The machine took the request, but it is not true that " + *unmet + '.';
     if (!attempt_.may_repeat) return attempt_deferred(detail, true);
     auto again = attempt_failed(detail, true);
@@ -174,6 +175,27 @@ class machine_attempt {
     return std::nullopt;
   }
 
+  /// Some controllers shorten a text to their variable's length, and report Good. Each repeat would
+  /// fill one more place of the list.
+  std::optional<attempt_result> refuse_altered_item() {
+    for (const auto& [wanted, before] : lists_before_) {
+      const auto now = good_value(wanted->node);
+      if (!now) return failed(now.error());
+      const auto sent = wanted->applied_to(before).items();
+      const auto place = std::ranges::find(sent, wanted->value) - sent.begin();
+      const auto* stored = now->at('/' + std::to_string(place));
+      const auto* former = before.at('/' + std::to_string(place));
+      if (stored == nullptr || stored->text().empty() || *stored == wanted->value ||
+          (former != nullptr && *former == *stored))
+        continue;
+      if (lists(before, stored->text())) std::ignore = server_.write(wanted->node, before);
+      return attempt_refused("The machine stored " + stored->dump() + " in " + wanted->node +
+                             " instead of " + wanted->value.dump() +
+                             ". Make its texts longer, and remove that entry. Then retry.");
+    }
+    return std::nullopt;
+  }
+
   /// Nothing if the server took every step.
   std::optional<attempt_result> send() {
     for (const auto& one : task_.steps.writes) {
@@ -181,6 +203,7 @@ class machine_attempt {
       if (!value) return failed(value.error());
       if (one.listed && !value->is_array() && !value->is_null())
         return attempt_refused(one.node + " is not an array, so it cannot list an item.");
+      if (one.listed == true) lists_before_.emplace_back(&one, *value);
       const auto written = server_.write(one.node, one.listed ? one.applied_to(*value) : *value);
       if (auto stopped = judge(written, one.node)) return stopped;
     }
@@ -215,6 +238,7 @@ class machine_attempt {
   const machine_task& task_;
   const attempt& attempt_;
   bool has_sent_ = false;
+  std::vector<std::pair<const node_setting*, json_value>> lists_before_;  // that got an item
 };
 
 class machine_output final : public blocking_output {

@@ -43,6 +43,8 @@ class session {
  public:
   virtual ~session() = default;
   virtual void set_timeout(std::uint32_t timeout_ms) = 0;
+  /// How far the server's clock was ahead of Millrace's at its last response.
+  [[nodiscard]] virtual std::int64_t clock_ahead_ms() const { return 0; }
   [[nodiscard]] virtual result<machines::reading> read(const std::string& node) = 0;
   [[nodiscard]] virtual result<std::vector<machines::reading>> read_all(
       std::span<const std::string> nodes) = 0;

@@ -122,6 +122,11 @@ void drop_folder_input::load(const path& location) {
         {claimed_name, {}, file.name, std::string(unread_format) + content.error().detail});
   connectors::pushed_message message{std::move(*content), {}, file.name};
   if (auto records = split(message)) {
+    if (endpoint_.settings.text("ready") == "stable" && !records->empty() &&
+        !is_complete(message.body))
+      if (const auto kept = doubt(records->back()); !kept)
+        return file.records.push_back(
+            {claimed_name, {}, file.name, std::string(unread_format) + kept.error().detail});
     std::ranges::move(*records, std::back_inserter(file.records));
   } else {
     file.records.push_back({{}, std::move(message.body), file.name});

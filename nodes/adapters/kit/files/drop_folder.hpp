@@ -28,6 +28,9 @@ class drop_folder_input : public connectors::input {
   virtual result<connectors::mapped_record> translate(const connectors::input_record& record) = 0;
   /// False if the content looks cut off.
   [[nodiscard]] virtual bool is_complete(const std::string& content) const = 0;
+  /// For the last record of a file that looks cut off, but can be read. An error rejects the
+  /// whole file.
+  virtual result<void> doubt(connectors::input_record& /*last*/) const { return {}; }
   [[nodiscard]] const connectors::endpoint_context& endpoint() const { return endpoint_; }
 
  private:

@@ -5,6 +5,10 @@
 //   cursor = [last, differences] | [last, differences, position]
 #include "nodes/adapters/kit/machines/machine_input.hpp"
 
+#include "nodes/adapters/kit/machines/source_times.hpp"
+#include "nodes/adapters/kit/servers/clocks.hpp"
+#include "nodes/common/wall_clock.hpp"
+
 namespace millrace::connectors::machines {
 namespace {
 
@@ -90,6 +94,20 @@ std::optional<decimal> counter_step_max_of(const setting_values& given) {
   return decimal::from_units(given.integer("counter_step_max"));
 }
 
+std::vector<setting> source_time_settings() {
+  return {clock_tolerance_setting(),
+          {.name = "source_times",
+           .type = setting_type::boolean,
+           .default_value = "true",
+           .help = "false: values count at their time of arrival, whatever the machine says"}};
+}
+
+watched_metrics with_time_rules(watched_metrics watched, const setting_values& given) {
+  watched.clock_tolerance_s = given.integer("clock_tolerance_s");
+  watched.uses_source_times = given.text("source_times") != "false";
+  return watched;
+}
+
 result<input_page> machine_input::poll(const std::string& cursor) {
   if (uncommitted_ && (cursor == cursor_ || cursor == uncommitted_->cursor)) return *uncommitted_;
   if (std::exchange(cursor_, cursor) != cursor) {  // another leader has seen later totals
@@ -105,11 +123,12 @@ result<input_page> machine_input::poll(const std::string& cursor) {
     append(page, stored->items()[1].items());
     if (stored->items().size() > 2) position = stored->items()[2];
   }
-  if (backlog_.empty())
-    if (const auto got = receive({!cursor.empty(), changes.last, position}, page, backlog_); !got) {
-      disconnect();
-      if (page.records.empty()) return got.error();
-    }
+  if (backlog_.empty()) {
+    const auto got = receive({!cursor.empty(), changes.last, position}, page, backlog_);
+    check_times();
+    if (!got) disconnect();
+    if (!got && page.records.empty()) return got.error();
+  }
   auto next = fill_page({changes, position}, backlog_, watched_, machine_cursor_bytes_wanted);
   if (next.cursor.size() > machine_cursor_bytes_max)  // the last report was large
     next = fill_page({changes, position}, backlog_, watched_, 0);
@@ -124,6 +143,19 @@ result<input_page> machine_input::poll(const std::string& cursor) {
   }
   uncommitted_ = page;
   return page;
+}
+
+void machine_input::check_times() {
+  const auto now = gateway::wall_clock();
+  std::set<std::string> nodes;
+  std::int64_t number = 0;  // keeps the reports apart, and in their order
+  for (auto& report : backlog_)
+    if (date_on_arrival(report, timestamp::from_micros(now.micros() + number++), watched_))
+      nodes.insert(report.node);
+  for (const auto& node : nodes)
+    if (auto notice = wrong_clock_notice(node, now);
+        std::exchange(clock_noticed_[node], notice.at) != notice.at)
+      backlog_.push_front(std::move(notice));
 }
 
 result<void> machine_input::acknowledge(const input_page& page, std::span<const record_outcome>) {

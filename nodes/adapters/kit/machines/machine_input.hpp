@@ -11,6 +11,8 @@ namespace millrace::connectors::machines {
 
 [[nodiscard]] setting counter_step_setting();
 [[nodiscard]] std::optional<decimal> counter_step_max_of(const setting_values& given);
+[[nodiscard]] std::vector<setting> source_time_settings();
+[[nodiscard]] watched_metrics with_time_rules(watched_metrics watched, const setting_values& given);
 
 class machine_input : public input {
  public:
@@ -42,12 +44,14 @@ class machine_input : public input {
   [[nodiscard]] bool has_backlog() const { return !backlog_.empty() || has_differences_; }
 
  private:
+  void check_times();
   void append(input_page& page, const json_value::array& records) const;
 
   const std::shared_ptr<endpoint_mapping> rules_;
   const watched_metrics watched_;
   const wording words_;
   std::deque<edge_report> backlog_;
+  std::map<std::string, timestamp> clock_noticed_;  // by node: the day of its last notice
   bool has_differences_ = false;
   std::string cursor_;
   std::optional<input_page> uncommitted_;

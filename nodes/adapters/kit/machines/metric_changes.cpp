@@ -22,7 +22,9 @@ void set_unless_empty(json_value& to, std::string_view name, const json_value& o
 
 json_value identified(json_value record, std::string_view occurrence = {}) {
   std::string identity;
-  for (const auto* name : {"event", "node", "device", "metric", "at", "value", "previous"})
+  const auto* time =
+      record.has("stated_at") ? "stated_at" : "at";  // the same when it is read again
+  for (const auto* name : {"event", "node", "device", "metric", time, "value", "previous"})
     identity += record.text(name) + '\n';
   identity += record.text("detail");
   identity += occurrence;
@@ -49,14 +51,18 @@ std::vector<std::vector<const reading*>> moments_of(const edge_report& report) {
   ordered.reserve(report.readings.size());
   for (const auto& one : report.readings) ordered.push_back(&one);
   if (report.what == edge_report::event::birth) return {ordered};
-  std::ranges::stable_sort(ordered, {}, &reading::at);
+  const auto own_time = [](const reading* one) {
+    return one->stated_at.given() ? one->stated_at : one->at;
+  };
+  std::ranges::stable_sort(ordered, {}, own_time);
   std::set<std::pair<timestamp, std::string_view>> samples;
   std::set<timestamp> with_repeats;  // a series without times of its own keeps the payload's order
   for (const auto* one : ordered)
-    if (!samples.emplace(one->at, one->metric).second) with_repeats.insert(one->at);
+    if (!samples.emplace(own_time(one), one->metric).second) with_repeats.insert(own_time(one));
   std::vector<std::vector<const reading*>> moments;
   for (const auto* one : ordered) {
-    if (moments.empty() || moments.back().front()->at != one->at || with_repeats.contains(one->at))
+    if (moments.empty() || own_time(moments.back().front()) != own_time(one) ||
+        with_repeats.contains(own_time(one)))
       moments.emplace_back();
     moments.back().push_back(one);
   }
@@ -110,6 +116,7 @@ class device_tracker {
     auto record = origin_;
     record.set("event", event).set("metric", one.metric).set("value", one.value);
     record.set("at", one.at.to_string()).set("states", one.historical ? past_states_ : states_);
+    if (one.stated_at.given()) record.set("stated_at", one.stated_at.to_string());
     if (!one.historical) set_unless_empty(record, "bad_states", bad_states_);
     return record;
   }

@@ -11,6 +11,8 @@ namespace millrace::connectors::machines {
 struct watched_metrics {
   std::vector<std::string> counters, states, values;
   std::optional<decimal> counter_step_max = {};
+  std::int64_t clock_tolerance_s = 0;  // 0 = every time counts
+  bool uses_source_times = true;
 };
 
 struct metric_changes {

@@ -21,6 +21,7 @@ struct reading {
   /// The metric is now read from another node or server, so its total may be another counter's.
   bool has_new_source = false;
   std::uint8_t unsigned_bits = 0;  // 16 or 32 if the value's type is UInt16 or UInt32
+  timestamp stated_at = {};        // the machine's own time, if `at` has replaced it
 };
 
 struct edge_report {
@@ -33,6 +34,8 @@ struct edge_report {
   std::string detail = {};  // of a gap, for the operator
   /// Members that the cursor keeps once this report is read, so that the source can resume.
   json_value position = {};
+  /// From a history or a queue, so its times may be old. Births may be too.
+  bool is_late = false;
 };
 
 /// The shortest text that names the float, so that 72.3f does not become 72.300003, and at most six

@@ -11,9 +11,11 @@
 #include <array>
 
 #include "nodes/adapters/kit/connector_support.hpp"
+#include "nodes/adapters/kit/servers/logon_pause.hpp"
 #include "nodes/adapters/opcua/certificates.hpp"
 #include "nodes/adapters/opcua/session.hpp"
 #include "nodes/adapters/opcua/stack/values.hpp"
+#include "nodes/common/wall_clock.hpp"
 
 namespace millrace::connectors::opcua {
 namespace {
@@ -226,7 +228,8 @@ result<certificate> trusted_certificate(const UA_EndpointDescription& endpoint,
                    "` to see it, and compare it with the one on the server."};
 }
 
-/// Leaves the endpoint with the one way to sign in that fits the settings.
+/// Leaves the endpoint with the one way to sign in that fits the settings. An encrypted channel
+/// protects the password, whatever the policy of the token.
 result<void> choose_sign_in(UA_EndpointDescription& endpoint, const setting_values& given) {
   const std::span offered(endpoint.userIdentityTokens, endpoint.userIdentityTokensSize);
   const auto fits = [&](const UA_UserTokenPolicy& one) {
@@ -234,7 +237,7 @@ result<void> choose_sign_in(UA_EndpointDescription& endpoint, const setting_valu
     const auto policy = policy_name(one.securityPolicyUri);  // empty = the endpoint's
     return one.tokenType == UA_USERTOKENTYPE_USERNAME &&
            (policy.empty() || std::ranges::count(secure_policies, policy) > 0 ||
-            (policy == "None" && endpoint.securityMode == UA_MESSAGESECURITYMODE_SIGNANDENCRYPT));
+            endpoint.securityMode == UA_MESSAGESECURITYMODE_SIGNANDENCRYPT);
   };
   const auto found = std::ranges::find_if(offered, fits);
   if (found == offered.end())
@@ -254,8 +257,10 @@ error session_refused(UA_StatusCode code, const endpoint_context& context, const
   const auto status = status_of(code);
   if (code == UA_STATUSCODE_BADUSERACCESSDENIED || code == UA_STATUSCODE_BADIDENTITYTOKENREJECTED ||
       code == UA_STATUSCODE_BADIDENTITYTOKENINVALID)
-    return {"config.invalid", "The server rejects the user (" + status +
-                                  "). Check username, and the secret that password names."};
+    return logon_pause(context.settings)
+        .note_refusal(
+            {"config.invalid", "The server rejects the user (" + status +
+                                   "). Check username, and the secret that password names."});
   if (code == UA_STATUSCODE_BADTOOMANYSESSIONS)
     return {"client.connection",
             "The server has no free session (BadTooManySessions). Close another client, or raise "
@@ -282,6 +287,8 @@ result<std::string> fetch_server_certificate(const endpoint_context& context) {
 }
 
 result<channel> channel::open(const endpoint_context& context) {
+  const logon_pause logons(context.settings);
+  if (const auto allowed = logons.check(); !allowed) return allowed.error();
   auto found = discover(context);
   if (!found) return found.error();
   std::optional<identity> own;
@@ -302,6 +309,7 @@ result<channel> channel::open(const endpoint_context& context) {
   UA_StatusCode code = UA_STATUSCODE_GOOD;
   auto link = connect_by(plan, context.settings, code);
   if (!link) return session_refused(code, context, plan.own);
+  logons.end();
   return *std::move(link);
 }
 
@@ -309,6 +317,12 @@ void channel::closer::operator()(UA_Client* client) const {
   ua().config_of(client)->timeout = close_timeout_ms;
   forget_errno();
   ua().delete_client(client);
+}
+
+void channel::note_server_time(UA_DateTime at) {
+  if (at == 0) return;  // the server has no clock
+  clock_ahead_ms =
+      (at - UA_DATETIME_UNIX_EPOCH) / UA_DATETIME_MSEC - gateway::wall_clock().micros() / 1000;
 }
 
 bool channel::is_open() const {

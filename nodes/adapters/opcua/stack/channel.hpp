@@ -10,7 +10,7 @@ namespace millrace::connectors::opcua {
 /// A server forgets the session and the subscription of a killed node after this time. Controllers
 /// allow only a few of both.
 inline constexpr std::uint32_t session_lifetime_ms = 60'000;
-inline constexpr std::size_t nodes_per_request = 50;  // below the limits of small controllers
+inline constexpr std::size_t nodes_per_request = 50;  // unless the server states a lower limit
 
 class channel {
  public:
@@ -32,6 +32,7 @@ class channel {
     const auto code = response->responseHeader.serviceResult;
     if (!is_open() || ends_session(code)) return failure(code);
     note_thread_progress();
+    note_server_time(response->responseHeader.timestamp);
     return response;
   }
   /// The same, but a bad service result is a failure too.
@@ -47,11 +48,14 @@ class channel {
   [[nodiscard]] error failure(UA_StatusCode code);
 
   std::uint32_t timeout_ms = 0;
+  std::int64_t clock_ahead_ms = 0;
+  std::size_t nodes_per_read = nodes_per_request, items_per_call = nodes_per_request;
 
  private:
   struct closer {
     void operator()(UA_Client* client) const;
   };
+  void note_server_time(UA_DateTime at);
   [[nodiscard]] bool is_open() const;
   [[nodiscard]] static bool ends_session(UA_StatusCode code);
 

@@ -100,7 +100,23 @@ class client_session final : public session {
     return {};
   }
 
+  /// Part 5, OperationLimits. A missing node or 0 means that there is no limit.
+  result<void> read_limits() {
+    for (const auto& [node, limit] :
+         {std::pair{UA_NS0ID_SERVER_SERVERCAPABILITIES_OPERATIONLIMITS_MAXNODESPERREAD,
+                    &link_.nodes_per_read},
+          {UA_NS0ID_SERVER_SERVERCAPABILITIES_OPERATIONLIMITS_MAXMONITOREDITEMSPERCALL,
+           &link_.items_per_call}}) {
+      const auto stated = read("i=" + std::to_string(node));
+      if (!stated) return stated.error();
+      if (const auto most = stated->value.integer(); most > 0)
+        *limit = std::min(*limit, static_cast<std::size_t>(most));
+    }
+    return {};
+  }
+
   void set_timeout(std::uint32_t timeout_ms) override { link_.timeout_ms = timeout_ms; }
+  [[nodiscard]] std::int64_t clock_ahead_ms() const override { return link_.clock_ahead_ms; }
 
   result<machines::reading> read(const std::string& node) override {
     const auto got = read_attributes(*node_of(node, namespaces_), {UA_ATTRIBUTEID_VALUE});
@@ -114,7 +130,7 @@ class client_session final : public session {
       std::vector<node_id> ids;
       std::vector<UA_ReadValueId> wanted;
       for (const auto& node :
-           nodes.subspan(out.size(), std::min(nodes_per_request, nodes.size() - out.size())))
+           nodes.subspan(out.size(), std::min(link_.nodes_per_read, nodes.size() - out.size())))
         wanted.push_back(
             {*ids.emplace_back(node_of(node, namespaces_)), UA_ATTRIBUTEID_VALUE, {}, {}});
       const auto got = read_values(wanted);
@@ -424,6 +440,7 @@ result<std::unique_ptr<session>> open_session(const endpoint_context& context) {
   if (!link) return link.error();
   auto out = std::make_unique<client_session>(std::move(*link));
   if (const auto read = out->read_namespaces(); !read) return read.error();
+  if (const auto read = out->read_limits(); !read) return read.error();
   return std::unique_ptr<session>(std::move(out));
 }
 

@@ -3,6 +3,7 @@
 #include "nodes/adapters/opcua/stack/subscription.hpp"
 
 #include <algorithm>
+#include <array>
 
 #include "nodes/common/wall_clock.hpp"
 
@@ -37,9 +38,17 @@ result<sampling> subscription::start(channel& link, std::span<const std::string>
   silence_ms_max_ = bounded_ms(interval * (*created)->revisedMaxKeepAliveCount);
   sampling granted{bounded_ms(interval), 0, wanted.queue_size};
   while (items_ < nodes.size()) {
-    const auto part = nodes.subspan(items_, std::min(nodes_per_request, nodes.size() - items_));
+    const auto part = nodes.subspan(items_, std::min(link.items_per_call, nodes.size() - items_));
     if (const auto added = monitor(link, part, namespaces, wanted, granted); !added)
       return added.error();
+  }
+  watched_ = items_;
+  // Changes wait for the next message, which such a server sends only after several intervals of
+  // silence. Its own clock breaks that silence.
+  if ((*created)->revisedMaxKeepAliveCount > 1) {
+    const std::array clock{"i=" + std::to_string(UA_NS0ID_SERVER_SERVERSTATUS_CURRENTTIME)};
+    auto ignored = granted;
+    std::ignore = monitor(link, clock, namespaces, {0, granted.publish_ms / 2, 1}, ignored);
   }
   return granted;
 }
@@ -120,6 +129,7 @@ result<bool> subscription::receive_message(channel& link, publication& out) {
     for (const auto& one : std::span(changes.monitoredItems, changes.monitoredItemsSize)) {
       if (one.clientHandle == 0 || one.clientHandle > items_)
         return link.failure(UA_STATUSCODE_BADUNKNOWNRESPONSE);
+      if (one.clientHandle > watched_) continue;
       out.push_back({one.clientHandle - 1, reading_of(one.value, now),
                      (one.value.status & overflow_bits) == overflow_bits});
     }

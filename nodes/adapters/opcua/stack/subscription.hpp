@@ -24,7 +24,7 @@ class subscription {
 
   std::uint32_t id_ = 0, silence_ms_max_ = 0;
   std::uint32_t next_sequence_ = 0, unacknowledged_ = 0;  // 0 = none
-  std::size_t items_ = 0;
+  std::size_t items_ = 0, watched_ = 0;  // all, and those that the caller has named
 };
 
 }  // namespace millrace::connectors::opcua

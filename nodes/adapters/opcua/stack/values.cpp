@@ -17,6 +17,21 @@ constexpr std::array<UA_StatusCode, 4> unmeasured_statuses{
     UA_STATUSCODE_GOODLOCALOVERRIDE, UA_STATUSCODE_GOODEDITED, UA_STATUSCODE_GOODCLAMPED,
     UA_STATUSCODE_GOODNODATA};
 
+/// Empty for a measurement. The low bits are those of Part 4, 7.39.1, and Part 11, 6.3.
+std::string why_unmeasured(UA_StatusCode code) {
+  if (std::ranges::count(unmeasured_statuses, code & 0xffff0000) > 0) return status_of(code);
+  constexpr UA_StatusCode info_type = 0x0c00, data_value_info = 0x0400;
+  constexpr std::array<std::pair<UA_StatusCode, const char*>, 5> marks{
+      {{0x0300, "Good, at a limit"},
+       {0x0010, "Good, MultiValue"},
+       {0x0008, "Good, ExtraData"},
+       {0x0004, "Good, Partial"},
+       {0x0003, "Good, calculated"}}};
+  for (const auto& [bits, name] : marks)
+    if ((code & info_type) == data_value_info && (code & bits) != 0) return name;
+  return {};
+}
+
 /// Not given before 1970 and after 9999, which is where servers put "no time".
 timestamp timestamp_of(UA_DateTime at) {
   if (at <= UA_DATETIME_UNIX_EPOCH) return {};
@@ -183,8 +198,9 @@ machines::reading reading_of(const UA_DataValue& value, timestamp otherwise) {
   } else if (!content) {
     out.quality = machines::bad_quality;
     out.status = unsupported_type;
-  } else if (std::ranges::count(unmeasured_statuses, value.status & 0xffff0000) > 0) {
-    out.substitution = status_of(value.status);
+  } else if (auto why = why_unmeasured(value.status); !why.empty()) {
+    out.quality = machines::uncertain_quality;
+    out.status = out.substitution = std::move(why);
   }
   return out;
 }
