@@ -309,6 +309,9 @@ struct connector {
   /// True if the source keeps nothing while no node reads it, so that a change of leader loses
   /// records. Null = false.
   std::function<bool(const setting_values&)> is_live_input = {};
+  /// What the input cannot see although it works, for recalls: "rows that ...". Null or empty =
+  /// nothing.
+  std::function<std::string(const setting_values&)> may_miss = {};
 };
 
 /// The table in connector_table.cpp.

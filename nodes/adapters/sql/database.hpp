@@ -22,10 +22,15 @@ struct query_result {
   std::int64_t affected = 0;
   std::string sqlstate = {};  // empty = success
   std::string message = {};
-  bool has_more = false;  // further rows did not fit `result_bytes_max`
-  std::size_t size = 0;   // bytes of the values
+  bool has_more = false;   // further rows did not fit `result_bytes_max`
+  std::size_t size = 0;    // bytes of the values
+  bool is_in_utc = false;  // the session shows times without a zone in UTC
 
   [[nodiscard]] bool ok() const { return sqlstate.empty(); }
+  /// libpq and PostgreSQL's ODBC driver give no SQLSTATE of the server for a failed connection.
+  [[nodiscard]] bool is_refused_logon() const {
+    return sqlstate.starts_with("28") || message.find("authentication failed") != std::string::npos;
+  }
   /// The database refused a value or a row, so other rows may succeed and a repeat will not.
   [[nodiscard]] bool is_row_fault() const;
   /// False if the row does not fit, after which no more may be added.

@@ -3,6 +3,7 @@
 #include <sql.h>
 #include <sqlext.h>
 
+#include "nodes/adapters/kit/servers/logon_pause.hpp"
 #include "nodes/adapters/sql/database.hpp"
 
 namespace millrace::connectors::sql {
@@ -108,16 +109,19 @@ query_result read_result(const odbc_handle& query, std::size_t rows_max) {
 
 class odbc_database final : public database {
  public:
-  odbc_database(std::string target, std::int64_t timeout_ms)
-      : target_(std::move(target)),
-        timeout_ms_(timeout_ms),
-        timeout_s_(odbc_number(static_cast<std::uintptr_t>(timeout_ms / 1000 + 1))) {
+  explicit odbc_database(const setting_values& given)
+      : target_(given.text("odbc")),
+        logons_(given),
+        wants_utc_(given.has("history_query")),
+        timeout_ms_(given.integer("timeout_ms")),
+        timeout_s_(odbc_number(static_cast<std::uintptr_t>(timeout_ms_ / 1000 + 1))) {
     SQLSetEnvAttr(environment_.get(), SQL_ATTR_ODBC_VERSION, odbc_number(SQL_OV_ODBC3), 0);
   }
 
   query_result run(const statement& s) override {
     auto out = connection_ ? query_result() : connect();
     if (out.ok()) out = execute(s);
+    out.is_in_utc = is_in_utc_;
     // Drivers disagree on how to report a lost connection.
     if (!out.ok() && !out.is_row_fault()) connection_.reset();
     return out;
@@ -125,11 +129,19 @@ class odbc_database final : public database {
 
  private:
   query_result connect() {
+    if (const auto allowed = logons_.check(); !allowed)
+      return {.sqlstate = "28000", .message = allowed.error().detail};
     connection_ = std::make_unique<odbc_handle>(SQL_HANDLE_DBC, environment_.get());
     SQLSetConnectAttr(connection_->get(), SQL_ATTR_LOGIN_TIMEOUT, timeout_s_, 0);
     const auto code = SQLDriverConnect(connection_->get(), nullptr, odbc_text(target_), SQL_NTS,
                                        nullptr, 0, nullptr, SQL_DRIVER_NOPROMPT);
-    if (!SQL_SUCCEEDED(code)) return connection_->diagnosis();
+    if (!SQL_SUCCEEDED(code)) {
+      auto failed = connection_->diagnosis();
+      if (failed.is_refused_logon())
+        failed.message = logons_.note_refusal({"", failed.message}).detail;
+      return failed;
+    }
+    logons_.end();
     std::array<char, 64> product{};
     SQLGetInfo(connection_->get(), SQL_DBMS_NAME, product.data(), product.size(), nullptr);
     // MariaDB's driver ignores the statement's time limit, so a lock wait would outlive the call.
@@ -137,7 +149,17 @@ class odbc_database final : public database {
     if (std::string_view(product.data()) == "MariaDB")
       std::ignore =
           execute({"SET max_statement_time = " + std::to_string(timeout_ms_) + " / 1000"});
-    return {};
+    return wants_utc_ ? use_utc(product.data()) : query_result();
+  }
+
+  /// These databases read and show a time without a zone in that of the session.
+  query_result use_utc(std::string_view product) {
+    const char* command = product == "MariaDB" || product == "MySQL" ? "SET time_zone = '+00:00'"
+                          : product == "PostgreSQL"                  ? "SET TIME ZONE 'UTC'"
+                          : product == "Oracle" ? "ALTER SESSION SET TIME_ZONE = '+00:00'"
+                                                : nullptr;
+    is_in_utc_ = command != nullptr;
+    return is_in_utc_ ? execute({command}) : query_result();
   }
 
   query_result execute(const statement& s) {
@@ -160,6 +182,8 @@ class odbc_database final : public database {
   }
 
   std::string target_;
+  logon_pause logons_;
+  bool wants_utc_, is_in_utc_ = false;
   std::int64_t timeout_ms_;
   SQLPOINTER timeout_s_;
   odbc_handle environment_{SQL_HANDLE_ENV, nullptr};
@@ -170,9 +194,7 @@ class odbc_database final : public database {
 
 std::unique_ptr<database> open_odbc(const endpoint_context& context) {
   const auto timeout_ms = context.settings.integer("timeout_ms");
-  const auto open = [target = context.settings.text("odbc"), timeout_ms] {
-    return std::make_unique<odbc_database>(target, timeout_ms);
-  };
+  const auto open = [given = context.settings] { return std::make_unique<odbc_database>(given); };
   // The driver's own limit is in whole seconds. It comes first, and has the better message.
   return with_time_limit(open, std::chrono::milliseconds(timeout_ms + 2000));
 }

@@ -4,6 +4,7 @@
 #include <poll.h>
 
 #include "nodes/adapters/kit/connector_support.hpp"
+#include "nodes/adapters/kit/servers/logon_pause.hpp"
 #include "nodes/adapters/sql/database.hpp"
 #include "schemas/text.hpp"
 
@@ -78,6 +79,9 @@ class postgres_database final : public database {
 
  private:
   query_result connect() {
+    const logon_pause logons(context_.settings);
+    if (const auto allowed = logons.check(); !allowed)
+      return {.sqlstate = "28000", .message = allowed.error().detail};
     const auto addresses = permitted_addresses(context_);
     if (!addresses) return {.sqlstate = "08001", .message = addresses.error().detail};
     const auto& given = context_.settings;
@@ -105,15 +109,30 @@ class postgres_database final : public database {
     }
     names.push_back(nullptr);
     connection_.reset(PQconnectdbParams(names.data(), values.data(), 0));
-    if (PQstatus(connection_.get()) != CONNECTION_OK) return disconnect();
+    if (PQstatus(connection_.get()) != CONNECTION_OK) {
+      auto failed = disconnect();
+      if (failed.is_refused_logon())
+        failed.message = logons.note_refusal({"", failed.message + '.'}).detail;
+      return failed;
+    }
+    logons.end();
     PQsetnonblocking(connection_.get(), 1);
+    return configure();
+  }
+
+  /// A pooler such as PgBouncer invents the process id. It restores the date style and the encoding
+  /// for each client, but would pass the time limit on to other clients.
+  query_result configure() {
+    const auto& given = context_.settings;
     // A SQL_ASCII database holds any bytes, and would refuse to send a row that is not UTF-8.
     const char* stored = PQparameterStatus(connection_.get(), "server_encoding");
     const bool is_raw = stored != nullptr && std::string_view(stored) == "SQL_ASCII";
-    auto configured = run(
-        {"SELECT set_config('statement_timeout', ?, false), set_config('DateStyle', 'ISO', false), "
-         "set_config('client_encoding', ?, false)",
-         {given.text("timeout_ms"), is_raw ? "SQL_ASCII" : "UTF8"}});
+    auto configured =
+        run({"SELECT CASE WHEN pg_backend_pid() = ? THEN set_config('statement_timeout', ?, false) "
+             "END, "
+             "set_config('DateStyle', 'ISO', false), set_config('client_encoding', ?, false)",
+             {PQbackendPID(connection_.get()), given.text("timeout_ms"),
+              is_raw ? "SQL_ASCII" : "UTF8"}});
     if (!configured.ok()) connection_.reset();
     return configured;
   }

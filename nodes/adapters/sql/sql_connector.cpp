@@ -5,6 +5,7 @@
 #include <set>
 
 #include "nodes/adapters/kit/machines/historian_output.hpp"
+#include "nodes/adapters/kit/servers/clocks.hpp"
 #include "nodes/adapters/sql/database.hpp"
 #include "schemas/text.hpp"
 
@@ -25,6 +26,15 @@ std::vector<setting> sql_settings() {
        {.name = "id_column", .default_value = "id", .help = "Its unique column, in reading order"},
        {.name = "transaction_column",
         .help = "Its xid8 column; the input then needs no status column and writes nothing"},
+       {.name = "input_query", .help = "Instead of input_table: a SELECT; needs only read rights"},
+       {.name = "watermark_column", .help = "Its column with a row's time or rising number"},
+       {.name = "watermark_start",
+        .help = "The lowest watermark to read; all rows if not set",
+        .starts_history = true},
+       {.name = "overlap",
+        .type = setting_type::integer,
+        .default_value = "300",
+        .help = "How many seconds, or numbers, below the highest watermark each poll reads again"},
        {.name = "output_table",
         .help = "Table to insert into; turns the output on",
         .names_target = true},
@@ -51,6 +61,7 @@ std::vector<setting> sql_settings() {
        {.name = "history_query",
         .help = "Instead of tables: a historian's SELECT with ? for the tag, start and end"}});
   std::ranges::move(machines::historian_settings(), std::back_inserter(all));
+  all.push_back(clock_tolerance_setting());
   // A database writes its numbers with a point, whatever its text columns have.
   for (auto& one : inbound_mapping_settings())
     if (one.name != "decimal_comma") all.push_back(std::move(one));
@@ -61,6 +72,30 @@ bool limits_its_rows(const std::string& query) {
   const auto text = fold_case(query);
   const auto rest = text.substr(0, text.find_last_not_of(" \t\r\n0123456789") + 1);
   return rest.ends_with(';') || rest.ends_with(" limit") || rest.ends_with("\nlimit");
+}
+
+bool reads_rows(const setting_values& given) {
+  return given.has("input_table") || given.has("input_query");
+}
+
+std::string query_problem(const setting_values& given) {
+  if (given.has("input_query") != given.has("watermark_column"))
+    return "Set both input_query and watermark_column, or neither.";
+  if (!given.has("input_query")) return {};
+  if (given.has("input_table") || given.has("transaction_column"))
+    return "input_query replaces input_table and transaction_column.";
+  const auto query = given.text("input_query");
+  if (limits_its_rows(query) || query.find('?') != std::string::npos)
+    return "input_query must have no ?, and must not end in LIMIT or ;. Millrace adds the "
+           "condition on the watermark, and reads the rows in pages.";
+  return {};
+}
+
+std::string late_rows(const setting_values& given) {
+  if (!given.has("input_query")) return {};
+  return "rows that appear or change after one whose " + given.text("watermark_column") +
+         " is more than " + given.text("overlap") +
+         " (seconds, if it is a time) higher, and deletions";
 }
 
 result<std::shared_ptr<endpoint_mapping>> validate_sql(const endpoint_context& context) {
@@ -76,19 +111,21 @@ result<std::shared_ptr<endpoint_mapping>> validate_sql(const endpoint_context& c
     return error{"config.invalid", "status_new, status_done and status_rejected must differ."};
   if (given.has("odbc") && given.has("transaction_column"))
     return error{"config.invalid", "transaction_column does not work with odbc."};
-  if (given.has("history_query") && (given.has("input_table") || given.has("output_table")))
+  if (given.has("history_query") && (reads_rows(given) || given.has("output_table")))
     return error{"config.invalid", "Use one endpoint for history_query, and another for tables."};
   if (given.has("history_query") && std::ranges::count(given.text("history_query"), '?') != 3)
     return error{"config.invalid", "history_query needs three ?: the tag, the start and the end."};
   if (limits_its_rows(given.text("history_query")))
     return error{"config.invalid",
                  "history_query must not end in LIMIT or ;. Millrace reads its rows in pages."};
+  if (auto problem = query_problem(given); !problem.empty())
+    return error{"config.invalid", std::move(problem)};
   auto rules = endpoint_mapping::load(
       context, *json_value::parse(
                    R"({"path":"","body":{"type":{"$from":"/type"},"payload":{"$from":""}}})"));
-  if (rules && given.has("input_table") &&
+  if (rules && reads_rows(given) &&
       ((*rules)->inbound() == nullptr || (*rules)->inbound()->file().at("/inbound/key") == nullptr))
-    return error{"config.invalid", "input_table needs a mapping with \"inbound\" and its \"key\"."};
+    return error{"config.invalid", "An input needs a mapping with \"inbound\" and its \"key\"."};
   return rules;
 }
 
@@ -103,11 +140,14 @@ std::vector<check_result> check_sql(const endpoint_context& context) {
     std::string columns;
     for (const auto* name : names)
       if (given.has(name)) columns += (columns.empty() ? "" : ", ") + given.text(name);
-    const auto found =
-        connection->run({"SELECT " + columns + " FROM " + given.text(table) + " WHERE 1 = 0"});
-    checks.push_back(
-        checked("read " + given.text(table), found.ok() ? result<void>() : found.failure()));
+    const bool is_query = std::string_view(table) == "input_query";
+    const auto from = is_query ? '(' + given.text(table) + "\n) t" : given.text(table);
+    const auto found = connection->run({"SELECT " + columns + " FROM " + from + " WHERE 1 = 0"});
+    checks.push_back(checked("read " + (is_query ? table : from),
+                             found.ok() ? result<void>() : found.failure()));
+    if (is_query && found.ok()) checks.back().detail = "It can miss " + late_rows(given) + '.';
   };
+  probe("input_query", {"id_column", "watermark_column"});
   if (given.has("transaction_column"))
     probe("input_table", {"id_column", "transaction_column"});
   else
@@ -122,8 +162,7 @@ connector sql_connector() {
   connector out{"sql", "Reads and writes staging tables in PostgreSQL or through ODBC.",
                 sql_settings()};
   out.enabled = [](const setting_values& given) {
-    return directions{given.has("input_table"),
-                      given.has("output_table") || given.has("history_query")};
+    return directions{reads_rows(given), given.has("output_table") || given.has("history_query")};
   };
   out.open_output = [](const endpoint_context& context) -> result<std::unique_ptr<output>> {
     const auto rules = validate_sql(context);
@@ -137,6 +176,7 @@ connector sql_connector() {
     return sql::make_input(context, *rules);
   };
   out.check = check_sql;
+  out.may_miss = late_rows;
   return out;
 }
 

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "nodes/adapters/kit/machines/historian_output.hpp"
+#include "nodes/adapters/kit/servers/clocks.hpp"
 #include "nodes/adapters/sql/database.hpp"
 #include "nodes/adapters/sql/sql_connector.hpp"
 #include "nodes/common/wall_clock.hpp"
@@ -56,12 +57,25 @@ query_result run_history_query(database& connection, const setting_values& given
                          history_rows_max});
 }
 
+/// Empty also if the database does not say in which zone its clock is.
+std::string clock_problem(database& connection, const setting_values& given) {
+  const auto found = connection.run({"SELECT CURRENT_TIMESTAMP"});
+  if (!found.ok() || found.rows.empty() || found.rows[0].members().empty()) return {};
+  const auto text = found.rows[0].members()[0].value.text();
+  const auto at = found.is_in_utc ? utc_time_of(text) : timestamp::parse(text);
+  return at ? clock_disagreement(*at, gateway::wall_clock(), given) : "";
+}
+
 }  // namespace
 
 check_result check_history_query(const endpoint_context& context) {
   const auto now = gateway::wall_clock();
-  const auto found = run_history_query(*open_database(context), context.settings, "0", now, now);
-  return checked("run history_query", found.ok() ? result<void>() : found.failure());
+  const auto connection = open_database(context);
+  const auto found = run_history_query(*connection, context.settings, "0", now, now);
+  if (!found.ok()) return checked("run history_query", found.failure());
+  const auto clock = clock_problem(*connection, context.settings);
+  if (clock.empty()) return {"run history_query"};
+  return {"clock", check_result::verdict::failed, "At present, " + clock + '.'};
 }
 
 result<std::unique_ptr<output>> make_history_output(const endpoint_context& context) {
@@ -71,7 +85,11 @@ result<std::unique_ptr<output>> make_history_output(const endpoint_context& cont
       [connection, given = context.settings](const std::string& tag, timestamp from,
                                              timestamp to) -> result<machines::history_page> {
         const auto found = run_history_query(*connection, given, tag, from, to);
-        if (found.ok()) return history_page_of(found);
+        if (found.ok()) {
+          auto clock = clock_problem(*connection, given);
+          return clock.empty() ? history_page_of(found)
+                               : machines::history_page{.refusal = std::move(clock)};
+        }
         if (!found.is_row_fault()) return found.failure();
         return machines::history_page{.refusal = found.failure().detail};
       });
