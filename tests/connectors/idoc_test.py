@@ -30,6 +30,17 @@ class IDocs(DocumentCase):
         self.send(order(("4711", "4712"), ("<ARBPL>MILL</ARBPL>", "<ARBID>10000001</ARBID>")))
         self.assertEqual(self.state("orders/4712")["operations"][0]["work_center"], "MILL")
 
+    def test_standard_times_are_scaled_from_their_base_quantity(self):
+        self.stock_the_plant()
+        values = ("<VGW01>0.5</VGW01><VGE01>HUR</VGE01><VGW02>7.5</VGW02><VGE02>MIN</VGE02><VGW03>0.333</VGW03><VGE03>SEC</VGE03>"
+                  "<BMSCH>5</BMSCH>")
+        self.send(order(("<VORNR>0010</VORNR>", f"<VORNR>0010</VORNR>{values}"), ("10.000", "1000")))
+        self.assertEqual(columns(self.state("orders/4711")["operations"], "setup_time", "machine_time", "labour_time"),
+                         [("PT30M", "PT25H", "PT1M7S")])
+        other_key = order(("<VORNR>0010</VORNR>", f"<VORNR>0010</VORNR><VGWTS>ZPW</VGWTS>{values}"), ("4711", "4712"), number=101)
+        self.assertIn("Set standard_values", self.send(other_key)["reason"])
+        self.assertEqual(columns(self.state("orders/4712")["operations"], "machine_time"), [(None,)])
+
     def test_life_cycle_with_a_late_idoc(self):
         self.stock_the_plant()
         self.send(order(("I0002", "I0001")))

@@ -76,6 +76,35 @@ class Users(Connected, unittest.TestCase):
         self.wait_for(self.lot, quality="rejected")
         self.expect_stock({BLOCKED: 10})
 
+    def test_standard_movement_types_need_no_setting(self):
+        self.receive()
+        left = 10
+        for kind, change in (("281", -3), ("282", 1), ("303", -2), ("305", 4), ("541", -5), ("542", 2)):
+            self.clerk(kind, abs(change), IssuingOrReceivingPlant="1020" * kind.startswith("3"), Supplier="S" * kind.startswith("5"))
+            self.expect_stock({FREE: (left := left + change)})
+
+    def test_a_process_order_with_its_times(self):
+        self.update(process_orders="true", base_quantity="5")
+        self.addCleanup(self.update, process_orders=None, base_quantity=None)
+        step = {"ManufacturingOrderOperation": "0010", "ManufacturingOrderSequence": "0"}
+        times = {"WorkCenterStandardWorkQty1": "15.000", "WorkCenterStandardWorkQtyUnit1": "MIN",
+                 "WorkCenterStandardWorkQty2": "0.500", "WorkCenterStandardWorkQtyUnit2": "H"}
+        need = {"Reservation": "78", "ReservationItem": "1", "Material": "M", "RequiredQuantity": "4.000", "BaseUnit": "PC"}
+        order = self.sap.add("A_ProcessOrder_2", ManufacturingOrder=self.name, ProductionPlant="1010", Material="PUMP", ProductionUnit="PC",
+                             TotalQuantity="20.000", to_ProcessOrderOperation=[step | times], to_ProcessOrderComponent=[step | need])
+        self.wait_for(f"orders/{self.name}", type="process")
+        state = self.state(f"orders/{self.name}")
+        self.assertEqual([state["operations"][0]["setup_time"], state["operations"][0]["machine_time"], state["components"][0]["planned"]],
+                         ["PT15M", "PT2H", "4"])
+        self.must("erp", f"orders/{self.name}/request-release")
+        eventually("SAP releases it", lambda: self.sap.row("A_ProcessOrder_2", order)["OrderIsReleased"])
+        self.wait_for(f"orders/{self.name}", life="released")
+        self.confirm(self.name)
+        self.must("mes", f"orders/{self.name}/report-consumption", report="C", material="M", batch="SUPPLY", quantity="1", unit="EA")
+        eventually("SAP has the issue", lambda: self.sap.rows(ITEMS, ManufacturingOrder=self.name, Reservation="78"))
+        self.must("mes", f"orders/{self.name}/cancel-confirmation", confirmation="C", reason="test")
+        eventually("it is cancelled", lambda: self.sap.rows("ProcOrdConf2", OrderID=self.name, IsReversed=True))
+
     def test_inspection_stock_without_an_inspection_lot(self):
         self.receive(InventoryUsabilityCode="2")
         self.clerk("321", 6)

@@ -7,6 +7,7 @@
 #include "nodes/adapters/idoc/idoc_reader.hpp"
 #include "nodes/adapters/kit/lot_updates.hpp"
 #include "nodes/adapters/kit/snapshots.hpp"
+#include "nodes/adapters/kit/standard_values.hpp"
 #include "schemas/time_zone.hpp"
 
 namespace millrace::documents::idoc {
@@ -134,12 +135,29 @@ std::string work_center_of(translation& t, element segment) {
   return name.empty() ? t.find("work_center", "erp_id", segment["ARBID"].text()) : name;
 }
 
+void read_standard_values(translation& t, element segment, json_value& step) {
+  const auto key = field(segment, "VGWTS").text();
+  if (!is_one_of(key, {"", "SAP1"}) && !t.settings().has("standard_values"))
+    return t.note("The times of operation " + step.text("operation") + " have the key " + key +
+                  ". Set standard_values to read them.");
+  const auto amount = [&](const std::string& name) {
+    const auto value = field(segment, name);
+    return value.text().empty() ? decimal() : t.number(value);
+  };
+  for (int number = 1; number <= standard_values_max; ++number) {
+    const auto digits = '0' + std::to_string(number);
+    set_standard_time(t, {number, amount("VGW" + digits), field(segment, "VGE" + digits).text()},
+                      amount("BMSCH"), step);
+  }
+}
+
 json_value step_of(translation& t, const numbered_operation& operation) {
   const auto segment = operation.segment;
   auto step = json_value::make_object({{"operation", operation.id}});
   set_given(step, "work_center", work_center_of(t, operation.group));
   set_given(step, "work_center", work_center_of(t, segment));
   set_given(step, "description", field(segment, "LTXA1").text());
+  read_standard_values(t, segment, step);
   if (segment["RUEK"].text() == "1") step.set("milestone", true);
   if (segment["RUEK"].text() == "3") step.set("confirmation_required", false);
   return step;

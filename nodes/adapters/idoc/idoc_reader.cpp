@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "nodes/adapters/idoc/idoc_notations.hpp"
+#include "nodes/adapters/kit/standard_values.hpp"
 
 namespace millrace::documents::idoc {
 namespace {
@@ -108,7 +109,8 @@ std::vector<connectors::setting> reader_settings() {
           {.name = "segment_definitions",
            .type = connectors::setting_type::file,
            .help = "IDoc: the parser file from transaction WE60, for flat files. MATMAS and BATMAS "
-                   "need none."}};
+                   "need none."},
+          standard_values_setting()};
 }
 
 element field(element segment, std::string_view name) {

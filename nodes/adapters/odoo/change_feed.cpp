@@ -7,6 +7,7 @@
 #include "nodes/adapters/kit/erp_keys.hpp"
 #include "nodes/adapters/kit/erp_locations.hpp"
 #include "nodes/adapters/odoo/holds.hpp"
+#include "nodes/adapters/odoo/plans.hpp"
 #include "nodes/adapters/odoo/records.hpp"
 #include "nodes/adapters/odoo/restores.hpp"
 #include "nodes/adapters/odoo/transfers.hpp"
@@ -20,21 +21,19 @@ namespace {
 enum class swept : std::uint8_t { products, lots, lines, productions, production_lines, locations };
 constexpr std::size_t swept_count = 6;
 
-std::string prefixed(std::string_view part, std::string_view fields) {
-  std::string out;
-  const auto names = words_of(fields);
-  for (const auto& name : names.items()) out.append(part).append(name.text()).append(" ");
-  return out;
-}
-
 /// Rows that changed themselves or in one of `parts`.
 json_value changed(const sweep_window& window, json_value domain,
-                   std::initializer_list<std::string> parts = {""}) {
+                   const std::vector<std::string>& parts = {""}) {
   domain.push(list("id", ">", window.after));
   for (std::size_t i = 1; i < parts.size(); ++i) domain.push("|");
   for (const auto& part : parts)
     domain.push(list(part + "write_date", ">=", to_datetime(window.since)));
   return domain;
+}
+
+std::vector<std::string> with_steps(session& s, std::vector<std::string> parts, std::string steps) {
+  if (s.endpoint().settings.boolean("work_orders")) parts.push_back(std::move(steps));
+  return parts;
 }
 
 std::string latest_stamp(const json_value& value) {
@@ -57,10 +56,12 @@ rows changed_products(session& s, const sweep_window& window) {
   return s.page(
       product_model,
       changed(window, list(is("type", "consu"), list("default_code", "!=", false)),
-              {"", "product_tmpl_id.", "bom_ids.", "bom_ids.bom_line_ids."}),
+              with_steps(s, {"", "product_tmpl_id.", "bom_ids.", "bom_ids.bom_line_ids."},
+                         "bom_ids.operation_ids.")),
       "default_code name is_storable tracking create_date write_date product_tmpl_id.write_date "
       "product_template_attribute_value_ids " +
-          prefixed("uom_id.", unit_fields) + prefixed("bom_ids.", bom),
+          prefixed("uom_id.", unit_fields) + prefixed("bom_ids.", bom) +
+          further_fields(s.endpoint().settings, "product"),
       window.limit);
 }
 
@@ -110,12 +111,13 @@ rows changed_production_lines(session& s, const sweep_window& window) {
 rows changed_productions(session& s, const sweep_window& window) {
   return s.page(production_model,
                 changed(window, list(is("picking_type_id.warehouse_id", s.site().warehouse)),
-                        {"", "move_raw_ids."}),
+                        with_steps(s, {"", "move_raw_ids."}, "workorder_ids.")),
                 "name state create_date write_date date_start date_finished product_qty "
                 "product_uom_id.name product_id.default_code " +
                     prefixed("move_raw_ids.",
                              "write_date state product_qty scrap_id product_id.default_code "
-                             "product_id.is_storable product_id.uom_id.name"),
+                             "product_id.is_storable product_id.uom_id.name") +
+                    further_fields(s.endpoint().settings, "order"),
                 window.limit);
 }
 

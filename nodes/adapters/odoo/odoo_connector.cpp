@@ -8,6 +8,7 @@
 #include "nodes/adapters/odoo/change_feed.hpp"
 #include "nodes/adapters/odoo/hold_rules.hpp"
 #include "nodes/adapters/odoo/holds.hpp"
+#include "nodes/adapters/odoo/plans.hpp"
 #include "nodes/adapters/odoo/productions.hpp"
 #include "nodes/adapters/odoo/records.hpp"
 #include "nodes/adapters/odoo/references.hpp"
@@ -158,12 +159,15 @@ connector odoo_connector() {
   namespace odoo = erp::odoo;
   connector out{"odoo", "Exchanges master data, orders, stock moves and holds with the Odoo ERP.",
                 odoo::declared_settings()};
+  std::ranges::move(odoo::plan_settings(), std::back_inserter(out.settings));
   out.open_output = [](const endpoint_context& endpoint) -> result<std::unique_ptr<output>> {
     const auto opened = odoo::session::open(endpoint);
     if (!opened) return opened.error();
     return run_on_copies<odoo::odoo_output>(*opened);
   };
   out.open_input = [](const endpoint_context& endpoint) -> result<std::unique_ptr<input>> {
+    if (const auto valid = odoo::check_plan_settings(endpoint.settings); !valid)
+      return valid.error();
     const auto opened = odoo::session::open(endpoint);
     if (!opened) return opened.error();
     return std::unique_ptr<input>(std::make_unique<odoo::odoo_input>(*opened));

@@ -10,6 +10,7 @@
 #include "nodes/adapters/kit/erp_movements.hpp"
 #include "nodes/adapters/kit/erp_restores.hpp"
 #include "nodes/adapters/odoo/change_feed.hpp"
+#include "nodes/adapters/odoo/plans.hpp"
 #include "schemas/text.hpp"
 #include "schemas/time_zone.hpp"
 
@@ -131,6 +132,7 @@ class record_mapper : erp_mapper {
     if (!base)
       return t_.reject("The BOM's quantity cannot be expressed exactly in the product's unit.");
     body.set("components", components).set("base_quantity", base->to_string());
+    if (endpoint_.settings.boolean("work_orders")) body.set("routing", routing_of(bom, *base));
   }
 
   void map_product() {
@@ -158,6 +160,7 @@ class record_mapper : erp_mapper {
                 return std::tuple(id_of(bom, "sequence"), id_of(bom, "product_id") == 0,
                                   id_of(bom));
               }));
+    set_custom_fields(body, row_, endpoint_.settings, "product");
     documents::apply_material(t_, code, body, true, false);
   }
 
@@ -323,6 +326,8 @@ class record_mapper : erp_mapper {
                       {"unit", unit_at(row_, "product_uom_id")}});
     set_given(plan, "start", iso_of(row_, "date_start"));
     set_given(plan, "due", iso_of(row_, "date_finished"));
+    set_custom_fields(plan, row_, endpoint_.settings, "order");
+    if (auto steps = work_orders_of(row_); !steps.empty()) plan.set("operations", std::move(steps));
     std::vector<component_need> needs;
     for (const auto& move : field(row_, "move_raw_ids").items()) {
       if (move.text("state") == "cancel" || id_of(move, "scrap_id") != 0) continue;

@@ -87,7 +87,10 @@ json_value book(session& s, const std::string& reference, const linked_lot& lot,
       s.call(transfer_model, "button_validate", dict({{"ids", list(id)}, {"context", confirmed}}));
   const auto why = s.take_rejection();
   auto booked = find_transfer(s, reference);
-  if (booked.is_null())
+  if (booked.is_null() && response.truth())
+    s.fail(fault::not_yet,
+           "Odoo has validated the transfer, but does not show it. Does it read from a replica?");
+  else if (booked.is_null())
     s.fail(fault::rejected,
            why.value_or("Odoo did not validate the transfer, and responded with the dialogue '" +
                         response.text("name") + "'. Remove its cause, then retry."));

@@ -60,4 +60,11 @@ json_value unit_of(const json_value& uom) {
                {"rounding", field(uom, "rounding")}});
 }
 
+std::string prefixed(std::string_view part, std::string_view fields) {
+  std::string out;
+  const auto names = words_of(fields);
+  for (const auto& name : names.items()) out.append(part).append(name.text()).append(" ");
+  return out;
+}
+
 }  // namespace millrace::connectors::erp::odoo

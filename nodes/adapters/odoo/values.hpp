@@ -36,6 +36,9 @@ inline constexpr std::string_view product_model = "product.product";
 /// Odoo's numbers contain slashes, which every URL would have to escape: WH-MO-00007.
 [[nodiscard]] std::string order_id_of(const json_value& production);
 
+/// The blank-separated `fields`, each with `part` before it.
+[[nodiscard]] std::string prefixed(std::string_view part, std::string_view fields);
+
 /// A row of uom.uom as a unit of the kit.
 [[nodiscard]] json_value unit_of(const json_value& uom);
 

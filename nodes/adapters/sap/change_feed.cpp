@@ -3,6 +3,7 @@
 #include "nodes/adapters/kit/erp_keys.hpp"
 #include "nodes/adapters/kit/erp_unbooked_inputs.hpp"
 #include "nodes/adapters/kit/snapshots.hpp"
+#include "nodes/adapters/sap/order_services.hpp"
 #include "nodes/adapters/sap/restores.hpp"
 #include "nodes/adapters/sap/sap_connector.hpp"
 #include "nodes/adapters/sap/stock_block.hpp"
@@ -43,6 +44,12 @@ const std::vector<feed> feeds{
      "LastChangeDateTime",
      "ProductionPlant",
      "to_ProductionOrderOperation,to_ProductionOrderComponent",
+     {"ManufacturingOrder"}},
+    {"orders",
+     "A_ProcessOrder_2",
+     "LastChangeDateTime",
+     "ProductionPlant",
+     "to_ProcessOrderOperation,to_ProcessOrderComponent",
      {"ManufacturingOrder"}}};
 
 constexpr std::int64_t hour_ms = 3'600'000;
@@ -82,7 +89,9 @@ class sap_input final : public input {
   explicit sap_input(odata_session opened) : session_(std::move(opened)) {
     const auto skipped = session_.endpoint().settings.list("skip");
     std::ranges::copy_if(feeds, std::back_inserter(feeds_), [&](const feed& one) {
-      return std::ranges::count(skipped, one.name) == 0;
+      return std::ranges::count(skipped, one.name) == 0 &&
+             (one.set != process_orders.orders ||
+              session_.endpoint().settings.boolean("process_orders"));
     });
   }
 
@@ -183,6 +192,7 @@ class sap_input final : public input {
     if (source.name == "products" && std::ranges::none_of(items_of(entity, "to_Plant"), is_here))
       return;
     if (!is_one_of(entity.text("BatchIdentifyingPlant"), {"", plant_})) return;
+    if (source.set == process_orders.orders) entity.set("is_process", true);
     if (source.name == "orders") {
       add_missing_product(entity.text("Material"), page);
       for (const auto& one : items_of(entity, "to_ProductionOrderComponent"))
@@ -283,9 +293,9 @@ class sap_input final : public input {
       return value ? *value : decimal();
     };
     erp::booked_production made{unpadded(item.text("ManufacturingOrder"))};
-    for (const auto& order :
-         session_.find("A_ProductionOrder_2", documents::members_of(item, {"ManufacturingOrder"}),
-                       "to_ProductionOrderComponent")) {
+    const auto& api = services_for(session_, unpadded(item.text("ManufacturingOrder")));
+    for (const auto& order : session_.find(
+             api.orders, documents::members_of(item, {"ManufacturingOrder"}), api.components)) {
       if (order.text("ProductionUnit") == item.text("MaterialBaseUnit"))
         made.planned = quantity(order, "TotalQuantity");
       for (const auto& line : items_of(order, "to_ProductionOrderComponent"))

@@ -4,6 +4,7 @@
 #include "nodes/adapters/kit/erp_movements.hpp"
 #include "nodes/adapters/kit/erp_unbooked_inputs.hpp"
 #include "nodes/adapters/kit/snapshots.hpp"
+#include "nodes/adapters/kit/standard_values.hpp"
 #include "nodes/adapters/sap/postings.hpp"
 #include "nodes/adapters/sap/restores.hpp"
 #include "nodes/adapters/sap/sap_connector.hpp"
@@ -93,6 +94,13 @@ void read_order_plan(translation& t, const json_value& entity, documents::order_
     steps.push_back(fields({{"operation", operation_id(entity, one)}}));
     set_given(steps.back(), "work_center", one.text("WorkCenter"));
     set_given(steps.back(), "description", one.text("MfgOrderOperationText"));
+    for (int number = 1; number <= documents::standard_values_max; ++number)
+      if (const auto name = "WorkCenterStandardWorkQty" + std::to_string(number); one.has(name))
+        documents::set_standard_time(
+            t,
+            {number, amount_in(t, one, name.c_str()),
+             one.text("WorkCenterStandardWorkQtyUnit" + std::to_string(number))},
+            decimal::from_units(t.settings().integer("base_quantity")), steps.back());
     if (order.status == documents::order_status::created && flagged(one, "OperationIsReleased"))
       order.released_operations.emplace_back(operation_id(entity, one));
   }
@@ -130,6 +138,7 @@ void read_production_order(translation& t, const json_value& entity) {
   order.fields = order_measure(t, entity);
   order.fields.set("material", unpadded(entity.text("Material")))
       .set("erp_id", entity.text("ManufacturingOrder"));
+  if (flagged(entity, "is_process")) order.fields.set("type", "process");
   set_given(order.fields, "start", day_in(t, entity, "MfgOrderPlannedStartDate", false));
   set_given(order.fields, "due", day_in(t, entity, "MfgOrderPlannedEndDate", true));
   read_order_plan(t, entity, order);
@@ -345,7 +354,7 @@ erp_movement movement_of(translation& t, const json_value& item, const plant_lot
   m.unit = unit_in(t, item, "MaterialBaseUnit");
   m.id = t.key();
   m.document = document_name(item);
-  m.reason = "Movement type " + code + " in SAP";
+  m.reason = "Movement type " + item.text("GoodsMovementType") + " in SAP";
   if (is_one_of(code, {"551", "552", "553", "554", "555", "556"})) m.write_off = "scrap";
   if (is_one_of(code, {"331", "332", "333", "334", "335", "336"})) m.write_off = "sample";
   if (is_one_of(code, {"102", "123", "162", "352", "602", "642"})) m.write_off = "correction";
@@ -408,7 +417,7 @@ counterpart other_end_of(const std::string& code) {
   if (code == "601" || code.starts_with("65")) return counterpart::customer;
   if (is_one_of(code, {"351", "641"})) return counterpart::other_site;
   if (is_one_of(code, {"122", "161"})) return counterpart::supplier;
-  if (is_one_of(code, {"261", "521", "531"})) return counterpart::production;
+  if (is_one_of(code, {"261", "521", "523", "525", "531"})) return counterpart::production;
   return is_one_of(code, {"201", "701", "702", "704", "708", "711", "713", "715", "717"})
              ? counterpart::unknown
              : counterpart::explained;
@@ -469,6 +478,8 @@ void read_movement(translation& t, const json_value& item, const plant_lot& lot,
   for (const auto& entry : t.settings().list("movement_types"))
     if (entry.starts_with(code + '=')) code = entry.substr(code.size() + 1);
   if (flagged(item, "own")) return read_own_item(t, item, lot);
+  if (moves_no_stock(code)) return t.filter("Movement type " + code + " changes no usable stock.");
+  code = equivalent_type(code);
   const auto suffix = admit_fact(t, item);
   if (flagged(item, "reverses_own"))
     return t.reject(
@@ -500,12 +511,15 @@ void read_movement(translation& t, const json_value& item, const plant_lot& lot,
   m.party = unpadded(item.text(m.other_end == counterpart::customer     ? "Customer"
                                : m.other_end == counterpart::other_site ? "IssuingOrReceivingPlant"
                                                                         : "Supplier"));
+  if (m.party.empty() && m.other_end == counterpart::other_site)  // a subcontractor
+    m.party = unpadded(item.text("Supplier"));
   const auto line =
       item.text("MaterialDocument") + '-' + unpadded(item.text("MaterialDocumentItem")) + suffix;
   m.shipment = mirrored_issue + unpadded(item.text("Delivery")) + '-' + line;
   if (code == "601") m.document = m.id;  // the shipment gets no erp_id, which would name a delivery
-  if (m.inbound && (code.ends_with('1') || is_one_of(code, {"653", "655", "657"}) ||
-                    lot.material.empty() || !receipt_in(t, lot.id, m.id).is_null()))
+  if (m.inbound &&
+      (code.ends_with('1') || is_one_of(code, {"653", "655", "657", "503", "505", "523", "525"}) ||
+       lot.material.empty() || !receipt_in(t, lot.id, m.id).is_null()))
     m.receipt = receipt_fields(t, item);
   if (code == "601" && !lot.material.empty() && read_issue_of_shipment(t, item, m, line)) return;
   if (!m.inbound && m.other_end == counterpart::customer && code != "601")

@@ -34,6 +34,8 @@ std::optional<movement_type> movement_type_of(const std::string& type) {
                                                 {"503", "", inspection, ""},
                                                 {"505", "", blocked, ""},
                                                 {"521", "", "*", ""},
+                                                {"523", "", inspection, ""},
+                                                {"525", "", blocked, ""},
                                                 {"531", "", usable, ""},
                                                 {"551", usable, "", "03"},
                                                 {"553", inspection, "", "03"},
@@ -60,6 +62,24 @@ std::optional<movement_type> movement_type_of(const std::string& type) {
     if (one.type == reversed) return movement_type{type, one.to, one.from, one.code};
   }
   return std::nullopt;
+}
+
+std::string equivalent_type(const std::string& type) {
+  static const std::map<int, int> same{
+      {109, 105},                                                              // goods receipt
+      {221, 201}, {231, 201}, {241, 201}, {251, 201}, {281, 201}, {291, 201},  // to an account
+      {303, 641}, {541, 641}, {643, 641}, {645, 641}, {647, 641},              // to another site
+      {305, 501}, {511, 501}, {581, 531},                                      // other receipts
+      {313, 311}, {451, 651}, {621, 601}, {631, 601}, {661, 161}};
+  const auto number = static_cast<int>(json_value(type.size() == 3 ? type : "").integer());
+  const int reversal = number % 2 == 0 ? 1 : 0;
+  const auto found = same.find(number - reversal);
+  return found == same.end() ? type : std::to_string(found->second + reversal);
+}
+
+bool moves_no_stock(const std::string& type) {
+  // Goods-receipt blocked stock, and the second step of a transfer that 313 has made in one.
+  return is_one_of(type, {"103", "104", "107", "108", "124", "125", "315", "316"});
 }
 
 std::string stock_type_of(const std::string& code) {

@@ -13,6 +13,9 @@ struct movement_type {
 
 /// Also knows the reversal types. Nothing for a type that is not SAP's standard.
 [[nodiscard]] std::optional<movement_type> movement_type_of(const std::string& type);
+/// The type with the same effect on a plant's stock that `movement_type_of` knows; else `type`.
+[[nodiscard]] std::string equivalent_type(const std::string& type);
+[[nodiscard]] bool moves_no_stock(const std::string& type);
 /// Millrace's name for an InventoryStockType; empty for stock in transit and the like.
 [[nodiscard]] std::string stock_type_of(const std::string& code);
 

@@ -20,6 +20,40 @@ entity_set declare(std::string name, const std::string& fields) {
   return out;
 }
 
+constexpr const char* order_fields =
+    "ManufacturingOrder:12 ProductionPlant:4 Material:40 TotalQuantity:Decimal "
+    "ProductionUnit:3 ProductionUnitISOCode:3 "
+    "MfgOrderPlannedStartDate:DateTime MfgOrderPlannedEndDate:DateTime "
+    "OrderIsReleased:1 OrderIsLocked:1 OrderIsTechnicallyCompleted:1 OrderIsClosed:1 "
+    "OrderIsMarkedForDeletion:1 LastChangeDateTime:14 ";
+constexpr const char* component_fields =
+    "Reservation:10 ReservationItem:4 Material:40 ManufacturingOrderOperation:4 "
+    "ManufacturingOrderSequence:6 Batch:10 RequiredQuantity:Decimal BaseUnit:3 GoodsMovementType:3 "
+    "IsBulkMaterialComponent:Boolean MaterialComponentIsPhantomItem:Boolean ";
+constexpr const char* confirmation_fields =
+    "ConfirmationGroup:10 ConfirmationCount:8 OrderID:12 OrderOperation:4 "
+    "ConfirmationYieldQuantity:Decimal ConfirmationScrapQuantity:Decimal "
+    "ConfirmationUnit:3 IsFinalConfirmation:Boolean "
+    "FinalConfirmationType:1 PostingDate:DateTime VarianceReasonCode:4 "
+    "ExternalSystemConfirmation:Guid APIConfHasNoGoodsMovements:Boolean "
+    "IsReversed:Boolean IsReversal:Boolean OpConfirmedWorkQuantity2:Decimal "
+    "OpWorkQuantityUnit2:3 OpConfirmedWorkQuantity3:Decimal OpWorkQuantityUnit3:3 ";
+
+std::string operation_fields() {
+  std::string out =
+      "ManufacturingOrderSequence:6 ManufacturingOrderOperation:4 "
+      "ManufacturingOrderSubOperation:4 WorkCenter:8 MfgOrderOperationText:40 "
+      "OperationIsReleased:1 OperationIsDeleted:1";
+  for (const char number : std::string_view("123456"))
+    out.append(" WorkCenterStandardWorkQty")
+        .append(1, number)
+        .append(":Decimal")
+        .append(" WorkCenterStandardWorkQtyUnit")
+        .append(1, number)
+        .append(":3");
+  return out;
+}
+
 const std::vector<service> used_services{
     {"API_PRODUCT_SRV",
      {declare(
@@ -33,33 +67,29 @@ const std::vector<service> used_services{
               "AlternativeUnit:3 QuantityNumerator:Decimal QuantityDenominator:Decimal")}},
     {"API_PRODUCTION_ORDER_2_SRV",
      {declare("A_ProductionOrder_2",
-              "ManufacturingOrder:12 ProductionPlant:4 Material:40 TotalQuantity:Decimal "
-              "ProductionUnit:3 ProductionUnitISOCode:3 "
-              "MfgOrderPlannedStartDate:DateTime MfgOrderPlannedEndDate:DateTime "
-              "OrderIsReleased:1 OrderIsLocked:1 OrderIsTechnicallyCompleted:1 OrderIsClosed:1 "
-              "OrderIsMarkedForDeletion:1 LastChangeDateTime:14 "
-              "to_ProductionOrderOperation:A_ProductionOrderOperation_2 "
-              "to_ProductionOrderComponent:A_ProductionOrderComponent_2"),
-      declare("A_ProductionOrderOperation_2",
-              "ManufacturingOrderSequence:6 ManufacturingOrderOperation:4 "
-              "ManufacturingOrderSubOperation:4 WorkCenter:8 MfgOrderOperationText:40 "
-              "OperationIsReleased:1 OperationIsDeleted:1"),
+              std::string(order_fields) +
+                  "to_ProductionOrderOperation:A_ProductionOrderOperation_2 "
+                  "to_ProductionOrderComponent:A_ProductionOrderComponent_2"),
+      declare("A_ProductionOrderOperation_2", operation_fields()),
       declare("A_ProductionOrderComponent_2",
-              "Reservation:10 ReservationItem:4 Material:40 ManufacturingOrderOperation:4 "
-              "ManufacturingOrderSequence:6 Batch:10 MatlCompIsMarkedForDeletion:Boolean "
-              "RequiredQuantity:Decimal BaseUnit:3 GoodsMovementType:3 "
-              "IsBulkMaterialComponent:Boolean MaterialComponentIsPhantomItem:Boolean")},
+              std::string(component_fields) + "MatlCompIsMarkedForDeletion:Boolean")},
      {"ReleaseOrder", "ReleaseOperation"}},
     {"API_PROD_ORDER_CONFIRMATION_2_SRV",
      {declare("ProdnOrdConf2",
-              "ConfirmationGroup:10 ConfirmationCount:8 OrderID:12 Sequence:6 OrderOperation:4 "
-              "ConfirmationYieldQuantity:Decimal ConfirmationScrapQuantity:Decimal "
-              "ConfirmationReworkQuantity:Decimal ConfirmationUnit:3 IsFinalConfirmation:Boolean "
-              "FinalConfirmationType:1 PostingDate:DateTime VarianceReasonCode:4 "
-              "ExternalSystemConfirmation:Guid APIConfHasNoGoodsMovements:Boolean "
-              "IsReversed:Boolean IsReversal:Boolean OpConfirmedWorkQuantity2:Decimal "
-              "OpWorkQuantityUnit2:3 OpConfirmedWorkQuantity3:Decimal OpWorkQuantityUnit3:3")},
+              std::string(confirmation_fields) + "Sequence:6 ConfirmationReworkQuantity:Decimal")},
      {"CancelProdnOrdConf"}},
+    {"API_PROCESS_ORDER_2_SRV",
+     {declare("A_ProcessOrder_2", std::string(order_fields) +
+                                      "to_ProcessOrderOperation:A_ProcessOrderOperation_2 "
+                                      "to_ProcessOrderComponent:A_ProcessOrderComponent_2"),
+      declare("A_ProcessOrderOperation_2", operation_fields()),
+      declare("A_ProcessOrderComponent_2", component_fields)},
+     {"ReleaseOrder"},
+     "process_orders"},
+    {"API_PROC_ORDER_CONFIRMATION_2_SRV",
+     {declare("ProcOrdConf2", confirmation_fields)},
+     {"CancelProcOrdConf"},
+     "process_orders"},
     {"API_MATERIAL_DOCUMENT_SRV",
      {declare("A_MaterialDocumentHeader",
               "MaterialDocumentYear:4 MaterialDocument:10 PostingDate:DateTime "
@@ -118,7 +148,8 @@ pugi::xml_node declared(pugi::xml_node root, std::string_view element, std::stri
 
 std::string field_finding(pugi::xml_node property, const std::string& name,
                           const std::string& type) {
-  if (!property) return name.ends_with("ISOCode") ? "" : "is missing";  // only a fallback
+  const bool is_optional = name.ends_with("ISOCode") || name.starts_with("WorkCenterStandard");
+  if (!property) return is_optional ? "" : "is missing";
   if (name.starts_with("to_")) return {};
   const auto expected = "Edm." + (length_of(type) > 0 ? "String" : type);
   if (property.attribute("Type").value() != expected) return "is not " + expected;
@@ -132,6 +163,7 @@ std::string field_finding(pugi::xml_node property, const std::string& name,
 std::span<const service> services() { return used_services; }
 
 std::string path_of(const std::string& name) {
+  if (name.find('/') != std::string::npos) return name;
   for (const auto& one : services())
     if (std::ranges::count(one.sets, name, &entity_set::name) +
             std::ranges::count(one.functions, name) >

@@ -19,10 +19,12 @@ struct service {
   std::string path;
   std::vector<entity_set> sets;
   std::vector<std::string> functions = {};
+  std::string setting = {};  // that turns it on; empty = it is always used
 };
 
 [[nodiscard]] std::span<const service> services();
-/// The path of an entity set or function. These two throw if the model lacks the name.
+/// The path of an entity set or function, unless `name` is one. These two throw if the model lacks
+/// the name.
 [[nodiscard]] std::string path_of(const std::string& name);
 [[nodiscard]] const entity_set& set_named(const std::string& name);
 

@@ -164,7 +164,11 @@ json_value odata_session::project(const std::string& set, const json_value& enti
   for (const auto& [name, type] : set_named(set).fields) {
     const auto* value = entity.find(name);
     if (value == nullptr || value->is_null() || value->has("__deferred")) continue;
-    out.set(name, name.starts_with("to_") ? read_rest(type, read_page(type, *value)) : *value);
+    // A process order has the parts of a production order, under other names.
+    constexpr std::string_view process_part = "to_ProcessOrder";
+    out.set(name.starts_with(process_part) ? "to_ProductionOrder" + name.substr(process_part.size())
+                                           : name,
+            name.starts_with("to_") ? read_rest(type, read_page(type, *value)) : *value);
   }
   set_given(out, "etag", child(entity, "__metadata").text("etag"));
   return out;

@@ -1,6 +1,8 @@
 // A report is stored under a hash of its order and id. Its correction and its reversal can
 // therefore find it too, even if the first response was lost.
 #include "actors/common/duration.hpp"
+#include "nodes/adapters/kit/plant_lot.hpp"
+#include "nodes/adapters/sap/order_services.hpp"
 #include "nodes/adapters/sap/postings.hpp"
 
 namespace millrace::connectors::sap {
@@ -10,8 +12,14 @@ std::string order_number(const posting& p) {
   return p.data.text(p.data.text("erp_id").empty() ? "order" : "erp_id");
 }
 
-json_value read_order(odata_session& s, const posting& p, const std::string& expand) {
-  return s.one("A_ProductionOrder_2", fields({{"ManufacturingOrder", order_number(p)}}), expand);
+const order_services& services_of(odata_session& s, const posting& p) {
+  return services_for(s, p.data.text("order"));
+}
+
+json_value read_order(odata_session& s, const posting& p, bool with_components = false) {
+  const auto& api = services_of(s, p);
+  return s.one(api.orders, fields({{"ManufacturingOrder", order_number(p)}}),
+               with_components ? api.components + ',' + api.operations : api.operations);
 }
 
 json_value operation_of(odata_session& s, const json_value& order, const std::string& id) {
@@ -40,8 +48,8 @@ json_value confirmation_key(const std::string& order, const std::string& id) {
   return fields({{"OrderID", order}, {"ExternalSystemConfirmation", guid}});
 }
 
-json_value find_confirmation(odata_session& s, const json_value& key) {
-  for (const auto& one : s.find("ProdnOrdConf2", key))
+json_value find_confirmation(odata_session& s, const order_services& api, const json_value& key) {
+  for (const auto& one : s.find(api.confirmations, key))
     if (!flagged(one, "IsReversal")) return one;
   return {};
 }
@@ -90,7 +98,7 @@ void move_blocked(odata_session& s, posting& p, json_value movement, const std::
 
 json_value component_item(odata_session& s, const posting& p, const json_value& movement) {
   auto item = fields({{"ManufacturingOrder", order_number(p)}});
-  const auto order = read_order(s, p, "to_ProductionOrderComponent,to_ProductionOrderOperation");
+  const auto order = read_order(s, p, true);
   const auto material = unpadded(material_number(s, movement.text("material")));
   const auto number = s.need(read_plant_lot(*s.endpoint().reader, movement.text("batch"))).number;
   // The line of that batch, else one without a batch. A line of another batch is never named.
@@ -125,6 +133,13 @@ std::string reverse_document(odata_session& s, posting& p, const std::string& re
 
 }  // namespace
 
+const order_services& services_for(odata_session& s, const std::string& order) {
+  const bool is_process =
+      s.endpoint().settings.boolean("process_orders") &&
+      s.need(state_or_null(*s.endpoint().reader, "order", order)).text("type") == "process";
+  return is_process ? process_orders : production_orders;
+}
+
 std::string operation_id(const json_value& order, const json_value& line) {
   const auto sequence_of = [](const json_value& one) {
     return json_value(unpadded(one.text("ManufacturingOrderSequence"))).integer();
@@ -137,7 +152,7 @@ std::string operation_id(const json_value& order, const json_value& line) {
 }
 
 std::string release_order(odata_session& s, posting& p) {
-  auto order = read_order(s, p, "to_ProductionOrderOperation");
+  auto order = read_order(s, p);
   const auto released = [&](const json_value& id) {
     return flagged(order, "OrderIsReleased") ||
            (!id.is_null() && flagged(operation_of(s, order, id.text()), "OperationIsReleased"));
@@ -149,14 +164,16 @@ std::string release_order(odata_session& s, posting& p) {
     if (released(id)) continue;
     if (s.ok()) p.may_be_booked = false;
     if (id.is_null()) {
-      s.call("ReleaseOrder", order, {"ManufacturingOrder"});
+      s.call(services_of(s, p).release, order, {"ManufacturingOrder"});
+    } else if (services_of(s, p).is_process) {
+      s.fail(attempt_refused("Millrace releases only whole process orders in SAP."));
     } else {
       auto step = operation_of(s, order, id.text());
       set_given(step.set("ManufacturingOrder", order_number(p)), "etag", order.text("etag"));
       s.call("ReleaseOperation", step,
              {"ManufacturingOrder", "ManufacturingOrderOperation", "ManufacturingOrderSequence"});
     }
-    order = read_order(s, p, "to_ProductionOrderOperation");
+    order = read_order(s, p);
     if (!released(id))
       s.fail(attempt_deferred("SAP has not released the order. See its log there."));
   }
@@ -166,17 +183,21 @@ std::string release_order(odata_session& s, posting& p) {
 std::string post_confirmation(odata_session& s, posting& p) {
   const auto report = child(p.data, "confirmation");
   auto values = confirmation_key(order_number(p), report.text("confirmation"));
-  if (const auto found = find_confirmation(s, values); !found.is_null())
+  const auto& api = services_of(s, p);
+  if (const auto found = find_confirmation(s, api, values); !found.is_null())
     return confirmation_name(found);
   p.confirm_absent(s);
-  const auto order = read_order(s, p, "to_ProductionOrderOperation");
+  const auto order = read_order(s, p);
   const auto step = operation_of(s, order, report.text("operation"));
-  values.set("Sequence", step.text("ManufacturingOrderSequence"));
+  if (!api.is_process) values.set("Sequence", step.text("ManufacturingOrderSequence"));
   values.set("OrderOperation", step.text("ManufacturingOrderOperation"));
   values.set("ConfirmationUnit", entry_unit(s, order.text("Material"), report.text("unit")));
   set_given(values, "ConfirmationYieldQuantity", report.text("yield"));
   set_given(values, "ConfirmationScrapQuantity", report.text("scrap"));
-  set_given(values, "ConfirmationReworkQuantity", report.text("rework"));
+  if (!api.is_process)
+    set_given(values, "ConfirmationReworkQuantity", report.text("rework"));
+  else if (s.quantity(report, "rework").is_positive())
+    s.fail(attempt_refused("SAP takes no rework quantity for a process order."));
   set_given(values, "VarianceReasonCode", report.text("scrap_reason"));
   set_given(values, "PostingDate", odata_date(report.text("posting_date")));
   values.set("IsFinalConfirmation", flagged(report, "final"));
@@ -188,7 +209,7 @@ std::string post_confirmation(odata_session& s, posting& p) {
     values.set("OpConfirmedWorkQuantity" + activity, std::to_string(seconds));
     values.set("OpWorkQuantityUnit" + activity, "S");
   }
-  const auto created = s.create("ProdnOrdConf2", values);
+  const auto created = s.create(api.confirmations, values);
   if (created.text("ConfirmationGroup").empty())
     s.fail(attempt_failed("SAP's response names no confirmation.", true));
   return confirmation_name(created);
@@ -196,13 +217,14 @@ std::string post_confirmation(odata_session& s, posting& p) {
 
 std::string cancel_confirmation(odata_session& s, posting& p) {
   const auto key = confirmation_key(order_number(p), p.data.text("confirmation"));
-  const auto original = find_confirmation(s, key);
+  const auto& api = services_of(s, p);
+  const auto original = find_confirmation(s, api, key);
   if (flagged(original, "IsReversed")) return confirmation_name(original);
   p.confirm_absent(s);
   if (original.is_null()) s.fail(attempt_refused("SAP does not have the confirmation to cancel."));
-  s.call("CancelProdnOrdConf", original, {"ConfirmationGroup", "ConfirmationCount"});
+  s.call(api.cancel, original, {"ConfirmationGroup", "ConfirmationCount"});
   p.may_be_booked |= s.ok();
-  if (!flagged(find_confirmation(s, key), "IsReversed"))
+  if (!flagged(find_confirmation(s, api, key), "IsReversed"))
     s.fail(attempt_failed("SAP has not cancelled the confirmation.", true));
   return confirmation_name(original);
 }
@@ -247,7 +269,8 @@ std::string post_order_movement(odata_session& s, posting& p) {
 bool has_posting(odata_session& s, const std::string& order, const std::string& kind,
                  const std::string& report) {
   if (kind.ends_with("confirmation")) {
-    const auto found = find_confirmation(s, confirmation_key(order, report));
+    const auto found =
+        find_confirmation(s, services_for(s, unpadded(order)), confirmation_key(order, report));
     return kind == "confirmation" ? !found.is_null() : flagged(found, "IsReversed");
   }
   const auto exists = [&](const std::string& reference) {

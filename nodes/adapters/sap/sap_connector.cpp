@@ -3,6 +3,7 @@
 
 #include "nodes/adapters/connector_workers.hpp"
 #include "nodes/adapters/kit/rest_settings.hpp"
+#include "nodes/adapters/kit/standard_values.hpp"
 #include "nodes/adapters/rest/rest_message.hpp"
 #include "nodes/adapters/sap/postings.hpp"
 
@@ -88,6 +89,7 @@ std::vector<check_result> check_services(const endpoint_context& endpoint) {
   if (!s) return {checked("settings", s.error())};
   std::vector<check_result> checks;
   for (const auto& used : services()) {
+    if (!used.setting.empty() && !endpoint.settings.boolean(used.setting)) continue;
     s->begin();
     std::string findings;
     for (const auto& one : metadata_findings(used, s->metadata(used)))
@@ -139,6 +141,13 @@ std::vector<setting> sap_settings() {
       {.name = "post_times",
        .type = boolean,
        .help = "Confirm machine and labour time as activities 2 and 3"},
+      {.name = "process_orders", .type = boolean, .help = "Also read and confirm process orders"},
+      documents::standard_values_setting(),
+      {.name = "base_quantity",
+       .type = setting_type::integer,
+       .help =
+           "The base quantity of all operations; machine and labour times are read only with it",
+       .min = 1},
       {.name = "purchasing_organization",
        .help = "Where suppliers are blocked; everywhere if not set"},
       {.name = "unblock_suppliers",

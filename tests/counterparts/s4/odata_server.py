@@ -88,7 +88,8 @@ class ODataServer(Stub):
     def __init__(self) -> None:
         models = [ElementTree.parse(path) for path in MODELS.glob("*.xml")]
         self.sets = {one.attrib["Name"].removesuffix("Type"): EntitySet(one) for m in models for one in m.iterfind(".//{*}EntityType")}
-        self.functions = {one.attrib["Name"]: one.attrib["EntitySet"] for m in models for one in m.iterfind(".//{*}FunctionImport")}
+        self.functions = {(schema.attrib["Namespace"], one.attrib["Name"]): one.attrib["EntitySet"]
+                          for m in models for schema in m.iterfind(".//{*}Schema") for one in schema.iterfind(".//{*}FunctionImport")}
         self.tables: dict[str, list[Row]] = {name: [] for name in self.sets}
         self.actions: dict[str, Callable[[Row], Row]] = {}
         self.sessions: dict[str, str] = {}  # cookie -> CSRF token
@@ -155,13 +156,13 @@ class ODataServer(Stub):
             page["__next"] = f"{name}?{urllib.parse.urlencode(options | {'$skiptoken': str(start + self.page_size)})}"
         return page
 
-    def write(self, request: Request, name: str, key: Row) -> tuple[int, Any]:
+    def write(self, request: Request, service: str, name: str, key: Row) -> tuple[int, Any]:
         if self.sessions.get(request.headers.get("cookie", ""), False) != request.headers.get("x-csrf-token"):
             return 403, "CSRF token validation failed"
-        target = self.functions.get(name, name)
+        target = self.functions.get((service, name), name)
         if key and (etag := self.sets[target].etag(self.row(target, key))) and etag != request.headers.get("if-match"):
             raise Fault("/IWBEP/CM_MGW_RT/164", "Precondition failed", 412 if "if-match" in request.headers else 428)
-        if name not in self.functions:
+        if target == name:
             self.check(name, request.json)
         if request.method == "PATCH":
             self.change(name, key, **request.json)
@@ -200,6 +201,7 @@ class ODataServer(Stub):
             with self.lock:
                 if request.method == "GET":
                     return 200, {"d": self.query(name, dict(urllib.parse.parse_qsl(url.query)))}, headers
-                return self.write(request, name, {k: urllib.parse.unquote(v) for k, v in re.findall(r"(\w+)='(.*?)'", key or url.query)})
+                values = {k: urllib.parse.unquote(v) for k, v in re.findall(r"(\w+)='(.*?)'", key or url.query)}
+                return self.write(request, service.partition(";")[0], name, values)
         except Fault as fault:
             return fault.status, {"error": {"code": fault.code, "message": {"lang": "en", "value": fault.message}}}

@@ -8,13 +8,14 @@ from odata_server import USER, Fault, ODataServer, Row, odata_time
 
 FREE, INSPECTION, BLOCKED, RESTRICTED = "01", "02", "07", "08"
 ORDERS, HEADERS, ITEMS, STOCK = "A_ProductionOrder_2", "A_MaterialDocumentHeader", "A_MaterialDocumentItem", "A_MatlStkInAcctMod"
+PROCESS_ORDERS = "A_ProcessOrder_2"
 QUANTITY = "MatlWrhsStkQtyInMatlBaseUnit"
 # Movement type -> stock type it takes from, stock type it adds to, and goods movement code.
 MOVEMENTS = {"101": ("", FREE, "02"), "531": ("", FREE, "05"), "261": (FREE, "", "03"), "551": (FREE, "", "03"),
              "555": (BLOCKED, "", "03"), "601": (FREE, "", ""), "311": (FREE, FREE, "04"), "321": (INSPECTION, FREE, "04"),
              "343": (BLOCKED, FREE, "04"), "349": (BLOCKED, INSPECTION, "04"), "553": (INSPECTION, "", "03"),
              "641": (FREE, "", ""), "653": ("", FREE, ""), "711": (FREE, "", ""), "717": (BLOCKED, "", ""),
-             "701": ("", FREE, ""),
+             "701": ("", FREE, ""), "281": (FREE, "", ""), "303": (FREE, "", ""), "305": ("", FREE, ""), "541": (FREE, "", ""),
              "161": (FREE, "", ""), "341": (FREE, RESTRICTED, "")}
 MOVEMENTS |= {str(int(kind) + 1): (target, source, code) for kind, (source, target, code) in MOVEMENTS.items()}
 
@@ -27,7 +28,9 @@ class S4(ODataServer):
         self.open_from = datetime.datetime(2001, 1, 1)  # earlier periods are closed
         self.actions = {HEADERS: self.create_document, "Cancel": self.cancel_document, "ProdnOrdConf2": self.confirm,
                         "CancelProdnOrdConf": self.cancel_confirmation, "ReleaseOrder": self.release,
-                        "ReleaseOperation": self.release, "PostGoodsIssue": self.issue_goods}
+                        "ReleaseOperation": self.release, "PostGoodsIssue": self.issue_goods,
+                        "ProcOrdConf2": lambda values: self.confirm(values, "ProcOrdConf2"),
+                        "CancelProcOrdConf": lambda key: self.cancel_confirmation(key, "ProcOrdConf2")}
 
     def product(self, number: str, *plants: str, unit: str = "PC") -> None:
         self.add("A_Product", Product=number, BaseUnit=unit, IsBatchManagementRequired=True, to_Plant=[{"Plant": p} for p in plants],
@@ -58,8 +61,11 @@ class S4(ODataServer):
         if posting_date and posting_date < odata_time(self.open_from):
             raise Fault("M7/053", f"Posting only possible from period {self.open_from:%Y/%m}")
 
+    def orders_with(self, number: str) -> str:
+        return PROCESS_ORDERS if self.rows(PROCESS_ORDERS, ManufacturingOrder=number) else ORDERS
+
     def require_released(self, number: str) -> None:
-        if not self.rows(ORDERS, ManufacturingOrder=number, OrderIsReleased="X"):
+        if not self.rows(self.orders_with(number), ManufacturingOrder=number, OrderIsReleased="X"):
             raise Fault("BS/007", f"Order {number} is not released")
         if self.rows(ORDERS, ManufacturingOrder=number, OrderIsMarkedForDeletion="X"):
             raise Fault("BS/013", f"System status DLFL is active (ORD {number})")
@@ -135,19 +141,20 @@ class S4(ODataServer):
         for step in self.rows("A_ProductionOrderOperation_2", **key):
             step["OperationIsReleased"] = "X"
         waiting = self.rows("A_ProductionOrderOperation_2", ManufacturingOrder=key["ManufacturingOrder"], OperationIsReleased="")
-        return self.change(ORDERS, key, OrderIsReleased="" if waiting else "X")
+        return self.change(self.orders_with(key["ManufacturingOrder"]), key, OrderIsReleased="" if waiting else "X")
 
-    def confirm(self, values: Row) -> Row:
+    def confirm(self, values: Row, name: str = "ProdnOrdConf2") -> Row:
+        if (self.orders_with(values["OrderID"]) == PROCESS_ORDERS) != (name == "ProcOrdConf2"):
+            raise Fault("RU/010", "The order has another category")
         self.admit(values["OrderID"], values.get("PostingDate"))
         self.require_released(values["OrderID"])
-        return self.add("ProdnOrdConf2",
-                        **values | {"ConfirmationGroup": "1", "ConfirmationCount": str(len(self.rows("ProdnOrdConf2")) + 1)})
+        return self.add(name, **values | {"ConfirmationGroup": "1", "ConfirmationCount": str(len(self.rows(name)) + 1)})
 
-    def cancel_confirmation(self, key: Row) -> Row:
-        if (original := self.row("ProdnOrdConf2", key))["IsReversed"]:
+    def cancel_confirmation(self, key: Row, name: str = "ProdnOrdConf2") -> Row:
+        if (original := self.row(name, key))["IsReversed"]:
             raise Fault("RU/122", "The confirmation has already been cancelled")
         original["IsReversed"] = True
-        return self.confirm(original | {"IsReversed": False, "IsReversal": True})
+        return self.confirm(original | {"IsReversed": False, "IsReversal": True}, name)
 
     def issue_goods(self, key: Row) -> Row:
         for item in self.rows("A_OutbDeliveryItem", **key):

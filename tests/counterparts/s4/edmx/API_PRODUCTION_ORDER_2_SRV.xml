@@ -33,6 +33,12 @@
         <Property Name="MfgOrderOperationText" Type="Edm.String" MaxLength="40"/>
         <Property Name="OperationIsReleased" Type="Edm.String" MaxLength="1"/>
         <Property Name="OperationIsDeleted" Type="Edm.String" MaxLength="1"/>
+        <Property Name="WorkCenterStandardWorkQty1" Type="Edm.Decimal" Precision="9" Scale="3"/>
+        <Property Name="WorkCenterStandardWorkQtyUnit1" Type="Edm.String" MaxLength="3"/>
+        <Property Name="WorkCenterStandardWorkQty2" Type="Edm.Decimal" Precision="9" Scale="3"/>
+        <Property Name="WorkCenterStandardWorkQtyUnit2" Type="Edm.String" MaxLength="3"/>
+        <Property Name="WorkCenterStandardWorkQty3" Type="Edm.Decimal" Precision="9" Scale="3"/>
+        <Property Name="WorkCenterStandardWorkQtyUnit3" Type="Edm.String" MaxLength="3"/>
       </EntityType>
       <EntityType Name="A_ProductionOrderComponent_2Type">
         <Key><PropertyRef Name="ManufacturingOrder"/><PropertyRef Name="ReservationItem"/></Key>
