@@ -2,6 +2,8 @@
 // Credentials come only from the caller; no instance metadata is read.
 #include "nodes/backup/s3_client.hpp"
 
+#include <openssl/evp.h>
+#include <array>
 #include <charconv>
 #include <chrono>
 #include <thread>
@@ -57,6 +59,15 @@ s3_client::s3_client(s3_access access, std::string bucket, std::function<bool()>
   easy_.reset(curl_easy_init());
 }
 
+/// A bucket with Object Lock retention takes no upload without it.
+static std::string content_md5(std::string_view body) {
+  std::array<unsigned char, 16> digest{};
+  std::array<unsigned char, 25> text{};
+  EVP_Digest(body.data(), body.size(), digest.data(), nullptr, EVP_md5(), nullptr);
+  EVP_EncodeBlock(text.data(), digest.data(), static_cast<int>(digest.size()));
+  return reinterpret_cast<const char*>(text.data());
+}
+
 CURLcode s3_client::attempt(const s3_request& request, s3_response& out) {
   auto* easy = easy_.get();
   curl_easy_reset(easy);
@@ -70,6 +81,7 @@ CURLcode s3_client::attempt(const s3_request& request, s3_response& out) {
   if (!access_.session_token.empty()) add("x-amz-security-token: " + access_.session_token);
   if (request.method == "PUT" || request.method == "POST") {
     add("Content-Type: application/octet-stream");
+    add("Content-MD5: " + content_md5(request.body));
     curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE_LARGE,
                      static_cast<curl_off_t>(request.body.size()));
     curl_easy_setopt(easy, CURLOPT_POSTFIELDS, request.body.empty() ? "" : request.body.data());

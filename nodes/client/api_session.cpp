@@ -47,6 +47,10 @@ result<json_value> document_of(const result<http_answer>& response) {
   const auto& got = *response;
   auto body = json_value::parse(got.body, response_depth_max);
   if (body && got.status / 100 == 2) return body;
+  if (got.status == 413 && (!body || !body->has("code")))
+    return error{"request.too_large",
+                 "A proxy refused the request as too large (status 413). Raise its size limit, "
+                 "such as nginx's client_max_body_size."};
   if (!body || !body->has("code"))
     return error{unavailable_code, "The response (status " + std::to_string(got.status) +
                                        ") is not from the Millrace API. Check the URL."};

@@ -106,6 +106,11 @@ bool apply_headers(core& g, const call_ptr& c, request& r) {
     if (const auto sound = check_key(r.key); !sound) return c->fail(sound.error()), false;
   }
   if (auto match = in.get("If-Match"); !match.empty() && match != "*") {
+    if (match.starts_with("W/"))  // RFC 9110, 13.1.1
+      return c->fail({"command.precondition",
+                      "If-Match takes no weak ETag. A proxy that compresses responses adds W/; "
+                      "remove that."}),
+             false;
     if (match.size() >= 2 && match.front() == '"' && match.back() == '"')
       match = match.substr(1, match.size() - 2);
     const auto dot = match.find('.');

@@ -147,7 +147,9 @@ void answer_actor(const core& g, const call_ptr& c, const actor_view& view, int 
   http::response r;
   r.status = status;
   r.set("ETag", etag_of(view));
-  if (c->request().get("If-None-Match") == etag_of(view)) {
+  // A list of tags, which may be weak (RFC 9110, 13.1.2). Their quotes keep them apart.
+  if (const auto known = c->request().get("If-None-Match");
+      known == "*" || known.find(etag_of(view)) != std::string_view::npos) {
     r.status = 304;
     return c->answer(std::move(r));
   }

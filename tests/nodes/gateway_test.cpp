@@ -264,6 +264,9 @@ BOOST_FIXTURE_TEST_CASE(bad_headers_are_refused, fixture) {
   BOOST_TEST(status({{"Correlation-Id", "with blank"}}) == 400);
   BOOST_TEST(status({{"If-Match", "\"seven\""}}) == 412);
   BOOST_TEST(status({{"If-Match", "*"}}) == 200);
+  BOOST_TEST(post(confirm, "dev-mes", confirm_body, {{"If-Match", "W/\"1.2\""}})
+                 .body.dump()
+                 .find("weak ETag") != std::string::npos);
   BOOST_TEST(status({{"Authorization", "Bearer dev-erp"}}) == 400);
   // found by fuzzing: the answer repeated it, and was not JSON any more
   const auto a = post(confirm, "dev-mes", confirm_body, {{"Content-Type", "\xfftext/xml"}});
@@ -423,6 +426,9 @@ BOOST_FIXTURE_TEST_CASE(actors_are_read_with_their_version, fixture) {
   BOOST_TEST(get("/v1/plants/hamburg/orders/1000042?consistency=perhaps").status == 422);
   BOOST_TEST(call("GET", "/v1/plants/hamburg/orders/1000042", "dev-mes", {},
                   {{"If-None-Match", "\"1.3\""}})
+                 .status == 304);
+  BOOST_TEST(call("GET", "/v1/plants/hamburg/orders/1000042", "dev-mes", {},
+                  {{"If-None-Match", "\"1.1\", W/\"1.3\""}})
                  .status == 304);
   engine.actors["hamburg/order/1000042"].quarantined = "an event cannot be evolved";
   BOOST_TEST(get("/v1/plants/hamburg/orders/1000042").status == 503);
