@@ -22,7 +22,7 @@ class BookingHandler(socketserver.StreamRequestHandler):
             while head := self.read_head():
                 if b"100-continue" in head:
                     self.wfile.write(b"HTTP/1.1 100 Continue\r\n\r\n")
-                body = self.server.respond(head, self.rfile.read(int(LENGTH_HEADER.findall(head)[0])))
+                body = self.server.respond(head, self.rfile.read(sum(map(int, LENGTH_HEADER.findall(head)))))
                 self.wfile.write(b"HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body))
         except ConnectionError:
             pass  # the node was stopped
@@ -54,6 +54,8 @@ class BookingServer(socketserver.ThreadingTCPServer):
         return b'{"document":"%d"}' % self.documents.setdefault(key, 4_900_000_000 + len(self.documents))
 
     def respond(self, head: bytes, body: bytes) -> bytes:
+        if head.startswith(b"OPTIONS"):  # a subscription's check
+            return b""
         with self.lock:
             self.last_booking = time.monotonic()
             self.first_booking = self.first_booking or self.last_booking

@@ -25,6 +25,15 @@ foreach(scenario IN LISTS scenarios)
   string(APPEND built_in "      {\"${name}\", R\"scenario(${text})scenario\"},\n")
 endforeach()
 file(GENERATE OUTPUT "${PROJECT_BINARY_DIR}/gen/nodes/built_in_scenarios.cpp" CONTENT "${built_in}  };\n  return all;\n}\n")
+set(built_in "// Generated from config/subscriptions.\n#include \"nodes/adapters/subscriptions/templates.hpp\"\nconst std::map<std::string, std::string_view>& millrace::connectors::subscriptions::templates() {\n  static const std::map<std::string, std::string_view> all{\n")
+file(GLOB subscriptions CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/config/subscriptions/*.json")
+foreach(subscription IN LISTS subscriptions)
+  get_filename_component(name "${subscription}" NAME_WE)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "${subscription}")
+  file(READ "${subscription}" text)
+  string(APPEND built_in "      {\"${name}\", R\"json(${text})json\"},\n")
+endforeach()
+file(GENERATE OUTPUT "${PROJECT_BINARY_DIR}/gen/nodes/built_in_subscriptions.cpp" CONTENT "${built_in}  };\n  return all;\n}\n")
 # The templates of `millrace new`, as initializers of {name, text}.
 set(built_in "")
 file(GLOB templates CONFIGURE_DEPENDS setup/templates/*.in)
@@ -43,7 +52,8 @@ millrace_layer(millrace_nodes SOURCES ${SOURCES} COLD "^gen/|^nodes/(${cold_path
                PRECOMPILE ../cluster/api/engine.hpp ../cluster/api/cluster_api.hpp adapters/connector.hpp common/json_value.hpp
                           <schemas/inventory/batch_kind.hpp> <spdlog/spdlog.h>
                APART "${CONSOLE_ASSETS}"
-                     "${PROJECT_BINARY_DIR}/gen/nodes/built_in_mapping.cpp" "${PROJECT_BINARY_DIR}/gen/nodes/built_in_scenarios.cpp")
+                     "${PROJECT_BINARY_DIR}/gen/nodes/built_in_mapping.cpp" "${PROJECT_BINARY_DIR}/gen/nodes/built_in_scenarios.cpp"
+                     "${PROJECT_BINARY_DIR}/gen/nodes/built_in_subscriptions.cpp")
 target_link_libraries(millrace_nodes PUBLIC millrace_actors Boost::headers OpenSSL::SSL CURL::libcurl PkgConfig::ZMQ
                       prometheus-cpp::core simdjson::simdjson CLI11::CLI11 tomlplusplus::tomlplusplus)
 target_link_libraries(millrace_nodes PUBLIC PkgConfig::CONNECTOR_LIBRARIES cjose sodium systemd)

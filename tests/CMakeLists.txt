@@ -79,7 +79,7 @@ function(millrace_python_test name script label)  # CASES...
     ENVIRONMENT "MILLRACE_PROGRAM=${PROJECT_BINARY_DIR}/millrace;PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/support")
 endfunction()
 file(GLOB_RECURSE SCRIPTS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" CONFIGURE_DEPENDS *_test.py)
-list(FILTER SCRIPTS EXCLUDE REGEX "^support/")
+list(FILTER SCRIPTS EXCLUDE REGEX "^(support|node_modules)/")
 foreach(script IN LISTS SCRIPTS)
   get_filename_component(name "${script}" NAME_WE)
   get_filename_component(folder "${script}" DIRECTORY)

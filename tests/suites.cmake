@@ -5,6 +5,7 @@ set(LONG_TESTS  # the slowest first, because CTest starts them in this order
   simulation_mutants simulation_cluster_mutants plant_model_test opcua_connector_test simulation_cluster simulation_members
   simulation_failover sql_feed_test workbook_limits_test custom_kind_test recall_views_test monitoring_test lost_disk_test
   cluster_failover_test early_warnings_test procedures_test cluster_edge_test request_cost_test backup_schedule_test
+  subscriptions_test ten_systems_test opcua_controller_test sql_query_test
   kafka_feed_test sql_faults_test sap_connector_test tryton_contract_test sql_connector_test config_files_test
   tryton_demo_test certificates_test cluster_upgrade_test membership_test operator_mistakes_test erp_catch_up_test
   documents_contract_test whole_hold_test cli_failover_test opcua_contract_test replicated_endpoints_test
@@ -35,6 +36,7 @@ function(millrace_excerpt script)
 endfunction()
 millrace_excerpt(connectors/tryton_demo_test.py Scripts.test_demo)
 millrace_excerpt(connectors/kafka_feed_test.py Contract.test_messages_are_structured_cloud_events_keyed_by_actor)
+millrace_excerpt(connectors/subscriptions_test.py Webhook.test_a_new_subscriber_starts_with_all_master_data)
 millrace_excerpt(connectors/sparkplug_connector_test.py Sparkplug.test_counter_with_reset_gap_and_sequence_wrap)
 millrace_excerpt(connectors/sql_feed_test.py PostgresContract.test_through_odbc MariaDbContract.test_views_equal_the_api)
 millrace_excerpt(monitoring/monitoring_test.py Rules Live.test_prometheus_serves_every_panel_and_sees_real_faults)

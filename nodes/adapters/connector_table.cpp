@@ -19,6 +19,7 @@
 #include "nodes/adapters/sap/sap_connector.hpp"
 #include "nodes/adapters/sql/sql_connector.hpp"
 #include "nodes/adapters/sql_feed/sql_feed_connector.hpp"
+#include "nodes/adapters/subscriptions/subscription.hpp"
 #include "nodes/adapters/tryton/tryton_connector.hpp"
 
 namespace millrace::connectors {
@@ -53,6 +54,9 @@ std::span<const connector> all_connectors() {
       sql_feed_connector(),
       kafka_connector(),
       opcua_connector(),
+      webhook_connector(),
+      mqtt_feed_connector(),
+      email_connector(),
   });
   return table;
 }
@@ -66,7 +70,10 @@ const connector* find_connector(std::string_view name) {
 const feed_connector* find_feed(std::string_view connector_name) {
   static const auto table = [] {
     std::map<std::string_view, feed_connector> feeds{{"sql_feed", sql_table_feed()},
-                                                     {"kafka", kafka_feed()}};
+                                                     {"kafka", kafka_feed()},
+                                                     {"webhook", webhook_feed()},
+                                                     {"mqtt_feed", mqtt_topic_feed()},
+                                                     {"email", email_feed()}};
     for (const auto& custom : custom_connectors()) feeds.erase(custom.name);
     return feeds;
   }();

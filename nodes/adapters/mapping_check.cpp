@@ -27,7 +27,7 @@ class mapping_checker {
   mapping_report run() {
     only(document_, "",
          {"mapping", "version", "description", "constants", "tables", "script", "time_zone",
-          "defaults", "deliveries", "inbound"});
+          "defaults", "deliveries", "inbound", "events"});
     if (document_.text("mapping").empty()) found("/mapping", "the mapping needs a name");
     const auto* version = document_.find("version");
     if (version == nullptr || !version->is_number() || version->integer() < 1)
@@ -44,13 +44,15 @@ class mapping_checker {
       response("/defaults", *defaults);
     }
     const auto* deliveries = document_.find("deliveries");
-    if (deliveries == nullptr ? !document_.has("inbound") : deliveries->members().empty())
+    if (deliveries == nullptr ? !document_.has("inbound") && !document_.has("events")
+                              : deliveries->members().empty())
       found("/deliveries", "must be an object with at least one delivery type");
     if (deliveries != nullptr)
       for (const auto& [type, one] : deliveries->members()) rule("/deliveries/" + type, one);
     blocks_can_end();
     const bool for_deliveries = uses_time_zone_;
     if (const auto* section = document_.find("inbound")) inbound("/inbound", *section);
+    if (const auto* section = document_.find("events")) events("/events", section);
     return {std::move(findings_), for_deliveries};
   }
 
@@ -173,6 +175,23 @@ class mapping_checker {
         out.emplace_back(at + '/' + std::to_string(out.size()), &item);
     if (out.empty()) found(at, "must be a list with at least one entry");
     return out;
+  }
+
+  void events(const std::string& at, const json_value* list) {
+    for (const auto& [here, one] : entries(at, list)) {
+      only(*one, here,
+           {"description", "types", "snapshot", "when", "latest", "method", "path", "body"});
+      if (!one->has("snapshot")) required(*one, here, {"types"});
+      required(*one, here, {"body"});
+      string_lists(*one, here, {"types"});
+      one_of(*one, here, "snapshot",
+             {"material", "recipe", "work_center", "supplier", "customer", "order", "batch"});
+      one_of(*one, here, "latest", {"true", "false"});
+      one_of(*one, here, "method", {"POST", "PUT", "PATCH", "DELETE"});
+      condition(here + "/when", one->find("when"), false);
+      if (one->has("path")) path(here + "/path", one->find("path"));
+      if (const auto* content = one->find("body")) body(here + "/body", *content, false);
+    }
   }
 
   void inbound(const std::string& at, const json_value& node) {

@@ -201,9 +201,19 @@ const json_value* template_renderer::look(std::string_view pointer, const json_v
   return found;
 }
 
+/// In a list of custom fields, a name leads to its value.
+static const json_value* at_or_field(const json_value& root, std::string_view path) {
+  const auto* found = root.at(path);
+  const auto list = path.substr(0, path.rfind('/'));
+  if (found != nullptr || !list.ends_with("_fields") || root.at(list) == nullptr) return found;
+  for (const auto& one : root.at(list)->items())
+    if (one.text("name") == path.substr(list.size() + 1)) return one.find("value");
+  return nullptr;
+}
+
 const json_value* template_renderer::find(std::string_view pointer, const json_value* item) {
   const auto at = [this](const json_value& root, std::string_view path) {
-    return sender_ != nullptr ? similar_at(root, path) : root.at(path);
+    return sender_ != nullptr ? similar_at(root, path) : at_or_field(root, path);
   };
   constexpr std::string_view context_prefix = "/millrace/";
   if (pointer.starts_with('@')) return item != nullptr ? at(*item, pointer.substr(1)) : nullptr;

@@ -205,7 +205,8 @@ result<void> assembled_node::start_engine() {
   secrets_.start(api(), {engine_->self(), routed_ ? &engine_->bulk() : nullptr, routed_.get()});
   endpoints_->start(api(), local_node_of(*engine_, config_.cluster.given));
   feeds_ = std::make_unique<gateway::feeds::feed_service>(
-      blocking_, endpoints_->inputs().factory, local_node_of(*engine_, config_.cluster.given));
+      blocking_, endpoints_->inputs().factory, local_node_of(*engine_, config_.cluster.given),
+      endpoints_->inputs().log);
   return {};
 }
 

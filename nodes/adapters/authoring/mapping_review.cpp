@@ -44,7 +44,8 @@ pointer_end follow_pointer(const example_view& view, std::string_view pointer) {
     const auto step = pointer.substr(0, pointer.find('/', 1));
     const bool is_index = end.value->is_array() && step.size() > 1 &&
                           step.find_first_not_of("0123456789", 1) == std::string_view::npos;
-    const auto* next = end.value->at(is_index ? "/0" : step);
+    const bool is_field = end.value->is_array() && end.reached.ends_with("_fields");
+    const auto* next = end.value->at(is_index ? "/0" : is_field ? "/0/value" : step);
     if (next == nullptr) return end;
     end.value = next;
     end.reached += step;
@@ -55,7 +56,8 @@ pointer_end follow_pointer(const example_view& view, std::string_view pointer) {
 }
 
 bool is_often_absent(const example_view& view, const std::string& pointer) {
-  return std::ranges::count(view.type->often_absent, pointer) > 0;
+  return std::ranges::count(view.type->often_absent, pointer) > 0 ||
+         pointer.find("_fields/") != std::string::npos;
 }
 
 class delivery_reviewer {
@@ -228,6 +230,10 @@ void review_commands(const std::string& at, const json_value* list,
 std::vector<finding> review_mapping(const mapping& map, System receiver) {
   std::vector<finding> findings;
   if (map.file().has("deliveries")) review_deliveries(map.file(), receiver, findings);
+  if (map.file().has("events"))
+    findings.push_back({"/events",
+                        "The pointers of these rules are not checked. A value that an event lacks "
+                        "stops the subscription, unless it is optional or has a default."});
   if (const auto* rules = map.file().at("/inbound/rules"))
     for (std::size_t i = 0; i < rules->items().size(); ++i)
       review_commands("/inbound/rules/" + std::to_string(i) + "/commands",

@@ -20,11 +20,6 @@ bool is_published(const kind_model* kind) {
           kind->name != bindings::set_kind && kind->name != bindings::input_kind);
 }
 
-bool type_matches(std::string_view pattern, std::string_view type) {
-  return pattern.ends_with('*') ? type.starts_with(pattern.substr(0, pattern.size() - 1))
-                                : type == pattern;
-}
-
 bool any_matches(const std::vector<std::string>& patterns, std::string_view type) {
   return std::ranges::any_of(patterns, [&](const auto& one) { return type_matches(one, type); });
 }
@@ -38,6 +33,16 @@ std::vector<std::string_view> published_types() {
 }
 
 }  // namespace
+
+bool type_matches(std::string_view pattern, std::string_view type) {
+  return pattern.ends_with('*') ? type.starts_with(pattern.substr(0, pattern.size() - 1))
+                                : type == pattern;
+}
+
+bool matches_published_type(std::string_view pattern) {
+  static const auto types = published_types();
+  return std::ranges::any_of(types, [&](auto type) { return type_matches(pattern, type); });
+}
 
 std::vector<setting> with_feed_settings(std::vector<setting> own) {
   own.insert(
@@ -76,12 +81,11 @@ std::vector<setting> with_feed_settings(std::vector<setting> own) {
 result<void> validate_feed(const feed_connector& feed, const endpoint_context& context) {
   const auto& given = context.settings;
   std::vector<finding> findings;
-  const auto types = published_types();
   for (const std::string name : {"types", "exclude_types"}) {
     int number = 0;
     for (const auto& pattern : given.list(name)) {
       ++number;
-      if (std::ranges::none_of(types, [&](auto type) { return type_matches(pattern, type); }))
+      if (!matches_published_type(pattern))
         findings.push_back(
             {"/settings/" + name, "value " + std::to_string(number) +
                                       " matches no event that a feed sends; give one type with its "
@@ -100,10 +104,12 @@ result<void> validate_feed(const feed_connector& feed, const endpoint_context& c
 event_filter::event_filter(const feed_connector& feed, const setting_values& given)
     : included_(given.list("types")), excluded_(given.list("exclude_types")) {
   if (feed.followed_kinds) followed_ = feed.followed_kinds(given);
+  if (feed.wishes) wished_ = feed.wishes(given).types;
 }
 
 bool event_filter::passes(const event_view& event) const {
   return (included_.empty() || any_matches(included_, event.type)) &&
+         (wished_.empty() || any_matches(wished_, event.type)) &&
          !any_matches(excluded_, event.type) &&
          is_published(schema_model::built_in().kind(event.kind));
 }

@@ -11,6 +11,11 @@ namespace millrace::connectors {
 [[nodiscard]] result<void> validate_feed(const feed_connector& feed,
                                          const endpoint_context& context);
 
+/// `pattern` is a type, or a prefix that ends in *.
+[[nodiscard]] bool type_matches(std::string_view pattern, std::string_view type);
+/// Whether a feed sends any event of such a type.
+[[nodiscard]] bool matches_published_type(std::string_view pattern);
+
 class event_filter {
  public:
   event_filter(const feed_connector& feed, const setting_values& given);
@@ -22,7 +27,7 @@ class event_filter {
   [[nodiscard]] bool follows_any() const { return !followed_.empty(); }
 
  private:
-  std::vector<std::string> included_, excluded_, followed_;
+  std::vector<std::string> included_, excluded_, followed_, wished_;
 };
 
 }  // namespace millrace::connectors

@@ -26,6 +26,11 @@ std::string feed_event::json_with_reference(std::string_view uri) const {
   return out + '}';
 }
 
+error unreadable_actor(const std::string& kind, const std::string& id) {
+  return {"actor.quarantined", "The state of " + kind + '/' + id +
+                                   " cannot be read. Run `millrace cluster doctor` to repair it."};
+}
+
 std::string well_formed(std::string text) {
   if (is_utf8(text)) return text;
   std::string_view rest = text;

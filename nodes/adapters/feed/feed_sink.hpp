@@ -3,6 +3,7 @@
 #pragma once
 
 #include "nodes/adapters/connector.hpp"
+#include "nodes/adapters/transcript.hpp"
 
 namespace millrace::connectors {
 
@@ -42,6 +43,18 @@ struct feed_batch {
   std::string position = {};             // the feed's, after this batch
 };
 
+/// The type of an event that the feed makes from an actor's current state, which is its `data`.
+inline constexpr std::string_view snapshot_type = "platform.feed.snapshot.v1";
+
+/// One attempt to send a message, for the message log.
+struct sent_message {
+  std::string summary, key, input;
+  std::string links;  // "kind/id", one a line
+  std::string failure = {};
+  std::chrono::milliseconds duration = {};
+  transcript_content wire = {};
+};
+
 /// Reads of the plant's current state. They block.
 class feed_source {
  public:
@@ -58,6 +71,7 @@ class feed_source {
                                                         const std::string& table,
                                                         const std::string& after,
                                                         std::uint32_t limit) = 0;
+  virtual void log(sent_message /*attempt*/) {}
 };
 
 struct feed_identity {
@@ -95,6 +109,13 @@ class feed_sink {
   [[nodiscard]] virtual result<copy_state> maintain() = 0;
 };
 
+/// What a sink wants of the feed, besides the shared settings.
+struct feed_wishes {
+  std::vector<std::string> types = {};           // as the setting; empty = all
+  std::vector<std::string> snapshot_kinds = {};  // whose actors come first, at each start
+  std::chrono::milliseconds gather = {};         // how long an event waits for further ones
+};
+
 /// What a connector needs besides its descriptor to receive the feed.
 struct feed_connector {
   /// Checks the connector's own settings. Contacts nobody. Error: config.invalid.
@@ -103,10 +124,15 @@ struct feed_connector {
   std::function<std::unique_ptr<feed_sink>(const endpoint_context&, feed_source&)> make_sink;
   /// The kinds whose state the sink keeps. Null = none.
   std::function<std::vector<std::string>(const setting_values&)> followed_kinds = {};
+  /// The settings may be invalid. Null = no wishes.
+  std::function<feed_wishes(const setting_values&)> wishes = {};
 };
 
 /// Null if that connector does not receive the feed. The table is in connector_table.cpp.
 [[nodiscard]] const feed_connector* find_feed(std::string_view connector_name);
+
+/// Stops a feed that needs the state of a quarantined or damaged actor.
+[[nodiscard]] error unreadable_actor(const std::string& kind, const std::string& id);
 
 /// `text` with U+FFFD for each byte that is not UTF-8. Events can quote external systems.
 [[nodiscard]] std::string well_formed(std::string text);

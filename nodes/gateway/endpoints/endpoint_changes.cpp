@@ -6,6 +6,7 @@
 #include "nodes/adapters/authoring/mapping_review.hpp"
 #include "nodes/adapters/contract_checks.hpp"
 #include "nodes/adapters/delivery_rules.hpp"
+#include "nodes/adapters/kit/servers/logon_pause.hpp"
 #include "nodes/gateway/command_parts.hpp"
 #include "nodes/gateway/endpoints/endpoint_handlers.hpp"
 #include "nodes/gateway/endpoints/last_test.hpp"
@@ -124,8 +125,10 @@ result<void> complete_definition(const endpoint_call& in, const json_value& body
   if (auto merged = merge_definition(body, endpoint); !merged) return merged;
   if (auto valid = in.inputs().factory.validate(in.plant, endpoint); !valid) return valid;
   if (auto sent = check_releases_are_sent(in, endpoint); !sent) return sent;
-  // Any feature of level 4 stands for the level here.
-  if (!in.g.in_force || in.g.in_force(feature::secrets)) return {};
+  // Any feature of a level stands for the level here.
+  if (!in.g.in_force || in.g.in_force(feature::subscriptions)) return {};
+  if (auto known = check_known_at_level_4(endpoint); !known || in.g.in_force(feature::secrets))
+    return known;
   return check_known_at_level_3(endpoint);
 }
 
@@ -198,6 +201,7 @@ json_value run_checks(const endpoints::resolved_endpoint& resolved, connectors::
                       const json_value& options) {
   auto protocol = *resolved.protocol;
   protocol.enabled = [&](const auto&) { return sides; };
+  connectors::logon_pause(resolved.context.settings).end();
   std::vector<connectors::check_result> results;
   if (options.text("set_up") == "true")
     results.push_back(connectors::set_up_system(protocol, resolved.context));

@@ -1,4 +1,4 @@
-// Lists what level 4 has added to the built-in connectors.
+// Lists what levels 4 and 5 have added to the built-in connectors.
 #include "nodes/gateway/endpoints/level_4_settings.hpp"
 
 #include <algorithm>
@@ -27,30 +27,50 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 12> level_4_
     {" sql ", " history_delay_s history_gap_s history_query "},
 }};
 
-bool is_level_4_setting(const std::string& connector, const std::string& name) {
-  return std::ranges::any_of(level_4_settings, [&](const auto& row) {
+constexpr std::array level_5_connectors{"email", "mqtt_feed", "webhook"};
+constexpr std::array<std::pair<std::string_view, std::string_view>, 7> level_5_settings{{
+    {" sql ", " input_query watermark_column watermark_start overlap "},
+    {" sql opcua mqtt ", " clock_tolerance_s "},
+    {" opcua mqtt ", " source_times "},
+    {" odoo ", " custom_fields work_orders "},
+    {" sap_s4 ", " process_orders base_quantity "},
+    {" sap_s4 idoc documents ", " standard_values "},
+    {" file ", " final_line_break "},
+}};
+
+bool has_setting(const auto& table, const std::string& connector, const std::string& name) {
+  return std::ranges::any_of(table, [&](const auto& row) {
     return row.first.find(' ' + connector + ' ') != std::string_view::npos &&
            row.second.find(' ' + name + ' ') != std::string_view::npos;
   });
 }
 
-error needs_level_4(const std::string& field, const std::string& what) {
+error needs_upgrade(const std::string& field, const std::string& what) {
   return invalid_field(
       field, "older nodes cannot use " + what + "; run `millrace cluster upgrade --finish` first");
 }
 
 }  // namespace
 
+result<void> check_known_at_level_4(const endpoints::definition& endpoint) {
+  if (std::ranges::count(level_5_connectors, endpoint.connector) != 0)
+    return needs_upgrade("connector", "this connector");
+  for (const auto& one : endpoint.settings)
+    if (has_setting(level_5_settings, endpoint.connector, one.name))
+      return needs_upgrade("settings/" + one.name, "this setting");
+  return {};
+}
+
 result<void> check_known_at_level_3(const endpoints::definition& endpoint) {
   if (std::ranges::count(level_4_connectors, endpoint.connector) != 0)
-    return needs_level_4("connector", "this connector");
+    return needs_upgrade("connector", "this connector");
   for (const auto& one : endpoint.settings)
-    if (is_level_4_setting(endpoint.connector, one.name))
-      return needs_level_4("settings/" + one.name, "this setting");
+    if (has_setting(level_4_settings, endpoint.connector, one.name))
+      return needs_upgrade("settings/" + one.name, "this setting");
   const auto map = mapping::load(endpoints::values_of(endpoint).text("mapping"));
   if (map &&
       (authoring::ignores_deliveries(**map) || (*map)->file().at("/defaults/on_html") != nullptr))
-    return needs_level_4("settings/mapping", "a delivery rule with `ignore`, or `on_html`");
+    return needs_upgrade("settings/mapping", "a delivery rule with `ignore`, or `on_html`");
   return {};
 }
 

@@ -8,5 +8,7 @@ namespace millrace::gateway {
 
 /// Error: request.invalid, with the part of the definition that needs level 4.
 [[nodiscard]] result<void> check_known_at_level_3(const endpoints::definition& endpoint);
+/// The same for level 5, and nodes of release 0.3.
+[[nodiscard]] result<void> check_known_at_level_4(const endpoints::definition& endpoint);
 
 }  // namespace millrace::gateway

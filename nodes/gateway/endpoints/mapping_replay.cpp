@@ -403,6 +403,9 @@ endpoint_response replay_mapping(const endpoint_call& in) {
   if (!saved) return saved.error();
   const auto map = mapping::load(mapping_text_in(*body));
   if (!map) return map.error();
+  if ((*map)->file().has("events"))
+    return error{"request.invalid",
+                 "A replay does not cover events. Try the mapping in a second subscription."};
   // The file may come from `config export`.
   const auto text = authoring::unmask_mapping((*map)->file(), saved->file()).file.dump();
   auto draft = *stored->definition;

@@ -27,6 +27,9 @@ std::string feed_cursor::text() const {
   if (!receiver.empty()) out.set("receiver", receiver);
   if (copy.is_running) out.set("copying", true);
   if (copy.unreadable > 0) out.set("unreadable", copy.unreadable);
+  if (!snapshot_kinds.empty())
+    out.set("snapshot_kinds", json_value::array(snapshot_kinds.begin(), snapshot_kinds.end()))
+        .set("snapshot_after", snapshot_after);
   if (gap)
     out.set("gap", json_value::make_object({{"after", gap->after},
                                             {"resumed", gap->resumed},
@@ -51,6 +54,9 @@ std::optional<feed_cursor> feed_cursor::parse(const std::string& text) {
   out.receiver = stored->text("receiver");
   out.revision = static_cast<std::uint32_t>(json_value(stored->text("revision")).integer());
   out.copy = {stored->has("copying"), json_value(stored->text("unreadable")).integer()};
+  if (const auto* kinds = stored->find("snapshot_kinds"))
+    for (const auto& kind : kinds->items()) out.snapshot_kinds.push_back(kind.text());
+  out.snapshot_after = stored->text("snapshot_after");
   if (const auto* lost = stored->find("gap")) {
     const auto found_at = timestamp::parse(lost->text("found_at"));
     out.gap = {lost->text("after"), lost->text("resumed"), found_at ? *found_at : timestamp()};
@@ -62,7 +68,8 @@ feed_definition::feed_definition(const endpoint_set::EndpointT& stored)
     : endpoint(stored),
       feed(*connectors::find_feed(stored.definition->connector)),
       settings(settings_with_defaults(*stored.definition)),
-      filter(feed, settings) {}
+      filter(feed, settings),
+      wishes(feed.wishes ? feed.wishes(settings) : connectors::feed_wishes()) {}
 
 std::optional<feed_cursor> feed_definition::cursor_in(const endpoint_input::StateT& ledger) const {
   auto cursor = feed_cursor::parse(ledger.cursor);

@@ -20,6 +20,8 @@ struct feed_cursor {
   std::uint32_t revision = 0;       // of the last settings with which the sink has worked
   connectors::copy_state copy;
   std::optional<connectors::feed_gap> gap;  // all gaps that an operator has not accepted
+  std::vector<std::string> snapshot_kinds;  // those that are left; the first is being sent
+  std::string snapshot_after;               // its last id that the sink has
 
   [[nodiscard]] std::string text() const;
   /// Nothing if the text is not a feed's cursor.
@@ -39,6 +41,7 @@ struct feed_definition {
   const connectors::feed_connector& feed;
   connectors::setting_values settings;  // with defaults
   connectors::event_filter filter;
+  connectors::feed_wishes wishes;
 };
 
 }  // namespace millrace::gateway::feeds

@@ -39,6 +39,11 @@ class feed_reader final : public connectors::feed_source {
   result<json_value::object> rows(const std::string& kind, const std::string& id,
                                   const std::string& table, const std::string& after,
                                   std::uint32_t limit) override;
+  void log(connectors::sent_message attempt) override {
+    if (logger) logger(std::move(attempt));
+  }
+
+  std::function<void(connectors::sent_message)> logger;
 
  private:
   result<event_page> ask(event_query query, position after);

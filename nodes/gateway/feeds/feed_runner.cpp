@@ -7,7 +7,9 @@
 
 #include "nodes/common/correlation.hpp"
 #include "nodes/common/wall_clock.hpp"
+#include "nodes/gateway/feeds/feed_events.hpp"
 #include "nodes/services/endpoints/command_runner.hpp"
+#include "nodes/services/messages/sent_events.hpp"
 
 namespace millrace::gateway::feeds {
 namespace {
@@ -20,39 +22,12 @@ constexpr milliseconds backoff_min{250};  // doubles five times
 constexpr std::uint64_t unsaved_entries_max = 100;
 constexpr std::size_t reports_per_outage_max = 10;
 
-connectors::feed_event published(const std::string& plant, event_view event) {
-  std::string json;
-  append_cloud_event(schema_model::built_in(), plant, event, json);
-  auto id = plant + '/' + position_of(event).text();
-  event.body = {};
-  return {std::move(event), std::move(id), connectors::well_formed(std::move(json))};
-}
-
-/// An event of the feed itself, which the journal does not have.
-connectors::feed_event notice(const std::string& plant, const std::string& endpoint,
-                              const std::string& what, const std::string& range,
-                              const json_value& data) {
-  connectors::feed_event out;
-  out.meta.kind = "feed";
-  out.meta.id = endpoint;
-  out.id = plant + '/' + what + '/' + range;
-  out.json = json_value::make_object({{"specversion", "1.0"},
-                                      {"id", out.id},
-                                      {"source", "/v1/plants/" + plant},
-                                      {"type", "platform.feed." + what + ".v1"},
-                                      {"subject", "feed/" + endpoint},
-                                      {"time", wall_clock().to_string()},
-                                      {"datacontenttype", "application/json"},
-                                      {"data", data}})
-                 .dump();
-  return out;
-}
-
 }  // namespace
 
 feed_runner::feed_runner(endpoints::blocking_engine& engine,
                          const endpoints::endpoint_factory& factory, std::string plant,
-                         const endpoint_set::EndpointT& endpoint, std::function<bool()> leading)
+                         const endpoint_set::EndpointT& endpoint, std::function<bool()> leading,
+                         messages::message_log* log)
     : engine_(engine),
       factory_(factory),
       plant_(std::move(plant)),
@@ -62,6 +37,10 @@ feed_runner::feed_runner(endpoints::blocking_engine& engine,
       leading_(std::move(leading)),
       ledger_(engine, plant_, endpoint.definition->name),
       reader_(engine, plant_) {
+  if (log != nullptr)
+    reader_.logger = [this, log](connectors::sent_message sent) {
+      messages::log_sent_events(*log, resolved_, std::move(sent));
+    };
   task_.start([this] { return step(); });
 }
 
@@ -83,12 +62,15 @@ result<bool> feed_runner::advance() {
   if (outcome && !is_open_) outcome = open_sink();
   if (!outcome) return outcome.error();
   is_open_ = true;
+  if (!cursor_.snapshot_kinds.empty()) return send_snapshots();
   auto page =
-      reader_.read(cursor_.at, static_cast<std::uint32_t>(feed_.settings.integer("page_size")));
+      reader_.read(read_to(), static_cast<std::uint32_t>(feed_.settings.integer("page_size")));
   if (!page && page.error().code != "cursor.expired") return page.error();
   if (!page || !page->events.empty())
     if (auto current = is_current(); !current || !*current) return current;
-  if (!page) {
+  if (gathered_ && (!page || start_of(*page).generation != cursor_.at.generation)) {
+    outcome = write_gathered();
+  } else if (!page) {
     const auto oldest = reader_.oldest();
     outcome = oldest ? jump(*oldest, true) : oldest.error();
   } else if (start_of(*page).generation != cursor_.at.generation) {
@@ -104,7 +86,29 @@ result<bool> feed_runner::advance() {
   if (must_save_ && steady::now() >= next_save_)
     if (outcome = save(); !outcome) return outcome.error();
   note_success();
-  return copy->is_running || !page || !page->at_head || cursor_.at != end_of(*page);
+  return copy->is_running || !page || !page->at_head || read_to() != end_of(*page);
+}
+
+/// One page of one kind. The events since the feed's start follow, so no change is missed.
+result<bool> feed_runner::send_snapshots() {
+  const auto kind = cursor_.snapshot_kinds.front();
+  const auto ids = resolved_.context.reader->ids(kind, cursor_.snapshot_after);
+  const auto states = ids ? reader_.states(kind, *ids) : ids.error();
+  if (!states) return states.error();
+  connectors::feed_batch batch;
+  for (std::size_t i = 0; i < ids->size(); ++i) {
+    const address actor{plant_, kind, (*ids)[i]};
+    if (!(*states)[i]) return connectors::unreadable_actor(kind, actor.id);
+    if (!(*states)[i]->is_null())
+      batch.events.push_back(snapshot(actor, cursor_.identity.start, *(*states)[i]));
+  }
+  if (!batch.events.empty())
+    if (auto written = write(batch, cursor_.at); !written) return written.error();
+  cursor_.snapshot_after = ids->empty() ? "" : ids->back();
+  if (ids->empty()) cursor_.snapshot_kinds.erase(cursor_.snapshot_kinds.begin());
+  if (auto saved = save(); !saved) return saved.error();
+  note_success();
+  return true;
 }
 
 /// A new start is saved before the sink is contacted, so a gap also counts if the sink is down.
@@ -114,9 +118,11 @@ result<void> feed_runner::load_cursor() {
   cursor_version_ = ledger->cursor_version;
   is_failure_reported_ = !ledger->failure.empty();
   must_save_ = false;
+  gathered_.reset();
   if (auto stored = feed_.cursor_in(*ledger)) {
     cursor_ = std::move(*stored);
     saved_index_ = cursor_.at.index;
+    if (feed_.wishes.snapshot_kinds.empty()) cursor_.snapshot_kinds.clear();
     // It must not return when `config apply` removes the setting.
     if (!feed_.has_open_gap(cursor_)) cursor_.gap.reset();
     return {};
@@ -132,6 +138,10 @@ result<void> feed_runner::load_cursor() {
   cursor_.identity = {former ? former->identity.stream : make_correlation(), make_correlation()};
   cursor_.after = after;
   cursor_.origin = cursor_.at = *origin;
+  // A new position alone replays events or skips one. The receiver has the current data already.
+  if (!former || !former->snapshot_kinds.empty() || after == "now" ||
+      ledger->cursor_epoch != endpoint.cursor_epoch)
+    cursor_.snapshot_kinds = feed_.wishes.snapshot_kinds;
   cursor_.copy.is_running = feed_.filter.follows_any();
   return save();
 }
@@ -172,10 +182,13 @@ result<void> feed_runner::rewind_to(const std::string& stored) {
   if (!is_usable) return is_usable.error();
   cursor_.at = *is_usable ? *has : cursor_.origin;
   cursor_.written.reset();
-  if (*is_usable)
+  if (*is_usable) {
     cursor_.written = *has;
-  else
+  } else {
     cursor_.gap.reset();  // it is found again, from the origin on
+    cursor_.snapshot_kinds = feed_.wishes.snapshot_kinds;
+    cursor_.snapshot_after.clear();
+  }
   cursor_.copy.is_running |= stored.empty() && feed_.filter.follows_any();
   spdlog::warn("plant={} endpoint={} the receiver lacks events; the feed repeats from {}", plant_,
                feed_.endpoint.definition->name, cursor_.at.text());
@@ -193,8 +206,9 @@ result<bool> feed_runner::is_current() {
 
 /// Stops before an event of another generation.
 result<void> feed_runner::forward(event_page& page) {
-  connectors::feed_batch batch;
-  auto to = cursor_.at;
+  auto to = read_to();
+  const auto since = gathered_ ? gathered_->since : steady::now();
+  auto batch = gathered_ ? std::move(gathered_->batch) : connectors::feed_batch();
   bool is_worth_saving = false;
   for (auto& event : page.events) {
     if (event.generation != to.generation) break;
@@ -205,10 +219,23 @@ result<void> feed_runner::forward(event_page& page) {
   }
   page.events = {};
   if (page.generation == to.generation) to = end_of(page);
-  if (!batch.events.empty() || !batch.changes.empty()) return write(batch, to);
-  cursor_.at = to;
-  must_save_ |= is_worth_saving;
-  return {};
+  if (batch.events.empty() && batch.changes.empty()) {
+    cursor_.at = to;
+    must_save_ |= is_worth_saving;
+    return {};
+  }
+  const bool is_full = std::ssize(batch.events) >= feed_.settings.integer("page_size");
+  gathered_ = {std::move(batch), to, since};
+  // A failed write is repeated at once, because waiting would look like a success.
+  const bool is_due =
+      failures_ > 0 || is_failure_reported_ || steady::now() >= since + feed_.wishes.gather;
+  return is_full || is_due ? write_gathered() : result<void>();
+}
+
+result<void> feed_runner::write_gathered() {
+  auto due = *std::exchange(gathered_, {});
+  if (feed_.wishes.gather.count() > 0) next_save_ = {};  // people would see a repeat
+  return write(due.batch, due.to);
 }
 
 result<void> feed_runner::jump(position to, bool is_gap) {

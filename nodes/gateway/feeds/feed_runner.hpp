@@ -6,6 +6,10 @@
 #include "nodes/gateway/feeds/feed_reader.hpp"
 #include "nodes/services/endpoints/repeating_task.hpp"
 
+namespace millrace::messages {
+class message_log;
+}
+
 namespace millrace::gateway::feeds {
 
 class feed_runner {
@@ -13,7 +17,7 @@ class feed_runner {
   /// Starts at once. It pauses whenever `leading` returns false.
   feed_runner(endpoints::blocking_engine& engine, const endpoints::endpoint_factory& factory,
               std::string plant, const endpoint_set::EndpointT& endpoint,
-              std::function<bool()> leading);
+              std::function<bool()> leading, messages::message_log* log = nullptr);
 
   [[nodiscard]] std::uint32_t revision() const { return feed_.endpoint.revision; }
   [[nodiscard]] endpoints::repeating_task& task() { return task_; }
@@ -29,7 +33,10 @@ class feed_runner {
   /// `stored` is the position of the receiver's last batch; empty if it has none.
   result<void> rewind_to(const std::string& stored);
   [[nodiscard]] result<bool> is_current();
+  result<bool> send_snapshots();
+  [[nodiscard]] position read_to() const { return gathered_ ? gathered_->to : cursor_.at; }
   result<void> forward(event_page& page);
+  result<void> write_gathered();
   /// Continues at `to`, and tells the sink why: a gap, a new generation, or both.
   result<void> jump(position to, bool is_gap);
   result<void> write(connectors::feed_batch& batch, position to);
@@ -49,6 +56,12 @@ class feed_runner {
   std::unique_ptr<connectors::feed_sink> sink_;
   bool is_open_ = false;
   feed_cursor cursor_;
+  struct gathered_events {
+    connectors::feed_batch batch;
+    position to;
+    steady::time_point since;
+  };
+  std::optional<gathered_events> gathered_;  // they follow the cursor, and wait for further ones
   std::uint64_t cursor_version_ = 0, saved_index_ = 0;
   bool must_save_ = false;
   steady::time_point next_save_, next_report_, next_secret_check_;

@@ -7,8 +7,9 @@
 namespace millrace::gateway::feeds {
 
 feed_service::feed_service(endpoints::blocking_engine& engine,
-                           const endpoints::endpoint_factory& factory, endpoints::local_node node)
-    : engine_(engine), factory_(factory), node_(std::move(node)) {
+                           const endpoints::endpoint_factory& factory, endpoints::local_node node,
+                           messages::message_log* log)
+    : engine_(engine), factory_(factory), node_(std::move(node)), log_(log) {
   supervisor_.start([this] {
     if (node_.enabled()) supervise();
     return std::chrono::milliseconds(500);
@@ -38,9 +39,9 @@ void feed_service::supervise() {
   std::erase_if(runners_, [](const auto& entry) { return entry.second->task().finished(); });
   for (const auto& [name, endpoint] : wanted)
     if (!runners_.contains(name))
-      runners_[name] =
-          std::make_unique<feed_runner>(engine_, factory_, name.first, endpoint,
-                                        [this, site = name.first] { return node_.leads(site); });
+      runners_[name] = std::make_unique<feed_runner>(
+          engine_, factory_, name.first, endpoint,
+          [this, site = name.first] { return node_.leads(site); }, log_);
 }
 
 }  // namespace millrace::gateway::feeds

@@ -8,6 +8,10 @@
 #include "nodes/services/endpoints/local_node.hpp"
 #include "nodes/services/endpoints/repeating_task.hpp"
 
+namespace millrace::messages {
+class message_log;
+}
+
 namespace millrace::gateway::feeds {
 
 class feed_runner;
@@ -16,7 +20,7 @@ class feed_service {
  public:
   /// Starts at once. `engine` and `factory` outlive it. Stop `engine` before destroying it.
   feed_service(endpoints::blocking_engine& engine, const endpoints::endpoint_factory& factory,
-               endpoints::local_node node);
+               endpoints::local_node node, messages::message_log* log = nullptr);
   ~feed_service();
 
  private:
@@ -26,6 +30,7 @@ class feed_service {
   endpoints::blocking_engine& engine_;
   const endpoints::endpoint_factory& factory_;
   endpoints::local_node node_;
+  messages::message_log* log_;
   std::map<feed_name, std::unique_ptr<feed_runner>> runners_;
   endpoints::repeating_task supervisor_;
 };

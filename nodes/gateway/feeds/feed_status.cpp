@@ -99,7 +99,8 @@ result<void> add_feed_status(endpoints::blocking_engine& engine, const std::stri
       cursor ? backlog_of(reader, feed, cursor->at, committed) : backlog{endpoint.at};
   // A damaged entry must not hide the other endpoints.
   if (!waiting && waiting.error().code != "journal.damaged") return waiting.error();
-  const auto copy = cursor ? cursor->copy : connectors::copy_state();
+  auto copy = cursor ? cursor->copy : connectors::copy_state();
+  copy.is_running |= cursor && !cursor->snapshot_kinds.empty();
   // Until the sink has worked with the current settings, the cursor may be another receiver's.
   const bool works = cursor && cursor->revision == endpoint.revision && ledger->failure.empty();
   auto out = json_value::make_object(

@@ -9,6 +9,7 @@
 #include "nodes/services/messages/inbound_extras.hpp"
 #include "nodes/services/messages/message_log.hpp"
 #include "nodes/services/messages/message_secrets.hpp"
+#include "nodes/services/messages/sent_events.hpp"
 #include "schemas/json.hpp"
 
 namespace millrace::messages {
@@ -175,6 +176,33 @@ std::function<void(attempt_result)> logging_callback(message_log& log, const att
             [kept](new_message& to) { kept->describe(to); });
     finish(std::move(outcome));
   };
+}
+
+void log_sent_events(message_log& log, const endpoints::resolved_endpoint& endpoint,
+                     connectors::sent_message sent) {
+  if (!log.is_on()) return;
+  const auto bytes = message_overhead_bytes + sent.input.size() + sent.wire.bytes;
+  const auto& from = endpoint.context;
+  log.add(bytes, [kept = std::move(sent), known = endpoint.secrets, plant = from.plant,
+                  name = from.name, system = from.system](new_message& to) mutable {
+    const secret_remover remover(known);
+    to[field::plant] = plant;
+    to[field::endpoint] = name;
+    to[field::system] = EnumNameSystem(system);
+    to[field::direction] = "out";
+    to[field::outcome] = kept.failure.empty() ? "acknowledged" : "retry";
+    if (!kept.failure.empty()) to[field::problem] = "problem";
+    to[field::duration_ms] = std::to_string(kept.duration.count());
+    to[field::summary] = std::move(kept.summary);
+    to[field::key] = std::move(kept.key);
+    to[field::links] = std::move(kept.links);
+    to[field::detail] = logged_note(remover, kept.failure);
+    bool is_cut = false;
+    to[field::input] =
+        remover.from_body(connectors::kept_part(kept.input, logged_input_bytes_max, is_cut));
+    if (is_cut) to[field::cut] = "cut";
+    for (auto& one : kept.wire.exchanges) describe_exchange(one, remover, to);
+  });
 }
 
 void log_extra(message_log& log, inbound_extra entry, shared_secrets secrets) {

@@ -1,0 +1,187 @@
+// Subscriptions by e-mail, through libcurl's SMTP. Each e-mail has a connection of its own, to an
+// address that has passed the endpoint's `allowed` networks.
+#include <spdlog/spdlog.h>
+#include <algorithm>
+
+#include "nodes/adapters/kit/connector_support.hpp"
+#include "nodes/adapters/kit/endpoint_guard.hpp"
+#include "nodes/adapters/kit/servers/logon_pause.hpp"
+#include "nodes/adapters/subscriptions/mail_text.hpp"
+#include "nodes/adapters/subscriptions/subscription.hpp"
+#include "nodes/common/wall_clock.hpp"
+#include "nodes/http/curl_handles.hpp"
+
+namespace millrace::connectors {
+namespace subscriptions {
+namespace {
+
+constexpr std::size_t mail_bytes_wanted = 4 << 20;
+
+std::string bracketed(const std::string& host) {
+  return host.find(':') == std::string::npos ? host : '[' + host + ']';
+}
+
+class mailer final : public transport {
+ public:
+  mailer(endpoint_context context, bool is_mapped)
+      : context_(std::move(context)), is_mapped_(is_mapped) {}
+
+  result<void> probe() override { return exchange({}, {}); }
+
+  [[nodiscard]] std::size_t group_size(std::span<const message> waiting) const override {
+    std::size_t count = 1, bytes = waiting[0].body.size();
+    while (count < waiting.size() && (bytes += waiting[count].body.size()) <= mail_bytes_wanted)
+      ++count;
+    return count;
+  }
+
+  result<void> send(std::span<const message> group) override {
+    const auto& given = context_.settings;
+    const auto content = mail_of(context_.plant, group, is_mapped_);
+    auto to = given.list("to");
+    const auto text = mime_text(content, given.text("from"), to, gateway::wall_clock());
+    for (;;) {
+      auto sent = exchange(text, to);
+      transcript::note({"MAIL", given.text("host"), content.subject + "\n\n" + content.text,
+                        sent ? "250" : sent.error().detail});
+      // An address that no longer exists must not keep a hold from the other recipients.
+      if (sent || sent.error().code != "request.invalid") return sent;
+      if (std::erase(to, recipient_) == 0 || to.empty())  // no fault of the event
+        return error{"client.connection", sent.error().detail};
+      spdlog::warn("plant={} endpoint={} {}", context_.plant, context_.name, sent.error().detail);
+    }
+  }
+
+ private:
+  void configure(CURL* easy) const {
+    const auto& given = context_.settings;
+    const bool starts_with_tls = given.boolean("tls") && given.boolean("implicit_tls");
+    const auto url = (starts_with_tls ? "smtps://" : "smtp://") + bracketed(given.text("host")) +
+                     ':' + given.text("port");
+    curl_easy_setopt(easy, CURLOPT_URL, url.c_str());
+    curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "smtp,smtps");
+    curl_easy_setopt(easy, CURLOPT_PROXY, "");
+    curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
+    curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, static_cast<long>(given.integer("timeout_ms")));
+    if (given.boolean("tls"))
+      curl_easy_setopt(easy, CURLOPT_USE_SSL, static_cast<long>(CURLUSESSL_ALL));
+    curl_easy_setopt(easy, CURLOPT_KEYPASSWD, "");  // or OpenSSL would ask at the terminal
+    for (const auto& [option, name] : {std::pair{CURLOPT_CAINFO, "ca_file"},
+                                       {CURLOPT_SSLCERT, "client_cert_file"},
+                                       {CURLOPT_SSLKEY, "client_key_file"},
+                                       {CURLOPT_USERNAME, "username"},
+                                       {CURLOPT_PASSWORD, "password"},
+                                       {CURLOPT_MAIL_FROM, "from"}})
+      if (given.has(name)) curl_easy_setopt(easy, option, given.text(name).c_str());
+  }
+
+  /// libcurl's error does not say which recipient the server has refused.
+  void watch_recipients(CURL* easy) {
+    recipient_.clear();
+    curl_easy_setopt(easy, CURLOPT_VERBOSE, 1L);
+    curl_easy_setopt(easy, CURLOPT_DEBUGDATA, &recipient_);
+    curl_easy_setopt(
+        easy, CURLOPT_DEBUGFUNCTION,
+        +[](CURL*, curl_infotype type, char* data, std::size_t size, void* last) {
+          constexpr std::string_view command = "RCPT TO:<";
+          const std::string_view line(data, size);
+          if (type == CURLINFO_HEADER_OUT && !line.starts_with("QUIT"))
+            *static_cast<std::string*>(last) =
+                line.starts_with(command)
+                    ? line.substr(command.size(), line.find('>') - command.size())
+                    : "";
+          return 0;
+        });
+  }
+
+  /// Without a text, it only connects and signs in.
+  result<void> exchange(std::string_view text, std::span<const std::string> to) {
+    const auto& given = context_.settings;
+    const logon_pause logons(given);
+    if (auto allowed = logons.check(); !allowed) return allowed;
+    const auto addresses = permitted_addresses(context_);
+    if (!addresses) return addresses.error();
+    auto pinned = given.text("host") + ':' + given.text("port") + ':';
+    for (const auto& one : *addresses) pinned += bracketed(one) + ',';
+    pinned.pop_back();
+    curl_begin();
+    const curl_list resolved(curl_slist_append(nullptr, pinned.c_str()));
+    curl_list recipients;
+    for (const auto& one : to)
+      recipients.reset(curl_slist_append(recipients.release(), one.c_str()));
+    std::array<char, CURL_ERROR_SIZE> why{};
+    const curl_easy easy(curl_easy_init());
+    configure(easy.get());
+    watch_recipients(easy.get());
+    if (given.text("host").find(':') == std::string::npos)
+      curl_easy_setopt(easy.get(), CURLOPT_RESOLVE, resolved.get());
+    curl_easy_setopt(easy.get(), CURLOPT_ERRORBUFFER, why.data());
+    curl_easy_setopt(easy.get(), text.empty() ? CURLOPT_CONNECT_ONLY : CURLOPT_UPLOAD, 1L);
+    curl_easy_setopt(easy.get(), CURLOPT_MAIL_RCPT, recipients.get());
+    curl_easy_setopt(easy.get(), CURLOPT_READDATA, &text);
+    curl_easy_setopt(
+        easy.get(), CURLOPT_READFUNCTION,
+        +[](char* into, std::size_t size, std::size_t count, void* source) {
+          auto& rest = *static_cast<std::string_view*>(source);
+          const auto copied = rest.copy(into, size * count);
+          rest.remove_prefix(copied);
+          return copied;
+        });
+    const auto code = curl_easy_perform(easy.get());
+    if (code == CURLE_LOGIN_DENIED)
+      return logons.note_refusal({"client.connection", "The mail server refuses the sign-in."});
+    if (code == CURLE_OK) logons.end();
+    if (code == CURLE_OK) return {};
+    long reply = 0;
+    curl_easy_getinfo(easy.get(), CURLINFO_RESPONSE_CODE, &reply);
+    if (reply >= 500 && !recipient_.empty())
+      return error{"request.invalid", "The mail server refuses the recipient " + recipient_ +
+                                          " (reply " + std::to_string(reply) + ")."};
+    return error{"client.connection",
+                 "SMTP: " + std::string(why[0] != '\0' ? why.data() : curl_easy_strerror(code)) +
+                     (reply >= 400 ? " (reply " + std::to_string(reply) + ")." : ".")};
+  }
+
+  endpoint_context context_;
+  bool is_mapped_;
+  std::string recipient_;  // of the last command; empty if that was no RCPT
+};
+
+result<std::unique_ptr<transport>> open_mailer(const endpoint_context& context,
+                                               const event_rules& rules) {
+  const auto& given = context.settings;
+  if (!is_mail_address(given.text("from")) ||
+      !std::ranges::all_of(given.list("to"), is_mail_address))
+    return error{"config.invalid",
+                 "from and each value of to must be one address, such as quality@example.com."};
+  if (given.text("host").find_first_of("/@?# ") != std::string::npos)
+    return error{"config.invalid", "host takes a name or an address."};
+  if (given.has("username") != given.has("password"))
+    return error{"config.invalid", "Set both username and password, or neither."};
+  if (given.has("password") && !given.boolean("tls"))
+    return error{"config.invalid", "A password needs tls."};
+  if (const auto guard = endpoint_guard(context); !guard) return guard.error();
+  return std::unique_ptr<transport>(std::make_unique<mailer>(context, rules.source() != nullptr));
+}
+
+}  // namespace
+}  // namespace subscriptions
+
+connector email_connector() {
+  auto own = server_settings("587");
+  own.front().required = true;
+  own.insert(own.begin() + 1,
+             {{.name = "to", .type = setting_type::list, .required = true, .help = "Recipients"},
+              {.name = "from", .required = true, .help = "The sender's address"}});
+  own.push_back({.name = "implicit_tls",
+                 .type = setting_type::boolean,
+                 .help = "Start with TLS, as on port 465, instead of STARTTLS"});
+  auto out = subscriptions::describe("email", "Sends the plant's events by e-mail.", std::move(own),
+                                     subscriptions::open_mailer);
+  std::ranges::find(out.settings, "gather_ms", &setting::name)->default_value = "10000";
+  return out;
+}
+
+feed_connector email_feed() { return subscriptions::feed_over(subscriptions::open_mailer); }
+
+}  // namespace millrace::connectors

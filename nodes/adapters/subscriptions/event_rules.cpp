@@ -1,0 +1,124 @@
+// The first rule whose types and condition fit decides.
+#include "nodes/adapters/subscriptions/event_rules.hpp"
+
+#include <algorithm>
+
+#include "nodes/adapters/feed/feed_settings.hpp"
+#include "nodes/adapters/mapping_template.hpp"
+#include "nodes/adapters/subscriptions/templates.hpp"
+
+namespace millrace::connectors::subscriptions {
+namespace {
+
+constexpr std::size_t event_depth_max = 64;
+
+result<bool> is_met(template_renderer& renderer, const json_value* when) {
+  if (when == nullptr) return true;
+  if (when->has("$lua")) {
+    const auto value = renderer.body(*when, nullptr);
+    if (!value) return value.error();
+    return *value && (!(**value).is_bool() || (**value).truth());
+  }
+  return std::ranges::all_of(when->members(), [&](const json_value::member& one) {
+    const auto* found = renderer.find(one.key, nullptr);
+    const auto choices =
+        one.value.is_array() ? std::span(one.value.items()) : std::span(&one.value, 1);
+    return std::ranges::any_of(choices, [&](const json_value& choice) {
+      return choice.text() == (found != nullptr ? found->text() : "");
+    });
+  });
+}
+
+}  // namespace
+
+bool event_rules::rule::serves(const feed_event& event) const {
+  if (event.meta.type == snapshot_type) return event.meta.kind == snapshot;
+  return std::ranges::any_of(types,
+                             [&](const auto& one) { return type_matches(one, event.meta.type); });
+}
+
+result<event_rules> event_rules::of(const setting_values& given) {
+  if (given.has("mapping") && given.has("template"))
+    return error{"config.invalid", "Set either template or mapping."};
+  event_rules out;
+  const auto built_in = templates().find(given.text("template"));
+  if (!given.has("mapping") && built_in == templates().end()) return out;
+  auto loaded =
+      given.has("mapping") ? mapping::load(given.text("mapping")) : mapping::load(built_in->second);
+  if (!loaded) return loaded.error();
+  out.mapping_ = *std::move(loaded);
+  const auto* nodes = out.mapping_->file().find("events");
+  if (nodes == nullptr)
+    return error{"config.invalid", "A subscription's mapping needs the section \"events\"."};
+  for (const auto& node : nodes->items()) {
+    const auto text = node.dump();
+    const bool reads_state =
+        text.find("/state") != std::string::npos || text.find("$lua") != std::string::npos;
+    auto& added = out.rules_.emplace_back(rule{&node, {}, node.text("snapshot"), reads_state});
+    if (const auto* types = node.find("types"))
+      for (const auto& one : types->items()) {
+        if (!one.text().starts_with("platform.feed.") && !matches_published_type(one.text()))
+          return error{"config.invalid", "The mapping's type " + one.text() +
+                                             " matches no event that a feed sends. `millrace api "
+                                             "asyncapi` lists them."};
+        added.types.push_back(one.text());
+      }
+  }
+  return out;
+}
+
+std::vector<std::string> event_rules::types() const {
+  std::vector<std::string> out;
+  if (mapping_) out.emplace_back(snapshot_type);
+  for (const auto& one : rules_) out.insert(out.end(), one.types.begin(), one.types.end());
+  return out;
+}
+
+std::vector<std::string> event_rules::snapshot_kinds() const {
+  if (!mapping_) return {"work_center", "material", "recipe", "supplier", "customer"};
+  std::vector<std::string> out;
+  for (const auto& one : rules_)
+    if (!one.snapshot.empty() && std::ranges::count(out, one.snapshot) == 0)
+      out.push_back(one.snapshot);
+  return out;
+}
+
+bool event_rules::needs_state(const feed_event& event) const {
+  return event.meta.type != snapshot_type &&
+         schema_model::built_in().kind(event.meta.kind) != nullptr &&
+         std::ranges::any_of(rules_,
+                             [&](const rule& r) { return r.reads_state && r.serves(event); });
+}
+
+const json_value* event_rules::sole_latest_rule(const feed_event& event) const {
+  const auto first = std::ranges::find_if(rules_, [&](const rule& r) { return r.serves(event); });
+  const bool fits =
+      first != rules_.end() && first->node->text("latest") == "true" && !first->node->has("when");
+  return fits ? first->node : nullptr;
+}
+
+result<std::optional<message>> event_rules::render(const feed_event& event, const json_value& state,
+                                                   const mapping_context& context) const {
+  if (!mapping_) return std::optional(message{.event = &event, .body = event.json});
+  auto input = json_value::parse(event.json, event_depth_max);
+  if (!input) return input.error();
+  auto current = event.meta.type == snapshot_type ? *input->find("data") : state;
+  input->set("plant", context.plant).set("kind", event.meta.kind).set("actor", event.meta.id);
+  if (!current.is_null()) input->set("state", std::move(current));
+  template_renderer renderer(mapping_->file(), *input, context);
+  for (const auto& one : rules_) {
+    if (!one.serves(event)) continue;
+    const auto applies = is_met(renderer, one.node->find("when"));
+    if (!applies) return applies.error();
+    if (!*applies) continue;
+    auto path = renderer.text(one.node->text("path"), nullptr, template_renderer::escaping::url);
+    const auto body = path ? renderer.body(*one.node->find("body"), nullptr) : path.error();
+    if (!body) return body.error();
+    return std::optional(message{
+        &event, one.node->has("method") ? one.node->text("method") : "POST", *std::move(path),
+        *body ? (**body).dump() : "", one.node->text("latest") == "true"});
+  }
+  return std::optional<message>();
+}
+
+}  // namespace millrace::connectors::subscriptions

@@ -1,0 +1,50 @@
+// Turns events into a subscriber's messages, by the section "events" of a mapping. Pure.
+// docs/reference/mappings.md has the grammar.
+#pragma once
+
+#include "nodes/adapters/feed/feed_sink.hpp"
+
+namespace millrace::connectors::subscriptions {
+
+struct message {
+  const feed_event* event;
+  std::string method = "POST", path = {};
+  std::string body = {};
+  bool is_latest = false;  // it describes its actor, and replaces the earlier one at its path
+};
+
+class event_rules {
+ public:
+  /// From the setting `mapping` or `template`. Without both, each event is sent as it is.
+  /// Error: config.invalid.
+  [[nodiscard]] static result<event_rules> of(const setting_values& given);
+
+  /// Null if events are sent as they are.
+  [[nodiscard]] const mapping* source() const { return mapping_.get(); }
+  /// Those that a rule names; empty = all.
+  [[nodiscard]] std::vector<std::string> types() const;
+  [[nodiscard]] std::vector<std::string> snapshot_kinds() const;
+  /// False if no rule for the event looks at its actor's state.
+  [[nodiscard]] bool needs_state(const feed_event& event) const;
+  /// The event's first rule, if that is `latest` and has no condition on the event. Else null.
+  [[nodiscard]] const json_value* sole_latest_rule(const feed_event& event) const;
+  /// Nothing if no rule applies. Errors: mapping.*.
+  [[nodiscard]] result<std::optional<message>> render(const feed_event& event,
+                                                      const json_value& state,
+                                                      const mapping_context& context) const;
+
+ private:
+  struct rule {
+    const json_value* node;
+    std::vector<std::string> types;
+    std::string snapshot;
+    bool reads_state;
+
+    [[nodiscard]] bool serves(const feed_event& event) const;
+  };
+
+  std::shared_ptr<const mapping> mapping_;
+  std::vector<rule> rules_;
+};
+
+}  // namespace millrace::connectors::subscriptions

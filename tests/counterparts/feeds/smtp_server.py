@@ -1,0 +1,58 @@
+"""An SMTP server on loopback, on Debian's aiosmtpd. It demands TLS and a password, and stores each message as a file.
+
+Usage: smtp_server.py FOLDER PORT starttls|implicit. The file FOLDER/fault makes it refuse or lose messages.
+"""
+
+import importlib
+import pathlib
+import signal
+import ssl
+import sys
+import time
+from typing import Any
+
+# By name, because the package has incomplete types, and the linters do not install it.
+Controller = importlib.import_module("aiosmtpd.controller").Controller
+AuthResult = importlib.import_module("aiosmtpd.smtp").AuthResult
+
+FOLDER, PORT, IS_IMPLICIT = pathlib.Path(sys.argv[1]), int(sys.argv[2]), sys.argv[3] == "implicit"
+
+
+class Handler:
+    async def handle_RCPT(self, _: Any, __: Any, envelope: Any, address: str, ___: Any) -> str:
+        if address.startswith("gone@"):
+            return "550 5.1.1 No such user"
+        envelope.rcpt_tos.append(address)
+        return "250 OK"
+
+    async def handle_DATA(self, server: Any, _: Any, envelope: Any) -> str:
+        file = FOLDER / "fault"
+        fault = file.read_text() if file.exists() else ""
+        if fault == "refuse":
+            return "550 5.7.1 Relaying denied"
+        for recipient in envelope.rcpt_tos * (fault != "lose request"):
+            (FOLDER / "part").write_bytes(envelope.content)
+            (FOLDER / "part").rename(FOLDER / f"{recipient}-{time.monotonic_ns():020}.eml")
+        if fault:
+            file.unlink()
+            server.transport.abort()
+        return "250 OK"
+
+
+def sign_in(*arguments: Any) -> Any:
+    with (FOLDER / "logons").open("a") as log:
+        print(arguments[-1].password.decode(), file=log)
+    return AuthResult(success=tuple(arguments[-1]) == (b"millrace", b"mail-password"), handled=False)
+
+
+def main() -> None:
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(FOLDER / "server.pem", FOLDER / "server.key")
+    tls = {"ssl_context": context, "auth_require_tls": False} if IS_IMPLICIT else {"tls_context": context, "require_starttls": True}
+    Controller(Handler(), hostname="127.0.0.1", port=PORT, server_hostname="localhost", ready_timeout=60, authenticator=sign_in,
+               auth_required=True, **tls).start()
+    print("ready", flush=True)
+    signal.pause()
+
+
+main()
