@@ -108,6 +108,9 @@ class FeedSteps(PlantSteps):
         if not self.repeats:
             self.assertEqual(len(got), len(wanted))
 
+    def notices(self, name, what):
+        return [event["data"] for event in self.stored(name) if event["type"] == f"platform.feed.{what}.v1"]
+
     def findings(self):
         report = self.cluster.get("/v1/cluster/doctor")
         return {one["code"] for one in report["findings"] + report["warnings"] if one["check"] in ("endpoint", "unchecked")}

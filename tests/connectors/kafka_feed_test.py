@@ -182,9 +182,6 @@ class Contract(Kafka, feed_contract.FeedContract, unittest.TestCase):
 
 
 class History(Kafka, feed_contract.HistoryContract, unittest.TestCase):
-    def notices(self, name, what):
-        return [event["data"] for event in self.stored(name) if event["type"] == f"platform.feed.{what}.v1"]
-
     def assert_gap_is_marked(self, name, gap):
         notices = self.notices(name, "gap")
         self.assertEqual((notices[0]["after"], notices[-1]["resumed"]), (gap["after"], gap["resumed"]))

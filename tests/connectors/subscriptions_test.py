@@ -19,9 +19,6 @@ def mapping(*rules):
 class Subscription(feed_contract.FeedSteps):
     repeats, env = True, SECRETS | {"MILLRACE_SECRET_WRONG": "wrong"}
 
-    def notices(self, name, what):
-        return [event["data"] for event in self.stored(name) if event["type"] == f"platform.feed.{what}.v1"]
-
     def assert_gap_is_marked(self, name, gap):
         notices = self.notices(name, "gap")
         self.assertEqual((notices[0]["after"], notices[-1]["resumed"]), (gap["after"], gap["resumed"]))
