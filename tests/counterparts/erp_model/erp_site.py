@@ -101,7 +101,7 @@ class Site:
 
 @contextlib.contextmanager
 def connected_site(start_erp: Callable[[pathlib.Path], Erp], nodes: int = 1, loss: float = 0, seed: int = 0, program: str = PROGRAM,
-                   **settings: str) -> Iterator[Site]:
+                   node_settings: str = "", **settings: str) -> Iterator[Site]:
     with contextlib.ExitStack() as stack:
         directory = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="millrace-erp-")))
         erp = stack.enter_context(contextlib.closing(start_erp(directory)))
@@ -111,7 +111,7 @@ def connected_site(start_erp: Callable[[pathlib.Path], Erp], nodes: int = 1, los
             return site.intercept(request, lambda: site.forward(request))
 
         proxy = stack.enter_context(Stub(relay))
-        site = Site(erp, stack.enter_context(Cluster(nodes, program=program, env=erp.secrets)), Faults(erp.is_write, loss, seed))
+        site = Site(erp, stack.enter_context(Cluster(nodes, node_settings, program, erp.secrets)), Faults(erp.is_write, loss, seed))
         site.cluster.commission(PLANT, "UTC")
         settings = erp.settings() | {"url": proxy.url, "poll_interval_ms": "5000", "verify_interval_s": "15"} | settings
         settings = {name: value for name, value in settings.items() if value}  # an older program lacks some
