@@ -15,6 +15,8 @@ namespace millrace {
 namespace {
 constexpr std::size_t images_at_once_max = 128;    // rows asked for and not answered, about
 constexpr std::size_t images_sorted_max = 16'384;  // a sort of so many takes a few milliseconds
+// A changed actor keeps its unpacked state and its new rows in memory until a checkpoint has them.
+constexpr std::size_t changed_actors_max = 12'000;
 }  // namespace
 
 void checkpointer::begin(timestamp now, std::function<void()> done_cb) {
@@ -243,8 +245,9 @@ result<void> checkpointer::load(store_snapshot& from, const kind_registry& kinds
 void checkpointer::turn(timestamp now) {
   ask_images();
   if (!cut_at_.given()) cut_at_ = first_cut_from(now);
-  if (wanted() && (records_since_cut_ >= options_.checkpoint_records || now >= due_at()))
-    begin(now);
+  const bool is_full = records_since_cut_ >= options_.checkpoint_records ||
+                       actors_.dirty_count() >= changed_actors_max;
+  if (wanted() && (is_full || now >= due_at())) begin(now);
 }
 
 void checkpointer::store_again(slot_number slot) {

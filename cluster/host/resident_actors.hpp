@@ -90,6 +90,7 @@ class resident_actors {
     dirty_slots_.push_back(slot);
   }
   [[nodiscard]] bool any_dirty() const { return !dirty_slots_.empty(); }
+  [[nodiscard]] std::size_t dirty_count() const { return dirty_slots_.size(); }
   [[nodiscard]] std::vector<slot_number> take_dirty() { return std::exchange(dirty_slots_, {}); }
 
   void begin_evolve(slot_number slot) {
@@ -125,7 +126,7 @@ class resident_actors {
   void release_slot(slot_number slot);
   /// A burst over many actors would otherwise keep all their states unpacked at once.
   [[nodiscard]] std::uint32_t rest_after_s() const {
-    return resident_bytes_ > options_.resident_bytes_max / 4 ? std::min(options_.rest_s, 2u)
+    return resident_bytes_ > options_.resident_bytes_max / 4 ? std::min(options_.rest_s, 1u)
                                                              : options_.rest_s;
   }
   /// All that it changed is stored.
