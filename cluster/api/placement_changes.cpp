@@ -48,6 +48,23 @@ std::string region_of_node(const std::vector<placed_node>& nodes, node_number no
   return found == nodes.end() ? std::string() : found->region;
 }
 
+/// Whether a majority of the voters is left after the loss of any one region.
+bool survives_any_region(const std::vector<placed_node>& nodes,
+                         const std::vector<node_number>& voters) {
+  std::map<std::string, std::size_t> count;
+  return std::ranges::none_of(voters, [&](node_number voter) {
+    return 2 * ++count[region_of_node(nodes, voter)] >= voters.size();
+  });
+}
+
+/// Whether the plant fails over by itself now, but not with `next` in the place of `voter`.
+bool ends_automatic_failover(const std::vector<placed_node>& nodes, const placed_plant& p,
+                             node_number voter, node_number next) {
+  auto after = p.voters;
+  replace(after, voter, next);
+  return survives_any_region(nodes, p.voters) && !survives_any_region(nodes, after);
+}
+
 /// A standby, or a voter of a group without a region, may be where it is for a failover. So a node
 /// of the same region takes its place if one is up.
 std::optional<node_number> heir_of(node_number leaves, const std::vector<placed_node>& nodes,
@@ -58,7 +75,11 @@ std::optional<node_number> heir_of(node_number leaves, const std::vector<placed_
     std::erase_if(nearby, [&](const auto& n) { return !n.up || n.region != region; });
     if (const auto next = heir(nearby, p, load)) return next;
   }
-  return heir(nodes, p, load);
+  auto safe = nodes;
+  std::erase_if(safe,
+                [&](const auto& n) { return ends_automatic_failover(nodes, p, leaves, n.node); });
+  const auto next = heir(safe, p, load);
+  return next ? next : heir(nodes, p, load);
 }
 
 /// Whether the voters would be in fewer regions with `next` in the place of `voter`.
@@ -157,6 +178,7 @@ std::map<std::string, wanted_members, std::less<>> spread(const std::vector<plac
       const bool home = abroad(most) && !abroad(*next);
       if (!home && (abroad(*next) != abroad(most) || load[most] < load[*next] + 2)) continue;
       if (p.region.empty() && loses_a_region(nodes, p, most, *next)) continue;
+      if (ends_automatic_failover(nodes, p, most, *next)) continue;
       --load[most];
       ++load[*next];
       replace(p.voters, most, *next);

@@ -154,6 +154,9 @@ class group {
   /// Peers that were offered a snapshot and have not reached it: their content has to be provided.
   [[nodiscard]] std::vector<node_number> needs_snapshot() const;
 
+  /// Lengthens the election timeout by the round trip to the farthest voter. Otherwise a candidate
+  /// gives up before its votes arrive.
+  void set_round_trip(std::uint32_t ms);
   /// Whether tick() has anything to do at that time.
   [[nodiscard]] bool due(std::uint64_t now_ms) const;
   [[nodiscard]] result<void> tick(std::uint64_t now_ms);

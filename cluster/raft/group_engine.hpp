@@ -52,6 +52,9 @@ struct group::engine {
   [[nodiscard]] bool leads() const { return raft_state(const_cast<raft*>(&r)) == RAFT_LEADER; }
   [[nodiscard]] term_number term_at(journal_index index) const;
   [[nodiscard]] bool has_peers() const { return members.members().size() > 1; }
+  [[nodiscard]] std::uint32_t election_timeout_ms() const {
+    return options.election_timeout_ms + round_trip_ms;
+  }
   /// Neither votes nor stands for election.
   [[nodiscard]] bool abstains() const {
     return options.on.forgotten_log && log_position{term_at(last), last} < forgotten;
@@ -102,6 +105,8 @@ struct group::engine {
   bool started = false;
   std::uint64_t now_ms = 0;
   std::uint64_t next_timeout_ms = 0;
+  std::uint32_t round_trip_ms = 0;
+  bool yields = false;  // to another candidate, until the next timeout
   boot_position boot;
 
   group_output output;         // not taken yet

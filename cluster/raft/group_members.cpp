@@ -114,7 +114,7 @@ result<void> group::engine::poll_promotion() {
     return {};
   }
   if (match < round_target) return {};
-  if (match < last && now_ms - round_start_ms >= options.election_timeout_ms) {
+  if (match < last && now_ms - round_start_ms >= election_timeout_ms()) {
     ++round;
     round_target = last;
     round_start_ms = now_ms;

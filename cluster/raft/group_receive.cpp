@@ -45,15 +45,21 @@ result<void> group::engine::receive(node_number from, const request_vote& v) {
   // vote would wait for the last follower to give the leader up (Raft thesis 4.2.3 has the
   // minimum).
   const bool silent = options.on.silent_leader && raft_state(&r) == RAFT_FOLLOWER &&
-                      now_ms >= r.election_timer_start + options.election_timeout_ms;
+                      now_ms >= r.election_timer_start + election_timeout_ms();
   m.request_vote.disrupt_leader = v.disrupt_leader || silent;
   m.request_vote.pre_vote = v.pre_vote;
+  // On a slow link the pre-votes of two followers often cross, and both would win them and split
+  // the vote. The one with the higher number gives way.
+  if (round_trip_ms > 0 && v.pre_vote && raft_state(&r) == RAFT_CANDIDATE && from < options.self &&
+      log_position{v.last_term, v.last_index} >= log_position{term_at(last), last})
+    yields = true;
   return deliver(from, m, {});
 }
 
 result<void> group::engine::receive(node_number from, const request_vote_result& v) {
   // libraft looks into the candidate's part of a union first, whatever the server is.
   if (options.on.pre_vote_answers && v.pre_vote && raft_state(&r) != RAFT_CANDIDATE) return {};
+  if (yields && v.pre_vote && v.granted) return {};
   raft_message m{};
   m.type = RAFT_REQUEST_VOTE_RESULT;
   m.request_vote_result.version = vote_version;
@@ -248,6 +254,13 @@ std::vector<node_number> group::needs_snapshot() const {
   return out;
 }
 
+void group::set_round_trip(std::uint32_t ms) {
+  engine& e = *engine_;
+  if (std::exchange(e.round_trip_ms, ms) == ms) return;
+  raft_set_election_timeout(&e.r, e.election_timeout_ms());
+  e.next_timeout_ms = std::min<std::uint64_t>(e.next_timeout_ms, raft_timeout(&e.r));
+}
+
 bool group::due(std::uint64_t now_ms) const {
   const engine& e = *engine_;
   return std::max(e.now_ms, now_ms) >= e.next_timeout_ms || e.checkpoint > e.snapshot.index;
@@ -260,6 +273,7 @@ result<void> group::tick(std::uint64_t now_ms) {
   if (auto ok = e.take_checkpoint(); !ok) return ok;
   if (e.now_ms < e.next_timeout_ms || e.abstains()) return {};
   const bool due = raft_timeout(&e.r) <= e.now_ms;
+  if (due) e.yields = false;
   if (due && e.options.on.candidate_asks_again && raft_state(&e.r) == RAFT_CANDIDATE) {
     e.r.candidate_state.disrupt_leader = false;
     e.r.candidate_state.in_pre_vote = true;

@@ -15,6 +15,9 @@ namespace millrace {
 
 namespace {
 
+/// Timeouts follow the round trip in such steps, so that a local network never changes them.
+constexpr std::uint32_t round_trip_step_ms = 25;
+
 /// A group that waits to be founded anew, and whose members all have all of its log; 0 = none.
 template <class Members>
 group_number full_grown(Members& all, const journal& log, std::uint64_t now_ms) {
@@ -207,6 +210,20 @@ bool loop_core::note_stall(std::uint64_t now_ms) {
   return true;
 }
 
+/// Each group allows for its farthest voter, so a distant standby slows no failover down.
+void loop_core::adapt_timeouts() {
+  const auto& measured = status_.round_trips_ms;
+  const bool has_slow_link = std::ranges::any_of(
+      measured, [](const auto& one) { return one.second >= round_trip_step_ms; });
+  if (!std::exchange(had_slow_link_, has_slow_link) && !has_slow_link) return;
+  for (auto& [number, m] : members_) {
+    std::uint32_t longest_ms = 0;
+    for (const auto& [peer, ms] : measured)
+      if (m->core.members().is_voter(peer)) longest_ms = std::max(longest_ms, ms);
+    m->core.set_round_trip(longest_ms - longest_ms % round_trip_step_ms);
+  }
+}
+
 result<void> loop_core::tick_all(std::uint64_t now_ms, bool stalled) {
   const std::uint64_t grid = now_ms - std::min(now_ms, since_grid_ms(now_ms));
   if (stalled) {
@@ -216,6 +233,7 @@ result<void> loop_core::tick_all(std::uint64_t now_ms, bool stalled) {
   }
   if (grid <= ticked_ms_) return {};
   ticked_ms_ = grid;
+  adapt_timeouts();
   if (const auto group = full_grown(members_, journal_, now_ms); group != 0 && !installing(group)) {
     const auto& m = *members_.at(group);
     const founding how{m.generation + 1, m.growing->to, "millrace",
@@ -233,6 +251,7 @@ result<void> loop_core::tick_all(std::uint64_t now_ms, bool stalled) {
 
 result<void> loop_core::prepare(std::uint64_t now_ms) {
   check(batch_.empty());
+  step_ms_ = now_ms;
   const bool stalled = note_stall(now_ms);
   if (auto ok = receive_waiting(now_ms); !ok) return ok;
   // What a majority has now is on this disk since an earlier turn: who waits for it need not wait
@@ -258,6 +277,7 @@ result<void> loop_core::prepare(std::uint64_t now_ms) {
 }
 
 result<void> loop_core::finish(std::uint64_t now_ms) {
+  step_ms_ = now_ms;
   if (!batch_.empty()) {
     ++status_.turns;
     status_.bytes += batch_.size_bytes();
@@ -333,7 +353,8 @@ void loop_core::tell_confirmed(member& m) {
   const group_status status = m.core.status();
   std::uint64_t until_ms = 0;
   if (status.role == group_role::leader && !m.core.transferring()) {
-    // The last sixth of the election timeout is left for the response's way here.
+    // The last sixth of the election timeout is left for the response's way here. On a slow link,
+    // the followers' timeout is longer by the round trip.
     const std::uint64_t valid_ms = options_.group.election_timeout_ms * 5 / 6;
     if (m.core.members().sole_voter_is(self))
       until_ms = UINT64_MAX;

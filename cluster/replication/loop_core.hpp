@@ -21,6 +21,7 @@
 #include "cluster/raft/group.hpp"
 #include "cluster/raft/proposer.hpp"
 #include "cluster/raft/regrouping.hpp"
+#include "cluster/replication/round_trips.hpp"
 #include "cluster/snapshot/snapshot_file.hpp"
 #include "cluster/storage/store.hpp"
 #include "cluster/transport/peer_transport.hpp"
@@ -64,6 +65,7 @@ struct loop_status {
       0;  // messages with entries from the journal that Raft's log has no more
   bool below_reserve = false;
   std::uint64_t free_bytes = 0;
+  std::map<node_number, std::uint32_t> round_trips_ms = {};  // to peers that share a group
 };
 
 /// The members that a group is to have.
@@ -260,6 +262,7 @@ class loop_core {
   void greet(std::uint64_t now_ms);
   [[nodiscard]] bool plausible(const peer_message& m, const group_status& own) const;
   [[nodiscard]] result<void> tick_all(std::uint64_t now_ms, bool stalled);
+  void adapt_timeouts();
   [[nodiscard]] result<void> post(member& m);
   [[nodiscard]] result<bool> complete(const member& m, peer_message& what);
   [[nodiscard]] result<void> catch_up(member& m, node_number peer,
@@ -302,6 +305,10 @@ class loop_core {
   std::map<group_id, member*> by_id_;
   std::deque<inbound> inbox_;
   std::size_t inbox_bytes_ = 0;
+  std::vector<std::pair<node_number, envelope_times>> inbox_times_;
+  round_trips round_trips_;
+  std::uint64_t step_ms_ = 0;   // of the last prepare() or finish()
+  bool had_slow_link_ = false;  // at the last tick
   std::map<node_number, std::vector<peer_frame>> outbox_;
   std::map<node_number, std::uint64_t> sequences_;
   std::map<node_number, std::uint64_t> said_ms_;      // when it was last sent something

@@ -60,6 +60,7 @@ void loop_core::receive(node_number from, bytes_view envelope) {
     ++status_.envelopes_refused;
     return;
   }
+  inbox_times_.emplace_back(from, e->times);
   for (peer_frame& f : e->frames) {
     inbox_bytes_ += wire_size(f.what);  // as it is in memory, uncompressed
     inbox_.push_back({from, e->identity, std::move(f)});
@@ -126,6 +127,10 @@ void loop_core::write_directories() {
 }
 
 result<void> loop_core::receive_waiting(std::uint64_t now_ms) {
+  for (const auto& [peer, times] : inbox_times_)
+    if (const auto ms = round_trips_.on_envelope(peer, times, now_ms))
+      status_.round_trips_ms[peer] = *ms;
+  inbox_times_.clear();
   auto all = std::exchange(inbox_, {});
   inbox_bytes_ = 0;
   for (inbound& in : all)
@@ -280,6 +285,7 @@ void loop_core::send(node_number peer, std::vector<peer_frame> frames) {
   e.target = peer;
   e.sequence = ++sequences_[peer];
   e.frames = std::move(frames);
+  e.times = round_trips_.times_for(peer, step_ms_);
   if (options_.levels != nullptr) {
     e.level = options_.levels->in_force();
     e.reaches = this_program().highest;

@@ -35,6 +35,11 @@ struct peer_frame {
   peer_message what;
 };
 
+/// As in peer.fbs; for cluster/replication/round_trips.hpp.
+struct envelope_times {
+  std::uint64_t sent_ms = 0, echo_ms = 0;
+};
+
 struct peer_envelope {
   std::string cluster;
   node_number sender = 0;
@@ -44,6 +49,7 @@ struct peer_envelope {
   std::vector<peer_frame> frames;
   level_number level = 1;    // feature level that the sender knows to be in force
   level_number reaches = 1;  // the highest that its program knows
+  envelope_times times = {};
 };
 
 /// Entries need their payloads (`missing` is 0).

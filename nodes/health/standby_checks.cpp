@@ -36,6 +36,13 @@ class region_map {
   }
   [[nodiscard]] const std::set<std::string>& promised() const { return promised_; }
 
+  /// Whether some plant has its voters in so many regions that it fails over by itself.
+  [[nodiscard]] bool has_spread_plant() const {
+    return std::ranges::any_of(items(cluster_, "plants"), [this](const auto& plant) {
+      return !is_shared(plant) && items(plant, "voters").size() > 2 && home(plant).empty();
+    });
+  }
+
   /// The region whose loss takes the plant's majority; empty if there is none.
   [[nodiscard]] std::string home(const json_value& plant) const {
     std::map<std::string, std::size_t> voters;
@@ -110,7 +117,9 @@ std::string protecting_move(const region_map& map, const json_value& plant,
   const auto start = "millrace plant move " + plant.text("plant") + " --to ";
   const std::string reason = " --reason 'disaster recovery'";
   if (const auto spread = map.spread_voters(plant);
-      plant.text("plant") == system_plant && !spread.empty())
+      (plant.text("plant") == system_plant ||
+       (region_map::is_shared(plant) && map.has_spread_plant())) &&
+      !spread.empty())
     return start + joined(spread) + reason;
   const auto node = map.free_node(plant, region);
   if (node.is_null() || !map.any_outside({node}, region)) return {};
@@ -126,7 +135,17 @@ std::vector<diagnosis> check_standbys(const json_value& cluster) {
   std::vector<diagnosis> out;
   for (const auto& plant : items(cluster, "plants")) {
     const auto name = plant.text("plant"), region = map.home(plant);
-    if (region.empty() || !map.has_node_outside(region) || map.survives(plant, region)) continue;
+    if (region.empty() || !map.has_node_outside(region)) continue;
+    if (map.survives(plant, region)) {
+      if (const auto spread = map.spread_voters(plant);
+          region_map::is_shared(plant) && map.has_spread_plant() && !spread.empty())
+        out.push_back(diagnose("standby_missing", name,
+                               name + " has most of its voters in region " + region +
+                                   ", so it does not fail over by itself, as other plants do",
+                               "millrace plant move " + name + " --to " + joined(spread) +
+                                   " --reason 'automatic failover'"));
+      continue;
+    }
     const auto move = protecting_move(map, plant, region);
     const auto lacks = name + " has no standby outside region " + region;
     const std::string remedy = move.empty() ? ". Start or resume a node in another region" : "";

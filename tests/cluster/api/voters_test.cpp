@@ -212,3 +212,14 @@ BOOST_AUTO_TEST_CASE(who_has_just_come_back_does_not_lead_yet) {
   BOOST_TEST(!nodes.has(3, at(21)));
   BOOST_TEST(nodes.has(3, at(22)));
 }
+
+BOOST_AUTO_TEST_CASE(no_automatic_move_ends_a_placement_in_three_regions) {
+  const std::vector<placed_node> nodes{at(1, "eu"), at(2, "us"), at(3, "asia"), at(4, "eu"),
+                                       at(5, "us")};
+  const placed_plants plants{{"hamburg", {"eu", {1, 2, 3}, true}}};
+  BOOST_TEST(spread(nodes, plants).empty());
+  BOOST_TEST(without_node(nodes, plants, "hamburg", 2)->voters == (numbers{1, 3, 5}),
+             boost::test_tools::per_element());
+  BOOST_TEST(without_node(nodes, plants, "hamburg", 1)->voters == (numbers{2, 3, 4}),
+             boost::test_tools::per_element());
+}
