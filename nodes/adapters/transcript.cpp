@@ -62,7 +62,7 @@ void transcript::note(wire_exchange exchange) {
 }
 
 void transcript::note_http(const http_request& request, const http_answer& response,
-                           const std::string& failure) {
+                           const std::string& failure, std::vector<std::string> credentials) {
   // A connector that retries failed requests within one poll makes no progress.
   if ((response.status >= 200 && response.status < 400) || response.status == 404)
     note_thread_progress();
@@ -73,6 +73,7 @@ void transcript::note_http(const http_request& request, const http_answer& respo
   out.response = kept_part(response.body, exchange_body_bytes_max, out.is_cut);
   out.request_headers = request.headers;
   out.response_headers = response.headers;
+  out.credentials = std::move(credentials);
   note(std::move(out));
 }
 

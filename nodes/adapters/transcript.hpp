@@ -28,6 +28,7 @@ struct wire_exchange {
   bool is_cut = false;
   bool sends_envelope =
       false;  // `request` is the delivery's envelope, so the log need not render it
+  std::vector<std::string> credentials = {};  // to remove, besides the stored secrets
 
   [[nodiscard]] std::size_t bytes() const { return request.size() + response.size(); }
 };
@@ -53,7 +54,7 @@ class transcript {
   /// These do nothing on a thread without a transcript.
   static void note(wire_exchange exchange);
   static void note_http(const http_request& request, const http_answer& response,
-                        const std::string& failure);
+                        const std::string& failure, std::vector<std::string> credentials = {});
   /// Empties the thread's transcript.
   [[nodiscard]] static transcript_content take();
 

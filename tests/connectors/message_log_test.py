@@ -193,6 +193,25 @@ class OneNode(Logged):
 
 
 class Secrets(Logged):
+    def test_a_fetched_token_is_removed_from_every_part_of_an_exchange(self):
+        token, session = "9f2c41d07be35a68", "c0ffee00c0ffee00c0ffee00c0ffee"
+
+        def respond(request):
+            if request.path == "/token":
+                return 200, {"access_token": token, "token_type": "Bearer", "expires_in": 3600}
+            return 401, {"error": f"{token} in {session}"}, {
+                "WWW-Authenticate": f'Bearer error_description="Invalid access token: {token}"', "X-Debug": f"{token} {session}",
+                "Set-Cookie": f"SID={session}; Path=/"}
+
+        erp = self.enterContext(Stub(respond))
+        self.cluster = self.enterContext(Cluster(env={"MILLRACE_SECRET_CLIENT": "the-client-secret"}))
+        stock_plant(self.cluster, "hamburg")
+        self.connect("hamburg", "erp", url=erp.url, token_url=f"{erp.url}/token", client_id="id", client_secret="client")
+        self.hold("B", status="contained")
+        shown = json.dumps(self.show(eventually("an attempt is logged", lambda: self.find(direction="out"))[0]))
+        self.assertIn("Invalid access token: [secret]", shown)
+        self.assertNotRegex(shown, f"{token}|{session}")
+
     def test_no_secret_reaches_the_log_and_no_body_the_journal(self):
         values = {"MILLRACE_SECRET_KEY": "X-Odd-Name: HUSH-header", "MILLRACE_SECRET_TOKEN": "HUSH-token"}
 

@@ -136,7 +136,7 @@ http_outcome guarded_client::send(const http_request& request) {
       return out;
     }
     auto out = perform(request, *headers, deadline);
-    connectors::transcript::note_http(request, out, out.failure);
+    connectors::transcript::note_http(request, out, out.failure, out.credentials);
     if (!expire(out, *headers) || renewed) return out;
   }
 }

@@ -21,6 +21,8 @@ struct http_outcome : http_answer {
   bool truncated = false;     // the body exceeded the size limit and is incomplete
   bool login_failed = false;  // no OAuth2 or CSRF token could be obtained
   std::int64_t retry_after_s = 0;
+  /// Those that were sent or handed out, including tokens that were fetched at run time.
+  std::vector<std::string> credentials = {};
   [[nodiscard]] bool ok() const { return status >= 200 && status < 300; }
 };
 

@@ -8,16 +8,36 @@
 namespace millrace {
 namespace {
 
-/// Redacts a response before a connector shortens it for a message. Only here are the tokens known
-/// that were fetched at run time. A 2xx keeps short values and the URL, which it may need as data.
+/// Cookies also hold settings, and a response's token header may say only "Required". So their
+/// values count only if they are too long for a word.
+void add_long_values(std::string_view header, std::vector<std::string>& to) {
+  for (const auto part : connectors::split_at_any(header, "; "))
+    if (const auto value = part.substr(part.find('=') + 1);
+        value.size() >= connectors::redacted_in_data_bytes_min && !value.starts_with('/'))
+      to.emplace_back(value);
+}
+
+/// Only here are the tokens known that were fetched at run time.
+std::vector<std::string> credentials_sent(const http_request& request, const http_access& access) {
+  std::vector<std::string> out;
+  for (const auto& [name, value] : request.headers) {
+    if (!is_credential_header(name)) continue;
+    if (name == "Cookie")
+      add_long_values(value, out);
+    else
+      out.push_back(value.substr(value.rfind(' ') + 1));
+  }
+  for (const auto* value : {&access.password, &access.client_secret, &access.proxy_password})
+    if (!value->empty()) out.push_back(*value);
+  return out;
+}
+
+/// Redacts a response before a connector shortens it for a message. A 2xx keeps short values and
+/// the URL, which it may need as data. Headers are data too, so only the message log redacts them.
 void hide_echoed_secrets(http_outcome& response, const http_request& request,
                          const http_access& access) {
   if (response.ok() && request.method == "GET") return;
-  std::vector<std::string> secrets;
-  for (const auto& [name, value] : request.headers)
-    if (is_credential_header(name)) secrets.push_back(value.substr(value.rfind(' ') + 1));
-  for (const auto* value : {&access.password, &access.client_secret, &access.proxy_password})
-    if (!value->empty()) secrets.push_back(*value);
+  auto secrets = response.credentials;
   if (!response.ok()) {
     secrets.insert(secrets.end(), access.secrets.begin(), access.secrets.end());
     const std::string_view url = request.url;
@@ -146,6 +166,7 @@ http_outcome guarded_transfer::finish(CURLcode how) {
     return std::move(outcome_);
   }
   curl_easy_getinfo(easy_, CURLINFO_RESPONSE_CODE, &outcome_.status);
+  outcome_.credentials = credentials_sent(request_, client_.access_);
   hide_echoed_secrets(outcome_, request_, client_.access_);
   curl_off_t retry_after = 0;
   curl_easy_getinfo(easy_, CURLINFO_RETRY_AFTER, &retry_after);
@@ -153,6 +174,7 @@ http_outcome guarded_transfer::finish(CURLcode how) {
   for (curl_header* h = nullptr; (h = curl_easy_nextheader(easy_, CURLH_HEADER, -1, h));) {
     auto& name = outcome_.headers.emplace_back(h->name, h->value).first;
     for (auto& c : name) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+    if (is_credential_header(name)) add_long_values(h->value, outcome_.credentials);
   }
   return std::move(outcome_);
 }

@@ -150,9 +150,11 @@ std::optional<attempt_result> rest_transfer::look_up() {
   auto& m = messages_.front();
   auto outcome = at().client->send(
       lookup_http_request(at().settings.url, m.request.lookup, m.what.timeout_ms));
+  auto used = std::move(outcome.credentials);
   const auto response = rest_answer_of(std::move(outcome));
   const auto& asked = m.request.lookup;
   lookup_ = {asked.method, asked.path, asked.body, status_text_of(response), response.body};
+  lookup_->credentials = std::move(used);
   if (auto known = verdict_of_lookup(response, m.request)) return known;
   if (m.what.may_repeat && m.what.repeat_age_ms < settle_ms_of(m))
     return postponed("not booked so far; waiting in case the earlier request is still running");
@@ -183,6 +185,7 @@ batch_answer rest_transfer::parts_of(const rest_answer& answer) const {
 
 void rest_transfer::take(http_outcome outcome) {
   if (messages_.size() == 1) response_headers_ = outcome.headers;
+  used_credentials_ = std::move(outcome.credentials);
   answer_ = rest_answer_of(std::move(outcome));
   if (messages_.size() > 1) batch_ = parts_of(answer_);
 }
@@ -212,10 +215,11 @@ void rest_transfer::conclude(outgoing& m, attempt_result verdict, rest_answer* r
   const connectors::transcript recording;
   if (lookup_) connectors::transcript::note(*lookup_);
   if (response != nullptr)
-    connectors::transcript::note(
-        {m.request.method, m.request.path, std::move(m.request.body), status_text_of(*response),
-         std::move(response->body), std::exchange(request_headers_, {}),
-         std::exchange(response_headers_, {}), false, m.at->map == mapping::canonical()});
+    connectors::transcript::note({m.request.method, m.request.path, std::move(m.request.body),
+                                  status_text_of(*response), std::move(response->body),
+                                  std::exchange(request_headers_, {}),
+                                  std::exchange(response_headers_, {}), false,
+                                  m.at->map == mapping::canonical(), used_credentials_});
   m.end(std::move(verdict));
 }
 

@@ -72,6 +72,7 @@ class rest_transfer {
   // For the transcript of a single message.
   std::optional<connectors::wire_exchange> lookup_;
   http_headers request_headers_, response_headers_;
+  std::vector<std::string> used_credentials_;
 };
 
 }  // namespace millrace

@@ -51,6 +51,15 @@ std::string links_of(const attempt& a, const table_model& type) {
   return out.empty() ? a.actor : out;
 }
 
+/// One list for every part of a message, because a response may echo what an earlier request sent.
+std::vector<std::string> all_credentials(std::vector<std::string> stored,
+                                         const connectors::transcript_content& wire) {
+  for (const auto& exchange : wire.exchanges)
+    for (const auto& one : exchange.credentials)
+      if (std::ranges::count(stored, one) == 0) stored.push_back(one);
+  return stored;
+}
+
 void describe_exchange(connectors::wire_exchange& from, const secret_remover& remover,
                        new_message& to) {
   const auto number = to.exchanges();
@@ -88,7 +97,8 @@ struct logged_attempt {
   connectors::transcript_content wire = {};
 
   void describe(new_message& to) {
-    const secret_remover remover(*secrets);
+    const auto credentials = all_credentials(*secrets, wire);
+    const secret_remover remover(credentials);
     to[field::plant] = sent.plant;
     to[field::endpoint] = endpoint;
     to[field::system] = EnumNameSystem(sent.system);
@@ -185,6 +195,7 @@ void log_sent_events(message_log& log, const endpoints::resolved_endpoint& endpo
   const auto& from = endpoint.context;
   log.add(bytes, [kept = std::move(sent), known = endpoint.secrets, plant = from.plant,
                   name = from.name, system = from.system](new_message& to) mutable {
+    known = all_credentials(std::move(known), kept.wire);
     const secret_remover remover(known);
     to[field::plant] = plant;
     to[field::endpoint] = name;
