@@ -9,6 +9,7 @@
 #include <lua.h>
 
 #include "nodes/adapters/mapping_script_library.hpp"
+#include "nodes/adapters/script_allowance.hpp"
 #include "schemas/text.hpp"
 
 namespace millrace {
@@ -138,7 +139,10 @@ result<json_value> mapping_script::run(const json_value& code, const json_value*
   impl_->item = item;
   lua_pushcfunction(lua, impl::evaluate);
   lua_pushlightuserdata(lua, impl_.get());
-  if (lua_pcall(lua, 1, 0, 0) != LUA_OK) return error{"mapping.script", pop_script_error(lua)};
+  const auto start = std::chrono::steady_clock::now();
+  const auto status = lua_pcall(lua, 1, 0, 0);
+  script_allowance::spend(std::chrono::steady_clock::now() - start);
+  if (status != LUA_OK) return error{"mapping.script", pop_script_error(lua)};
   return std::move(impl_->value);
 }
 

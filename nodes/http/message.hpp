@@ -80,6 +80,8 @@ class exchange {
   virtual void post(std::function<void()> call) = 0;
   /// Number of the connection's thread, 0..threads-1.
   [[nodiscard]] virtual std::size_t thread() const = 0;
+  /// The client has closed its side, or has had a timeout as its response. Thread-safe.
+  [[nodiscard]] virtual bool abandoned() const { return false; }
 
  private:
   http::request request_;

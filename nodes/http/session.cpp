@@ -3,6 +3,8 @@
 // reorder commands.
 #include "nodes/http/session.hpp"
 
+#include <poll.h>
+
 #include <boost/asio/post.hpp>
 #include <boost/asio/ssl.hpp>
 #include <boost/asio/write.hpp>
@@ -126,6 +128,7 @@ class session::live_exchange final : public exchange {
   }
   void post(std::function<void()> call) override { session_->home().enqueue(std::move(call)); }
   [[nodiscard]] std::size_t thread() const override { return session_->home().index; }
+  [[nodiscard]] bool abandoned() const override { return session_->abandoned_ >= number_; }
 
  private:
   void deliver(response r) {
@@ -474,6 +477,11 @@ void session::pump_stream() {
 }
 
 void session::sweep(clock::time_point now) {
+  // Nothing is read while a request is handled, so no read tells that the client has left.
+  if (phase_ == phase::handling) {
+    pollfd peer{socket_.native_handle(), POLLRDHUP, 0};
+    if (now >= deadline_ || ::poll(&peer, 1, 0) > 0) abandoned_ = number_;
+  }
   if (now < deadline_) return;
   switch (phase_) {
     case phase::header:
@@ -515,6 +523,7 @@ void session::stop_gently() {
 void session::close_hard() {
   if (phase_ == phase::closed) return;
   phase_ = phase::closed;
+  abandoned_ = number_;
   pause_.cancel();
   if (stream_) stream_->state.mark_closed();
   boost::system::error_code ignored;

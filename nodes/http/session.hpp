@@ -121,6 +121,7 @@ class session : public std::enable_shared_from_this<session> {
   bool refused_ = false;
   int minor_version_ = 1;
   std::uint64_t number_ = 0;
+  std::atomic<std::uint64_t> abandoned_{0};  // the last request whose client has left
   std::size_t discarded_ = 0;
   std::shared_ptr<live_stream> stream_;
   bool stream_writing_ = false;

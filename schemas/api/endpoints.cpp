@@ -117,7 +117,8 @@ void declare_endpoint_changes(description& out) {
 
 void declare_mapping_tools(description& out) {
   out.types["MappingFinding"] = R"({pointer "The place in the mapping", detail})";
-  out.types["MappingResult"] = R"({status: `mapped`|`ignored`|`filtered`|`rejected`|`unmapped`,
+  out.types["MappingResult"] = R"({status: `mapped`|`ignored`|`filtered`|`rejected`|`unmapped`|
+      `untried`,
       reason?, method?, path?, body?: any, lookup?: any, source?, key?: any, commands?: any[],
       stops?: any[]})";
   out.add({.route = "GET /v1/mappings/new",

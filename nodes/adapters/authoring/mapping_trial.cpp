@@ -6,6 +6,7 @@
 #include "nodes/adapters/kit/unread_parts.hpp"
 #include "nodes/adapters/mapping_template.hpp"
 #include "nodes/adapters/rest/rest_input.hpp"
+#include "nodes/adapters/script_allowance.hpp"
 #include "schemas/json.hpp"
 #include "schemas/text.hpp"
 
@@ -61,6 +62,10 @@ json_value shown_record(const connectors::input_record& record,
   }
   out.set("commands", shown_commands(mapped.commands, problems));
   return problems.empty() ? out : out.set("status", "rejected").set("reason", problems);
+}
+
+json_value untried_result(const error& why) {
+  return json_value::make_object({{"status", "untried"}, {"reason", why.detail}});
 }
 
 /// JSON is read as a webhook, anything else as the file connector reads it.
@@ -133,7 +138,9 @@ result<json_value::array> try_mapping(const mapping& map, const std::string& sam
     for (auto& envelope : messages) {
       if (!envelope.has("plant")) envelope.set("plant", setup.plant);
       if (!envelope.has("id")) envelope.set("id", "msg_" + envelope.text("plant") + "_1_1");
-      out.push_back(try_delivery(map, envelope, {{}, setup.zone, {}}));
+      const auto allowed = script_allowance::check();
+      out.push_back(allowed ? try_delivery(map, envelope, {{}, setup.zone, {}})
+                            : untried_result(allowed.error()));
     }
     return out;
   }
@@ -144,6 +151,11 @@ result<json_value::array> try_mapping(const mapping& map, const std::string& sam
   if (setup.record_format.empty()) records = (*in)->split({sample, {}, setup.source});
   if (!records) return error{records.error().code, setup.source + ": " + records.error().detail};
   for (const auto& record : *records) {
+    if (const auto allowed = script_allowance::check(); !allowed) {
+      out.push_back(
+          untried_result(allowed.error()).set("source", record.source).set("key", record.key));
+      continue;
+    }
     auto shown = try_record(**in, record, setup.settings);
     if (!shown) return shown.error();
     out.push_back(*std::move(shown));

@@ -1,5 +1,6 @@
 // Applies a mapping to messages without sending anything, for `millrace mapping try`, the console's
-// editor and replays. Each result has a `status`: mapped, ignored, filtered or rejected.
+// editor and replays. Each result has a `status`: mapped, ignored, filtered, rejected, or untried
+// if the request had no time left for it.
 #pragma once
 
 #include "nodes/adapters/connector.hpp"

@@ -166,6 +166,7 @@ endpoint_response push_records(const endpoint_call& in) {
     if (const auto proven = (*processor)->input().authenticate(message); !proven)
       return error{unauthenticated.code, proven.error().detail};
   if (message.body.empty()) return error{"request.invalid", "The body is empty."};
+  const endpoints::upload_budget::turn turn(in.inputs().uploads, message.body.size());
   const connectors::transcript recording;
   auto reports = (*processor)->take_pushed(message);
   // A record is logged together with its envelope, but this message may have had none.

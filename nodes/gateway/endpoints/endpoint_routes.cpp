@@ -3,6 +3,7 @@
 #include "nodes/gateway/endpoints/endpoint_routes.hpp"
 
 #include "nodes/adapters/connector_reference.hpp"
+#include "nodes/adapters/script_allowance.hpp"
 #include "nodes/gateway/endpoints/endpoint_handlers.hpp"
 #include "nodes/gateway/endpoints/hold_verification.hpp"
 #include "nodes/gateway/endpoints/refusal_note.hpp"
@@ -55,8 +56,11 @@ void dispatch_endpoint_call(endpoint_handler handler, const endpoint_call& in) {
   const auto type = c->matched->needs != api::access::write ? operations
                     : anonymous                             ? anonymous_push
                                                             : push;
-  const auto started =
-      in.g.endpoint_runtime->run(type, [in, handler] { respond_later(in, handler(in)); });
+  const auto started = in.g.endpoint_runtime->run(type, [in, handler] {
+    const script_allowance scripts(in.c->request().body.size(),
+                                   [&in] { return in.c->exchange->abandoned(); });
+    respond_later(in, handler(in));
+  });
   if (!started) c->fail(started.error(), {}, 1);
 }
 

@@ -376,8 +376,10 @@ struct replay_run {
       if (!page) return page.error();
       gaps.insert(page->incomplete.begin(), page->incomplete.end());
       const auto is_late = [&] {
-        if (std::chrono::steady_clock::now() < deadline) return false;
-        gaps.insert("the replay stopped after 40 seconds");
+        const bool has_left = in.c->exchange->abandoned();
+        if (std::chrono::steady_clock::now() < deadline && !has_left) return false;
+        gaps.insert(has_left ? "the replay stopped because the client closed the connection"
+                             : "the replay stopped after 40 seconds");
         return true;
       };
       for (const auto& message : page->items) {

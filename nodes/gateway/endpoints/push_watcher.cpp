@@ -169,6 +169,7 @@ class push_watcher final : public http::handler,
     void drop() override { inner_->drop(); }
     void post(std::function<void()> task) override { inner_->post(std::move(task)); }
     std::size_t thread() const override { return inner_->thread(); }
+    bool abandoned() const override { return inner_->abandoned(); }
 
    private:
     std::shared_ptr<http::exchange> inner_;

@@ -5,6 +5,7 @@
 #include "nodes/adapters/exception_guard.hpp"
 #include "nodes/adapters/kit/stops.hpp"
 #include "nodes/adapters/kit/unread_parts.hpp"
+#include "nodes/adapters/script_allowance.hpp"
 #include "nodes/adapters/thread_progress.hpp"
 #include "nodes/services/endpoints/record_schedule.hpp"
 #include "nodes/services/endpoints/recurring_holds.hpp"
@@ -42,6 +43,7 @@ std::string record_id(const input_record& record) {
 /// Every new leader would read the record again, so it must not end the process.
 result<mapped_record> map_or_reject(connectors::input& source, const input_record& record,
                                     const connectors::setting_values& settings) {
+  if (auto allowed = script_allowance::check(); !allowed) return std::move(allowed).error();
   try {
     auto mapped = source.map(record);
     connectors::note_thread_progress();

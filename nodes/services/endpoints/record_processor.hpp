@@ -8,6 +8,7 @@
 #include "nodes/services/endpoints/command_runner.hpp"
 #include "nodes/services/endpoints/endpoint_factory.hpp"
 #include "nodes/services/endpoints/input_ledger.hpp"
+#include "nodes/services/endpoints/upload_budget.hpp"
 
 namespace millrace::messages {
 class message_log;
@@ -45,6 +46,7 @@ class input_environment {
   blocking_engine& engine;
   const endpoint_factory& factory;
   messages::message_log* log = nullptr;  // set before the first record
+  upload_budget uploads;
 
  private:
   struct per_endpoint {

@@ -129,6 +129,8 @@ function OpenFile({ onChange }: Pick<Props, "onChange">) {
 function Verdict({ errors, warnings, results, sample_error }: Preview) {
   if (errors.length) return <Badge tone="bad">{count(errors.length, "error")}</Badge>;
   if (warnings.length) return <Badge tone="warn">{count(warnings.length, "warning")}</Badge>;
+  const untried = results.filter(({ status }) => status === "untried").length;
+  if (untried) return <Badge tone="warn">{count(untried, "record")} not tried</Badge>;
   return sample_error || results.some(({ status }) => status === "rejected") ? (
     <Badge tone="warn">The sample does not fit these rules</Badge>
   ) : (
