@@ -55,6 +55,7 @@ enum class feature : level_number {
   recall_records = 5,
   custom_fields = 5,
   subscriptions = 5,
+  recovery = 5,
 };
 
 struct feature_note {
@@ -110,6 +111,8 @@ inline constexpr std::array features{
     feature_note{feature::custom_fields, "a plant's own fields, and customers"},
     feature_note{feature::subscriptions,
                  "subscriptions, rescheduling by planning, and times for a given quantity"},
+    feature_note{feature::recovery,
+                 "a new key for the secrets, and restored plants that grow to three voters"},
 };
 
 struct program_levels {

@@ -4,6 +4,7 @@ set(LONG_TESTS  # the slowest first, because CTest starts them in this order
   tryton_users_test erp_life_cycle_test simulation plant_model_coverage_test custom_connector_test tryton_connector_test
   simulation_mutants simulation_cluster_mutants plant_model_test opcua_connector_test simulation_cluster simulation_members
   simulation_failover sql_feed_test workbook_limits_test custom_kind_test recall_views_test monitoring_test lost_disk_test
+  total_loss_test slow_links_test request_budgets_test
   cluster_failover_test early_warnings_test procedures_test cluster_edge_test request_cost_test backup_schedule_test
   subscriptions_test ten_systems_test opcua_controller_test sql_query_test
   kafka_feed_test sql_faults_test sap_connector_test tryton_contract_test sql_connector_test config_files_test

@@ -9,6 +9,7 @@
 #include "actors/common/by_whom.hpp"
 #include "actors/system/node.hpp"
 #include "cluster/api/placement.hpp"
+#include "cluster/feature_level.hpp"
 
 namespace millrace::actors {
 
@@ -84,6 +85,7 @@ made move(const StateT& state, const MoveT& c, context& ctx) {
   event.voters = std::move(voters);
   event.standbys = std::move(standbys);
   event.reason = c.reason;
+  event.grows = c.grows && in_force(ctx, feature::recovery);
   event.by = by_whom(ctx);
   d.emit(std::move(event));
   return d;
@@ -110,6 +112,7 @@ void take_move(StateT& state, const MovedT& e) {
   state.voters = e.voters;
   state.standbys = e.standbys;
   state.reason = e.reason;
+  state.grows = e.grows;
   state.life = Life::moving;
   ++state.moves;
 }

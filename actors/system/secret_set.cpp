@@ -12,7 +12,50 @@ namespace {
 using namespace millrace::secret_set;
 using made = decision<schema>;
 
+made concurrent_change() {
+  return made::refuse(Refusal::key_retired,
+                      "A secret and the key were changed at the same time. Repeat the command.");
+}
+
+bool is_retired(const StateT& state, const EncryptedT& value) {
+  return std::ranges::count(state.retired_keys, value.key_id) > 0;
+}
+
+std::vector<EncryptedT*> values_in(StateT& state) {
+  std::vector<EncryptedT*> out;
+  for (auto& one : state.secrets) out.push_back(one.value.get());
+  for (auto* one : {state.authority.get(), state.next_authority.get()})
+    if (one != nullptr) out.push_back(one->private_key.get());
+  return out;
+}
+
+void apply_key_change(StateT& state, const KeyChangedT& e) {
+  for (auto* value : values_in(state))
+    for (const auto& one : e.values)
+      if (value->text.starts_with(one->replaces)) *value = *one->value;
+  for (const auto& id : e.retired_keys)
+    if (std::ranges::count(state.retired_keys, id) == 0) state.retired_keys.push_back(id);
+}
+
+/// A value that was set after the sender had read the state would stay under a retired key.
+made change_key(const StateT& state, const ChangeKeyT& c, const context& ctx) {
+  if (!in_force(ctx, feature::recovery))
+    return made::refuse(Refusal::not_enabled, "Run `millrace cluster upgrade --finish` first.");
+  KeyChangedT event;
+  event.retired_keys = c.retired_keys;
+  for (const auto& one : c.values) event.values.push_back(std::make_unique<ReencryptedT>(*one));
+  event.reason = c.reason;
+  event.by = by_whom(ctx);
+  auto after = state;
+  apply_key_change(after, event);
+  for (const auto* value : values_in(after))
+    if (is_retired(after, *value)) return concurrent_change();
+  made d;
+  return d.emit(std::move(event));
+}
+
 made put_secret(const StateT& state, const PutT& c, const context& ctx) {
+  if (is_retired(state, *c.value)) return concurrent_change();
   auto total = c.value->text.size();
   for (const auto& other : state.secrets)
     if (other.name != c.name) total += other.value->text.size();
@@ -52,6 +95,7 @@ made remove_secret(const StateT& state, const RemoveT& c, const context& ctx) {
 /// Of two concurrent starts the first wins, because its certificate may have reached clients.
 made start_rotation(const StateT& state, const StartRotationT& c, const context& ctx) {
   if (state.next_authority && state.next_authority->certificate != c.replaces) return {};
+  if (is_retired(state, *c.authority->private_key)) return concurrent_change();
   RotationStartedT event;
   event.authority = std::make_unique<AuthorityT>(*c.authority);
   event.reason = c.reason;
@@ -98,6 +142,8 @@ decision<secret_set::schema> secret_set::decide(const schema::state& state,
       return start_rotation(state, *command.AsStartRotation(), ctx);
     case Command::FinishRotation:
       return finish_rotation(state, *command.AsFinishRotation(), ctx);
+    case Command::ChangeKey:
+      return change_key(state, *command.AsChangeKey(), ctx);
     case Command::NONE:
       break;
   }
@@ -118,6 +164,9 @@ result<void> secret_set::evolve(schema::state& state, const schema::event& event
       return {};
     case Event::RotationFinished:
       state.authority = std::move(state.next_authority);
+      return {};
+    case Event::KeyChanged:
+      apply_key_change(state, *event.AsKeyChanged());
       return {};
     case Event::NONE:
       break;

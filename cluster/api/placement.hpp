@@ -41,7 +41,8 @@ struct placed_plant {
   bool moving = false;                     // the last move has not ended
   std::string reason = {};                 // of the last move
   log_position settled =
-      {};  // when it ended; who is no member and knows nothing later may forget it
+      {};              // when it ended; who is no member and knows nothing later may forget it
+  bool grows = false;  // a single voter gets two more once three nodes run
   [[nodiscard]] wanted_members members() const { return {voters, standbys}; }
 };
 

@@ -13,6 +13,7 @@ namespace millrace {
   p.moving = s.life() == placement::Life::moving;
   p.reason = flatbuffers::GetString(s.reason());
   p.moves = s.moves();
+  p.grows = s.grows();
   p.settled = {s.settled_term(), s.settled_index()};
   const auto take = [](const flatbuffers::Vector<std::uint64_t>* from, auto& to) {
     if (from != nullptr) to.assign(from->begin(), from->end());

@@ -107,13 +107,15 @@ void placement_controller::settle(const std::string& plant, std::uint64_t moves,
   system_.settle(plant, moves, at);
 }
 
-/// A group that was created on one node, and never moved by an operator, grows to three voters.
+/// A group that was created or restored on one node, and that no operator has moved since, grows to
+/// three voters.
 void placement_controller::replicate_single_voters() {
   auto available = view_.nodes;
   std::erase_if(available, [](const auto& n) { return !n.up || n.drained; });
   if (available.size() < voters_wanted) return;
   for (const auto& [plant, p] : view_.plants) {
-    if (p.voters.size() != 1 || p.moves != 0 || (!p.serving && plant != system_plant)) continue;
+    if (p.voters.size() != 1 || (p.moves != 0 && !p.grows) || (!p.serving && plant != system_plant))
+      continue;
     auto voters = choose_voters(available, view_.plants, plant, p.region);
     if (std::ranges::count(voters, p.voters.front()) == 0) voters.back() = p.voters.front();
     std::ranges::sort(voters);

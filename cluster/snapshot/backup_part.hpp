@@ -8,6 +8,7 @@
 // An increment consists of chunks only. Appended to its base, it forms a part.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -68,6 +69,12 @@ class backup_part_maker {
 
 /// SHA-256 of a file, read from its beginning. Error: disk.failed.
 [[nodiscard]] result<std::string> sha256_of(file_area& files, const std::string& name);
+
+/// Passes the rows of a part's state to `on_row`, then its journal to `on_entry`. Returns the
+/// members at the cut. Errors: state.damaged, journal.damaged, disk.failed.
+[[nodiscard]] result<membership> read_part(
+    file_area& files, const std::string& name, const std::function<void(const write&)>& on_row = {},
+    const std::function<void(const log_entry&)>& on_entry = {});
 
 /// Founds the part's plant anew in environments that do not know it: the state as it was, the
 /// journal up to the cut, and behind it the new generation. Without members in `how` the group

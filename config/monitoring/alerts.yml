@@ -193,6 +193,13 @@ groups:
         annotations:
           summary: Node {{ $labels.node }} does not hear from a node that is up
           runbook: docs/operations/runbooks.md#millracenodespartitioned
+      - alert: MillraceLinkSlow
+        expr: max by (job, node) (millrace_doctor_findings{code="link_slow"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Node {{ $labels.node }} has a slow link to another voter
+          runbook: docs/operations/runbooks.md#millracelinkslow
       - alert: MillraceReplicaStalled
         expr: max by (job, plant, node) (millrace_doctor_findings{code=~"replica_stalled|replica_left_over"}) > 0
         for: 10m
@@ -292,7 +299,7 @@ groups:
           summary: An event feed of plant {{ $labels.plant }} has lost events
           runbook: docs/operations/runbooks.md#millracefeedgap
       - alert: MillraceSecretInconsistent
-        expr: max by (job, plant) (millrace_doctor_findings{code=~"secret_missing|secret_differs"}) > 0
+        expr: max by (job, plant) (millrace_doctor_findings{code=~"secret_missing|secret_differs|key_missing"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:

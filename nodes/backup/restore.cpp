@@ -17,6 +17,7 @@
 #include "cluster/base/restore_mark.hpp"
 #include "cluster/state/identity.hpp"
 #include "cluster/storage/logged_store.hpp"
+#include "cluster/transport/host_names.hpp"
 #include "nodes/backup/backup_chain.hpp"
 #include "nodes/backup/backup_records.hpp"
 #include "nodes/joining/joined_node.hpp"
@@ -36,6 +37,10 @@ constexpr const char* aside_prefix = "before-";
 constexpr std::array kept_files{
     joining::joined_file, joining::peers_file, "secrets", "secret-store.key",
     "renewed-node.pem",   "lost+found",        lock_file, work_directory};
+constexpr const char* new_installation_advice =
+    ", or restore onto a new installation with `millrace init --from-backup` (\"Recover from a "
+    "total "
+    "loss\" in operations/backup.md). Nothing was changed";
 constexpr std::int64_t generation_epoch_s = 1'767'225'600;  // 2026-01-01
 
 /// The names in the directory that a restore replaces.
@@ -58,7 +63,7 @@ std::set<std::string> replaced_in(const fs::path& directory, const restore_wish&
 /// Creates the identity of a new directory, marked with the generation and the backup.
 result<void> mark_identity(const restore_wish& wish, const fs::path& where) {
   const auto archive = archive_reader::open(wish.file, wish.key);
-  if (!archive) return {};  // read_chain says why
+  if (!archive) return archive.error();
   const auto directory = data_directory::open(where, wish.cluster, wish.node);
   if (!directory) return directory.error();
   if (const auto& owner = archive->origin().owner; wish.alone && owner.has_identity())
@@ -84,19 +89,67 @@ result<void> check_voters(const restore_wish& wish, const restored_plant& plant)
     else
       removed += ' ' + std::to_string(voter);
   if (left > plant.voters.size() / 2) return {};
-  return error{
-      "config.invalid",
-      "Plant " + plant.part.plant +
-          " would have no leader, because these voters of the "
-          "backup are no longer among this node's peers:" +
-          removed +
-          ". Nothing was changed. Use a newer backup, or give their numbers to the present "
-          "machines: on every node, move joined.json and peers.json out of the data directory, "
-          "and write [cluster] by hand. See \"If nodes were replaced since the backup\" in "
-          "operations/backup.md"};
+  return error{"config.invalid", "Plant " + plant.part.plant +
+                                     " would have no leader, because these voters of the "
+                                     "backup are no longer among this node's peers:" +
+                                     removed + ". Use a newer backup" + new_installation_advice};
 }
 
-result<std::vector<restored_plant>> found_all(const restore_wish& wish, const fs::path& where) {
+/// A new installation has the numbers of the old one, but other keys.
+result<void> check_link(const restore_wish& wish, const recorded_node& recorded) {
+  if (!wish.link || !recorded.link || recorded.system_members.sole_voter_is(wish.self)) return {};
+  const auto node = "The backup knows node " + std::to_string(wish.self);
+  if (wish.link->public_key != recorded.link->public_key)
+    return error{"config.invalid",
+                 node + " by another key, so the nodes would refuse each other. Put back the " +
+                     "files that you kept of it" + new_installation_advice};
+  const auto own = resolve_tcp_address(wish.link->consensus);
+  const auto former = resolve_tcp_address(recorded.link->consensus);
+  const auto is_resolved = [](const std::string& address) {
+    return address.find_first_not_of("0123456789.:", address.find("//") + 2) == std::string::npos;
+  };
+  if (own != former && is_resolved(own) && is_resolved(former))
+    return error{"config.invalid", node + " at " + recorded.link->consensus +
+                                       ", so no other node would reach it. Give it that address" +
+                                       new_installation_advice};
+  return {};
+}
+
+/// Checks the wish against the backup's system group, and fills in what that group decides.
+result<restore_wish> fit_to_system_group(restore_wish wish, const backup_contents& contents,
+                                         file_area& files) {
+  const auto system = std::ranges::find(contents.parts, system_plant, &backup_part::plant);
+  if (system == contents.parts.end()) {
+    if (!wish.needs_system_group) return wish;
+    return error{"config.invalid",
+                 "The backup is of a node without [cluster], and this node belongs to a cluster. "
+                 "Restore it with a configuration without [cluster]"};
+  }
+  if (wish.alone)  // the node would refuse the directory
+    return error{"config.invalid",
+                 "the backup is a cluster's: --config has to name a configuration with "
+                 "[cluster], of the node that the directory is for"};
+  const auto recorded = read_recorded_node(files, part_file_name(*system), wish.self);
+  if (!recorded) return recorded.error();
+  if (auto ok = check_link(wish, *recorded); !ok) return ok.error();
+  if (wish.replaces_cluster) {
+    const auto& members = recorded->system_members.members();
+    wish.self = std::ranges::find(members, member_role::voter, &member::role)->node;
+    wish.node = "node-" + std::to_string(wish.self);
+  }
+  return wish;
+}
+
+result<std::vector<restored_plant>> found_all(const restore_wish& given, const fs::path& where) {
+  if (auto ok = make_directory(where); !ok) return ok.error();
+  const auto files = open_file_area(where / "backup");
+  if (!files) return files.error();
+  const auto contents = read_chain(given.file, given.key, files->get());
+  if (!contents) return contents.error();
+  const auto fitted = fit_to_system_group(given, *contents, **files);
+  if (!fitted) return fitted.error();
+  const auto& wish = *fitted;
+
   if (auto ok = mark_identity(wish, where); !ok) return ok.error();
   auto directory = data_directory::open(where, wish.cluster, wish.node);
   if (!directory) return directory.error();
@@ -105,27 +158,14 @@ result<std::vector<restored_plant>> found_all(const restore_wish& wish, const fs
   const auto state = open_lmdb_store(directory->state(), wish.state);
   if (!state) return state.error();
   if (auto ok = directory->bind(**journal, **state); !ok) return ok.error();
-  const auto files = open_file_area(where / "backup");
-  if (!files) return files.error();
-
-  const auto contents = read_chain(wish.file, wish.key, files->get());
-  if (!contents) return contents.error();
-  if (wish.needs_system_group &&
-      std::ranges::count(contents->parts, system_plant, &backup_part::plant) == 0)
-    return error{"config.invalid",
-                 "The backup is of a node without [cluster], and this node belongs to a cluster. "
-                 "Restore it with a configuration without [cluster]"};
   if (auto ok = directory->raise_level(contents->level); !ok) return ok.error();
   std::vector<restored_plant> out;
   auto taken = json_value::make_array();
   for (const auto& part : contents->parts) {
     const auto part_name = part_file_name(part);
-    if (wish.alone && part.plant == system_plant)  // it would refuse the directory
-      return error{"config.invalid",
-                   "the backup is a cluster's: --config has to name a configuration with "
-                   "[cluster], of the node that the directory is for"};
     founding how;
     how.generation = wish.generation;
+    if (wish.replaces_cluster) how.members = membership::of_voters(std::span(&wish.self, 1));
     how.by = "operator";
     how.statement = "restored from the backup of " + contents->taken + ", which has entry " +
                     std::to_string(part.last) + " as its last";

@@ -11,6 +11,7 @@
 
 #include "cluster/storage/lmdb_store.hpp"
 #include "nodes/backup/archive.hpp"
+#include "nodes/backup/recorded_node.hpp"
 
 namespace millrace::backup {
 
@@ -27,6 +28,11 @@ struct restore_wish {
   std::vector<std::filesystem::path> kept = {};  // the operator's own, which may be inside `data`
   std::set<node_number> peers = {};              // the other nodes, as this one last knew them
   bool needs_system_group = false;               // the node will never found one
+  /// This node's key and address, if its peers learn them only from the system group.
+  std::optional<node_link> link = {};
+  /// The node replaces the whole cluster. It becomes the only voter of every plant, under the
+  /// lowest number among the system group's voters. `node` and `self` are ignored.
+  bool replaces_cluster = false;
 };
 
 struct restored_plant {

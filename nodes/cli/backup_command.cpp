@@ -9,6 +9,7 @@
 
 #include "cluster/api/placement.hpp"
 #include "cluster/runtime/node_engine.hpp"
+#include "cluster/transport/curve_key.hpp"
 #include "nodes/backup/backup_selection.hpp"
 #include "nodes/backup/restore.hpp"
 #include "nodes/cli/plant_parts.hpp"
@@ -230,6 +231,9 @@ result<backup::restore_wish> wish_of(const options& o, const std::string& file,
       const joining::peers_on_disk stored(*c);
       for (const auto& peer : stored.known()) wish.peers.insert(peer.node);
       for (const auto& peer : c->cluster.peers) wish.peers.insert(peer.node);
+      const auto own = curve_key_of(c->cluster.secret_key);
+      if (own && (c->cluster.joined || c->cluster.peers.empty()))
+        wish.link = {own->public_key, c->cluster.consensus};
     }
   }
   return wish;
@@ -320,6 +324,40 @@ int restore(const options& o) {
 }
 
 }  // namespace
+
+result<setup::restored_cluster> restore_whole_cluster(const std::string& location,
+                                                      const std::string& key_file,
+                                                      const std::string& default_name,
+                                                      const std::string& data) {
+  options o;
+  o.file = location;
+  const auto key = key_of(key_file);
+  if (!key) return key.error();
+  const auto from = locate(o);
+  if (!from) return from.error();
+  const auto file = fetch(*from, *key);
+  if (!file) return file.error();
+  const auto head = backup::archive_reader::open(*file, *key);
+  if (!head) return head.error();
+  const auto parts = backup::look_through(*file, *key);
+  if (!parts) return parts.error();
+  backup::restore_wish wish;
+  wish.file = *file;
+  wish.key = *key;
+  wish.data = data;
+  wish.cluster = head->origin().owner.cluster.empty() ? default_name : head->origin().owner.cluster;
+  wish.generation = backup::propose_generation(*parts, gateway::wall_clock());
+  wish.journal.map_bytes = node_config().journal_map_bytes;
+  wish.state.map_bytes = node_config().state_map_bytes;
+  wish.replace = true;  // the directory is empty, or has an interrupted attempt
+  wish.needs_system_group = wish.replaces_cluster = true;
+  const auto plants = backup::restore(wish);
+  if (!plants) return plants.error();
+  print(*plants, wish.generation);
+  setup::restored_cluster out{wish.cluster, plants->front().voters.front(), {}};
+  for (const auto& one : *plants) out.plants.push_back(one.part.plant);
+  return out;
+}
 
 void add_backup_commands(CLI::App& cluster, int& exit_code) {
   auto o = std::make_shared<options>();

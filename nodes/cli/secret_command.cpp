@@ -99,6 +99,16 @@ int run_secret_remove(const secret_flags& f) {
   return exit_fine;
 }
 
+int run_key_rotation(const secret_flags& f) {
+  const auto response = f.post("/v1/secret-key/rotate", json_value::make_object());
+  if (!response) return say(response.error());
+  const auto text = "Values encrypted with the new key: " + response->text("values");
+  std::puts((f.json() ? response->dump() : text).c_str());
+  warn_of_unconfirmed_nodes(*response);
+  advise_key_copy(*response);
+  return exit_fine;
+}
+
 int run_secret_list(const secret_flags& f) {
   const auto response = f.get("/v1/secrets");
   if (!response) return say(response.error());
@@ -190,6 +200,9 @@ void add_secret_command(CLI::App& app, int& exit_code) {
                   run_secret_list, exit_code);
   auto* remove = add_secret_verb(group, "remove", "Remove a secret from all nodes", f,
                                  run_secret_remove, exit_code);
+  add_reason_option(*add_secret_verb(group, "rotate-key", "Encrypt all secrets with a new key", f,
+                                     run_key_rotation, exit_code),
+                    f->reason);
   for (auto* command : {set, remove}) {
     command->add_option("name", f->name, "the name that endpoint settings refer to")
         ->required()

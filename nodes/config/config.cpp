@@ -220,6 +220,7 @@ void read_limits(table_reader& r, node_config& c) {
   r.number("message_log_bytes", c.message_log_bytes, 0, 16ll << 30);
   r.number("message_log_days", c.message_log_days, 1, 3'650);
   r.number("disk_warning_bytes", c.disk_warning_bytes, 0, 1ll << 50);
+  r.number("round_trip_warning_ms", c.round_trip_warning_ms, 1, 60'000);
   r.number("window_ids", c.window_ids, 16, 1ll << 32);
   r.number("engine_threads", c.engine_threads, 0, 256);
 }

@@ -22,6 +22,7 @@ struct finding_type {
 inline constexpr auto finding_types = std::to_array<finding_type>({
     {"redundancy", "cluster", severity::fault, "MillraceRedundancyLost"},
     {"nodes_partitioned", "cluster", severity::fault, "MillraceNodesPartitioned"},
+    {"link_slow", "cluster", severity::warning, "MillraceLinkSlow"},
     {"upgrade_unfinished", "cluster", severity::fault, "MillraceUpgradeUnfinished"},
     {"replica_stalled", "cluster", severity::fault, "MillraceReplicaStalled"},
     {"replica_left_over", "cluster", severity::fault, "MillraceReplicaStalled"},
@@ -44,6 +45,7 @@ inline constexpr auto finding_types = std::to_array<finding_type>({
     {"feed_gap", "endpoint", severity::fault, "MillraceFeedGap"},
     {"secret_missing", "endpoint", severity::fault, "MillraceSecretInconsistent"},
     {"secret_differs", "endpoint", severity::fault, "MillraceSecretInconsistent"},
+    {"key_missing", "credential", severity::fault, "MillraceSecretInconsistent"},
     {"endpoint_misconfigured", "endpoint", severity::fault, "MillraceMisconfigured"},
     {"dead_letters", "deadletter", severity::fault, "MillraceDeadLetters"},
     {"hold_unenforced", "hold", severity::fault, "MillraceHoldOverdue"},

@@ -2,6 +2,9 @@
 // Times are compared with the responding node's clock, not the caller's.
 #include <algorithm>
 
+#include <map>
+#include <set>
+
 #include "nodes/backup/backup_conditions.hpp"
 #include "nodes/health/cluster_json.hpp"
 #include "nodes/health/doctor.hpp"
@@ -50,6 +53,47 @@ void check_links(const json_value& node, const json_value& cluster, std::vector<
                                  seen->text("consensus") + " and " + seen->text("bulk") +
                                  ", and check again",
                              "millrace cluster doctor", number));
+}
+
+/// Reports each link once. A standby may be far away, because no command waits for it.
+void check_round_trips(const json_value& node, const json_value& cluster,
+                       std::vector<diagnosis>& out) {
+  const auto number = node.text("node");
+  for (const auto& link : items(node, "round_trips")) {
+    if (integer(link, "node") < integer(node, "node") ||
+        integer(link, "ms") <= integer(node, "round_trip_warning_ms"))
+      continue;
+    json_value::array shared;
+    for (const auto& plant : items(cluster, "plants"))
+      if (has_node(items(plant, "voters"), number) &&
+          has_node(items(plant, "voters"), link.text("node")))
+        shared.emplace_back(plant.text("plant"));
+    if (shared.empty()) continue;
+    out.push_back(diagnose(
+        "link_slow", {},
+        "the round trip between node " + number + " and node " + link.text("node") + " takes " +
+            link.text("ms") + " ms. Both are voters of " + joined(shared) +
+            ", whose commands may wait that long and whose elections take longer. Move the voters "
+            "closer together, or accept it by raising round_trip_warning_ms in [limits]",
+        "millrace cluster status", number));
+  }
+}
+
+/// Covers secrets that no endpoint uses, and a rotated CA.
+void check_keys(const json_value& report, std::vector<diagnosis>& out) {
+  std::map<std::string, std::set<std::int64_t>> lacking;  // by secret; the CA has no name
+  for (const auto& node : items(report, "nodes"))
+    for (const auto& one : items(node, "undecryptable"))
+      lacking[one.text("name")].insert(integer(node, "node"));
+  for (const auto& [name, nodes] : lacking)
+    out.push_back(diagnose(
+        "key_missing", {},
+        "node " + joined(json_value::array(nodes.begin(), nodes.end())) + " cannot decrypt " +
+            (name.empty() ? "the key of the rotated CA" : "the secret " + name) +
+            ". Put your copy of secret-store.key into the data directory of any node, or " +
+            (name.empty() ? "rotate the CA again" : "set the secret again"),
+        name.empty() ? "millrace certificate rotate-ca"
+                     : "millrace secret set " + shell_word(name)));
 }
 
 /// "expires at …" or "expired at …"; empty while that is far off.
@@ -198,10 +242,12 @@ std::vector<diagnosis> check_nodes(const json_value& report, const json_value& c
                              "millrace cluster doctor", number));
     check_disk(node, out);
     check_links(node, cluster, out);
+    check_round_trips(node, cluster, out);
     check_credentials(node, now_s, out);
   }
   check_clients(report, now_s, out);
   check_secret_values(report, out);
+  check_keys(report, out);
   check_backups(report, cluster, now_s, out);
   check_backup_conditions(report, cluster, out);
   return out;

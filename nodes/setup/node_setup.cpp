@@ -10,6 +10,7 @@
 
 #include "cluster/base/directory_lock.hpp"
 #include "cluster/base/durable_file.hpp"
+#include "cluster/base/local_port.hpp"
 #include "cluster/base/sha256.hpp"
 #include "cluster/transport/curve_key.hpp"
 #include "nodes/common/json_value.hpp"
@@ -108,13 +109,15 @@ std::string toml_line(const std::string& key, const std::string& value) {
   return key + " = " + json_value(value).dump() + '\n';
 }
 
-/// Ends inside [cluster].
-std::string config_text(const setup_options& o, const node_address& at,
-                        const std::string& cluster) {
+/// Ends inside [cluster]. `http` replaces the address and the TLS files.
+std::string config_text(const setup_options& o, const node_address& at, const std::string& cluster,
+                        std::string http = {}) {
+  if (http.empty())
+    http = toml_line("address", at.http()) + toml_line("tls_certificate_file", "node.pem") +
+           toml_line("tls_key_file", "node.key");
   std::string out = "# All keys are explained in /usr/share/millrace/node.toml.\n\n[node]\n";
   out += toml_line("data", o.data_dir);
-  out += "\n[http]\n" + toml_line("address", at.http());
-  out += "tls_certificate_file = \"node.pem\"\ntls_key_file = \"node.key\"\nopen_metrics = false\n";
+  out += "\n[http]\n" + http + "open_metrics = false\n";
   out += "\n[limits]\nclient_rate_per_s = 2000\n";
   out += "\n[cluster]\n" + toml_line("name", cluster);
   if (!o.region.empty()) out += toml_line("region", o.region);
@@ -154,6 +157,67 @@ result<void> check_empty(const std::string& data) {
   return {};
 }
 
+/// Locks the configuration's directory. An interrupted `init` has left init.toml, and may have
+/// data.
+result<directory_lock> begin_init(const setup_options& o) {
+  const auto marker = o.config_dir + "/init.toml";
+  const auto earlier = joining::read_key_file(marker);
+  const bool resumed = earlier && earlier->find(toml_line("data", o.data_dir)) != std::string::npos;
+  if (const auto empty = check_empty(o.data_dir); !empty && !resumed) return empty.error();
+  auto lock = make_directories(o);
+  if (!lock) return lock;
+  if (auto marked = replace_file(marker, toml_line("data", o.data_dir)); !marked)
+    return marked.error();
+  return lock;
+}
+
+/// A restored node first runs on loopback without TLS. Old clients must not reach it yet, and the
+/// backup may have a CA that ca.pem lacks.
+result<std::string> first_config(const setup_options& o, const node_address& at,
+                                 const std::string& cluster, first_start& start) {
+  if (!start.restored) return config_text(o, at, cluster);
+  const auto port = free_port();
+  if (!port) return port.error();
+  const auto address = "127.0.0.1:" + std::to_string(*port);
+  start.url = "http://" + address;
+  return config_text(o, at, cluster, toml_line("address", address));
+}
+
+result<configured_node> finish_init(const setup_options& o, const node_address& at,
+                                    const std::string& cluster,
+                                    std::optional<restored_cluster> restored,
+                                    const operator_factory& create_operator) {
+  const auto& dir = o.config_dir;
+  const auto number = restored ? restored->node : 1;
+  first_start start{dir + "/init.toml", dir + "/init.log",     "https://" + at.http(),
+                    dir + "/ca.pem",    gateway::make_token(), std::move(restored)};
+  const auto authority = certificate_authority::create(cluster);
+  if (!authority) return authority.error();
+  const auto first = first_config(o, at, cluster, start);
+  if (!first) return first.error();
+
+  const auto identity = "node = " + std::to_string(number) + "\nsecret_key_file = \"peer.key\"\n";
+  const auto temporary = "\n[[tokens]]\nname = \"millrace-init\"\nsystems = [\"ops\"]\n" +
+                         toml_line("sha256", sha256_hex(start.token));
+  auto step = write_unless_present(dir + "/ca.key", authority->pem());
+  if (step) step = write_unless_present(dir + "/peer.key", make_curve_key().secret_key + '\n');
+  if (step) step = write_tls_identity(o, at);
+  if (step) step = replace_file(start.config_file, *first + identity + temporary);
+  if (!step) return step.error();
+
+  const auto token = create_operator(start);
+  if (!token) return token.error();
+  step = replace_file(dir + "/operator.env", export_line("MILLRACE_URL", at.url()) +
+                                                 export_line("MILLRACE_CA_FILE", start.ca_file) +
+                                                 export_line("MILLRACE_TOKEN", *token));
+  if (step) step = give_to_service_user(o);
+  if (step) step = write_public(dir + "/node.toml", config_text(o, at, cluster) + identity);
+  if (!step) return step.error();
+  ::unlink(start.config_file.c_str());
+  ::unlink(start.log_file.c_str());
+  return configured_node{cluster, at.url(), dir, number};
+}
+
 }  // namespace
 
 result<configured_node> init_node(setup_options options, const std::string& cluster,
@@ -161,39 +225,20 @@ result<configured_node> init_node(setup_options options, const std::string& clus
   if (const auto valid = check_label("--name", cluster); !valid) return valid.error();
   const auto at = check_options(options);
   if (!at) return at.error();
-  const auto& dir = options.config_dir;
-  const first_start start{dir + "/init.toml", dir + "/init.log", "https://" + at->http(),
-                          dir + "/ca.pem", gateway::make_token()};
-  const auto earlier = joining::read_key_file(start.config_file);
-  const bool resumed =
-      earlier && earlier->find(toml_line("data", options.data_dir)) != std::string::npos;
-  if (const auto empty = check_empty(options.data_dir); !empty && !resumed) return empty.error();
-  const auto lock = make_directories(options);
+  const auto lock = begin_init(options);
   if (!lock) return lock.error();
-  const auto authority = certificate_authority::create(cluster);
-  if (!authority) return authority.error();
+  return finish_init(options, *at, cluster, std::nullopt, create_operator);
+}
 
-  const auto config =
-      config_text(options, *at, cluster) + "node = 1\nsecret_key_file = \"peer.key\"\n";
-  const auto temporary = "\n[[tokens]]\nname = \"millrace-init\"\nsystems = [\"ops\"]\n" +
-                         toml_line("sha256", sha256_hex(start.token));
-  auto step = write_unless_present(dir + "/ca.key", authority->pem());
-  if (step) step = write_unless_present(dir + "/peer.key", make_curve_key().secret_key + '\n');
-  if (step) step = write_tls_identity(options, *at);
-  if (step) step = replace_file(start.config_file, config + temporary);
-  if (!step) return step.error();
-
-  const auto token = create_operator(start);
-  if (!token) return token.error();
-  step = replace_file(dir + "/operator.env", export_line("MILLRACE_URL", at->url()) +
-                                                 export_line("MILLRACE_CA_FILE", start.ca_file) +
-                                                 export_line("MILLRACE_TOKEN", *token));
-  if (step) step = give_to_service_user(options);
-  if (step) step = write_public(dir + "/node.toml", config);
-  if (!step) return step.error();
-  ::unlink(start.config_file.c_str());
-  ::unlink(start.log_file.c_str());
-  return configured_node{cluster, at->url(), dir, 1};
+result<configured_node> init_node_from_backup(setup_options options, const data_restorer& restore,
+                                              const operator_factory& create_operator) {
+  const auto at = check_options(options);
+  if (!at) return at.error();
+  const auto lock = begin_init(options);
+  if (!lock) return lock.error();
+  const auto restored = restore(options.data_dir);
+  if (!restored) return restored.error();
+  return finish_init(options, *at, restored->name, *restored, create_operator);
 }
 
 result<configured_node> join_node(setup_options options, const std::string& invitation) {

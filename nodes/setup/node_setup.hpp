@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -24,9 +25,18 @@ struct configured_node {
   std::uint64_t number = 0;
 };
 
+/// A backup that has become the data directory of one node.
+struct restored_cluster {
+  std::string name;
+  std::uint64_t node = 0;
+  std::vector<std::string> plants;
+};
+using data_restorer = std::function<result<restored_cluster>(const std::string& data_dir)>;
+
 /// A configuration that lets the first node run with a temporary operator token.
 struct first_start {
   std::string config_file, log_file, url, ca_file, token;
+  std::optional<restored_cluster> restored = {};
 };
 /// Runs the node once, and returns the token of a replicated operator client.
 using operator_factory = std::function<result<std::string>(const first_start&)>;
@@ -34,6 +44,9 @@ using operator_factory = std::function<result<std::string>(const first_start&)>;
 /// Errors: config.invalid, directory.refused, disk.failed, and those of `create_operator`.
 [[nodiscard]] result<configured_node> init_node(setup_options options, const std::string& cluster,
                                                 const operator_factory& create_operator);
+/// The same, with the data and the name that `restore` supplies. Also returns its errors.
+[[nodiscard]] result<configured_node> init_node_from_backup(
+    setup_options options, const data_restorer& restore, const operator_factory& create_operator);
 /// Errors: those of joining::enter_cluster.
 [[nodiscard]] result<configured_node> join_node(setup_options options,
                                                 const std::string& invitation);

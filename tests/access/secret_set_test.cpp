@@ -70,6 +70,22 @@ BOOST_AUTO_TEST_CASE(an_announced_authority_is_replaced_only_on_request) {
   g.when(finish, secrets_route).then_refused("secret_set.no_rotation");
 }
 
+BOOST_AUTO_TEST_CASE(no_value_stays_under_a_retired_key) {
+  testing::given<actors::secret_set> g;
+  g.when(put("a"), secrets_route).then_accepted();
+  secret_set::ChangeKeyT change;
+  change.retired_keys = {"k"};
+  g.rule("feature_level", "4").when(change, secrets_route).then_refused("secret_set.not_enabled");
+  g.rule("feature_level", "5").when(change, secrets_route).then_refused("secret_set.key_retired");
+  auto& value = *change.values.emplace_back(std::make_unique<secret_set::ReencryptedT>());
+  value.replaces.assign(32, 'A');
+  value.value = some_ciphertext(100);
+  value.value->key_id = "new";
+  g.when(change, secrets_route).then_event_names({"KeyChanged"});
+  g.when(put("b"), secrets_route).then_refused("secret_set.key_retired");
+  g.when(start("one"), secrets_route).then_refused("secret_set.key_retired");
+}
+
 BOOST_AUTO_TEST_CASE(a_value_decrypts_only_unchanged_and_under_its_own_name) {
   secrets::key_ring ring("unused"), other("unused");
   BOOST_TEST(!ring.add("not a key"));

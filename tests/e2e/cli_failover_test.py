@@ -37,6 +37,7 @@ STEPS = [
     ("secret set erp --file {dir}/paper.csv", 0, "Stored"),
     ("secret list", (0, 1), "erp"),
     ("secret remove erp", 0, "Removed"),
+    ("secret rotate-key", 0, "new key"),
     ("certificate status", (0, 1), "CA|authority"),
     ("certificate ca", (0, 1), "CERTIFICATE|authority"),
     ("certificate rotate-ca --finish", 1, "secret_set"),

@@ -86,6 +86,29 @@ class Deployed(Machines):
                 content = path.read_bytes()
                 self.assertFalse([text for text in (b"hunter-", key.encode(), bytes.fromhex(key)) if text in content], path)
 
+    def test_the_former_key_opens_no_value_after_a_rotation(self):
+        node = self.create(5)
+        self.set(node, "hunter-1")
+        self.connect(node, f"url={self.erp.url}", "token=erp-token")
+        node.type("millrace certificate rotate-ca")
+        former = (node.data / KEY_FILE).read_text()
+        self.assertEqual(node.json("millrace secret rotate-key")["values"], 2)
+        self.assertEqual(self.set(node, "hunter-2", "later"), "")
+        (new,) = set((node.data / KEY_FILE).read_text().split()) - set(former.split())
+
+        def findings_with(keys):
+            node.stop()
+            (node.data / KEY_FILE).write_text(keys)
+            node.start()
+            report = eventually("a report", lambda: node.json("millrace cluster doctor"))
+            return sorted(one["command"] for one in report["findings"] if one["code"] == "key_missing")
+
+        self.assertEqual(findings_with(former),
+                         ["millrace certificate rotate-ca", "millrace secret set erp-token", "millrace secret set later"])
+        self.assertEqual(findings_with(new), [])
+        self.hold(node, "H1")
+        self.assertEqual(self.token_sent_with("H1"), "hunter-1")
+
     def test_a_restore_without_the_key_has_two_ways_forward(self):
         node = self.create(4)
         self.set(node, "hunter-1")
@@ -110,6 +133,9 @@ class Deployed(Machines):
         self.assertIn(KEY_FILE, self.set(node, "hunter-3"))
         self.assertEqual(self.token_sent_with("H1"), "hunter-3")
         self.assertEqual(missing(), ["other"])
+        eventually("the doctor names only the secret that no endpoint uses", lambda: ["millrace secret set other"] == [
+            one["command"] for one in node.json("millrace cluster doctor")["findings"]])
+        self.refused(node, "millrace secret rotate-key", "No node can decrypt other", 1)
 
         def put_back(text):
             (node.data / "copy").write_text(text)

@@ -316,6 +316,19 @@ tests:
       - {eval_time: 200m, alertname: MillraceNodesPartitioned}
   - interval: 1m
     input_series:
+      - {series: 'millrace_doctor_findings{job="millrace",code="link_slow",node="2"}', values: 0x9 1x99 0x99}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: MillraceLinkSlow}
+      - eval_time: 17m
+        alertname: MillraceLinkSlow
+        exp_alerts:
+          - exp_labels: {job: millrace, node: "2", severity: warning}
+            exp_annotations:
+              summary: Node 2 has a slow link to another voter
+              runbook: docs/operations/runbooks.md#millracelinkslow
+      - {eval_time: 200m, alertname: MillraceLinkSlow}
+  - interval: 1m
+    input_series:
       - {series: 'millrace_doctor_findings{job="millrace",code="replica_left_over",plant="hamburg",node="2"}', values: 0x9 1x99 0x99}
     alert_rule_test:
       - {eval_time: 19m, alertname: MillraceReplicaStalled}

@@ -97,6 +97,8 @@ class Advice:
             return None
         if upgrade := re.fullmatch(r"millrace cluster drain (\d+) --reason upgrade", command):
             return f"upgrade node {upgrade[1]}", functools.partial(self.operator.upgrade, upgrade[1])
+        if finding.get("code") == "key_missing" and command not in self.typed:
+            return command, self.operator.rotate_ca if "rotate-ca" in command else self.operator.rotate_secret
         if command.removeprefix("millrace ").startswith(CHANGES) and command not in self.typed:
             return command, lambda: self.site.run(*shlex.split(command, comments=True)[1:])
         if re.search(r"add (or resume )?(one|a node)", detail):

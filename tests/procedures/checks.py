@@ -1,6 +1,8 @@
 """What must be true when the doctor exits with 0."""
 
-from installation import SYSTEM, Installation, Json, members
+import re
+
+from installation import BACKUPS_KEPT, SYSTEM, Failure, Installation, Json, members
 from workload import ENTERPRISE, Workload, new_command
 
 
@@ -98,6 +100,31 @@ def check_no_strays(site: Installation) -> None:
     site.wait("a removed member keeps its replica", obstacle)
 
 
+def check_backups(site: Installation) -> None:
+    """A scheduled backup may go only in favour of enough later ones of the same cluster and generation, which all verify."""
+    def obstacle() -> str | None:
+        present = set(site.scheduled.glob("*.backup"))
+        for file in sorted(present - set(site.owners)):
+            checked = site.attempt("cluster", "restore", "--check", file, "--key", "backup.key")
+            if checked.returncode == 0:
+                site.owners[file] = re.findall("it is of (.*)", checked.stderr)[0]
+            elif file.exists():
+                raise Failure("a scheduled backup does not verify", checked.stderr)
+        for file, owner in site.owners.items():
+            if file not in present and sum(other > file and site.owners.get(other) == owner for other in present) < BACKUPS_KEPT:
+                return f"{file.name} of {owner}"
+        return None
+
+    site.wait("a good backup is deleted early", obstacle)
+
+
+def check_secrets(site: Installation) -> None:
+    def obstacle() -> str | None:
+        return next((f"{one['name']}: {one['key_missing_on']}" for one in site.get("/v1/secrets")["items"] if one["key_missing_on"]), None)
+
+    site.wait("the doctor overlooks a missing key", obstacle)
+
+
 def check_all(site: Installation, workload: Workload) -> None:
     check_serving(site, workload)
     workload.check_kept()
@@ -106,3 +133,5 @@ def check_all(site: Installation, workload: Workload) -> None:
     if site.installed == site.program:  # the previous release is known to fail these
         check_no_strays(site)
         check_failovers(site)
+        check_secrets(site)
+        check_backups(site)

@@ -13,7 +13,8 @@ OVERLAPPING = {"move": 8, "move-system": 5, "add-standby": 4, "join": 4, "drain"
                "rotate-token": 1, "rotate-secret": 4}
 # Procedures that start from a healthy cluster.
 EXCLUSIVE = {"prepare-failover": 5, "failover": 10, "restore": 6, "replace": 4, "evacuate": 8, "lose": 2, "commission": 2,
-             "restart": 1, "renew-certificate": 1, "rotate-ca": 3, "upgrade": 30, "roll-back": 8}
+             "restart": 1, "renew-certificate": 1, "rotate-ca": 3, "upgrade": 30, "roll-back": 8,
+             "empty-disk": 6, "remove-key": 5, "rotate-key": 3, "total-loss": 6}
 FAULTS = {"kill": 4, "pause": 3, "fill-disk": 3, "power-cut": 1}
 # The previous release has faults of its own, so a cluster that still runs it gets only these steps.
 BEFORE_UPGRADE = {"move", "add-standby", "join", "drain", "backup", "rotate-token", "kill", "pause", "upgrade", "roll-back"}
@@ -182,6 +183,18 @@ class Draw:
         self.nodes = []
         return step
 
+    def empty_disk(self) -> str:
+        step = f"empty-disk node={self.node()}"
+        self.nodes = []
+        return step
+
+    def remove_key(self) -> str:
+        return f"remove-key nodes={listed(self.random.choice([self.nodes, [self.node()]]))}"
+
+    def total_loss(self) -> str:
+        self.nodes = []  # the new nodes have other numbers
+        return "total-loss"
+
     def restart(self) -> str:
         return f"restart node={self.node()}"
 
@@ -192,7 +205,8 @@ class Draw:
         if len(self.nodes) < len(self.regions):
             return None
         modes = ["full", "without-history"] + (["incremental"] * 2 if self.operator.backups else [])
-        modes += ["scheduled"] if self.site.installed == self.site.program and self.site.offers("--keep", "cluster", "backup") else []
+        if self.site.installed == self.site.program and self.site.offers("--keep", "cluster", "backup") and not self.site.schedule:
+            modes.append("scheduled")
         return f"backup mode={self.random.choice(modes)}"
 
     def restore(self) -> str:

@@ -23,6 +23,7 @@ from millrace_cluster import ROOT, Response, encoded, free_port, tied
 
 SYSTEM = "_system"
 SHORT_JOURNAL = "journal_bytes = 30000\nwindow_ids = 64\n"
+BACKUPS_KEPT = 2
 Json = dict[str, Any]
 
 
@@ -98,6 +99,9 @@ class Installation:
         self.machines_made = 0
         self.installed = program  # the binary that a new machine gets
         self.limits = ""
+        self.schedule = ""  # the [backup] section of every node, once there is one
+        self.scheduled = self.directory / "scheduled"
+        self.owners: dict[pathlib.Path, str] = {}  # of the backups that were seen there
         self.token = ""
         self.trusted = self.directory / "trusted.pem"  # the CAs that clients trust
         subprocess.run(["cc", "-shared", "-fPIC", "-o", self.directory / "faulty.so", ROOT / "tests/chaos/faulty.c", "-ldl"], check=True)
@@ -200,20 +204,21 @@ class Installation:
         done = self.attempt("cluster", "doctor", "-o", "json")
         return done.returncode, json.loads(done.stdout)["findings"] if done.stdout else [{"detail": done.stderr, "command": ""}]
 
-    def add_machine(self, region: str, port: int | None = None) -> Machine:
+    def add_machine(self, region: str, port: int | None = None, backup: pathlib.Path | None = None) -> Machine:
         """Run `init` on the first machine and `join` on the others. The node is not started."""
         self.machines_made += 1
         directory = self.directory / f"machine-{self.machines_made}"
         machine = Machine(directory, port or port_of_machine(self.machines_made), region, self.installed)
         where = ["--region", region, "--address", f"127.0.0.1:{machine.port}"]
-        if self.token:
+        if self.token and not backup:
             invitation = self.run("cluster", "invite").split()[0]
             output = self.run("join", "-", *where, on=machine, stdin=invitation)
         else:
-            output = self.run("init", "--name", "works", *where, on=machine)
+            origin = ["--from-backup", str(backup), "--key", "backup.key"] if backup else ["--name", "works"]
+            output = self.run("init", *origin, *where, on=machine)
             self.token = re.findall(r"MILLRACE_TOKEN='?([^'\n]+)", (machine.etc / "operator.env").read_text())[0]
             self.trust((machine.etc / "ca.pem").read_text())
-        machine.config.write_text(machine.config.read_text().replace("[limits]\n", f"[limits]\n{self.limits}"))
+        machine.config.write_text(machine.config.read_text().replace("[limits]\n", f"[limits]\n{self.limits}") + self.schedule)
         machine.number = int(re.findall(r"Node (\d+) of cluster", output)[0])
         self.machines[machine.number] = machine
         return machine

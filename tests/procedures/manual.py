@@ -11,7 +11,7 @@ import time
 from collections.abc import Iterator
 
 import checks
-from installation import SHORT_JOURNAL, Installation, Machine, members
+from installation import BACKUPS_KEPT, SHORT_JOURNAL, Failure, Installation, Machine, members
 from workload import ENTERPRISE, Workload
 
 REASON = ("--reason", "procedure test")
@@ -54,6 +54,7 @@ class Operator:
         self.backups: list[Backup] = []
         self.healthy = False  # nothing has happened since the doctor exited with 0
         self.secret_in_files = True
+        self.key_changes = 0
 
     def machine(self, node: str | int) -> Machine:
         return self.site.machines[int(node)]
@@ -85,8 +86,8 @@ class Operator:
             self.site.run("endpoint", "add", "erp", "--plant", plant, "--system", "erp", "--connector", "rest", *settings, *REASON)
         self.workload.add_plant(plant)
 
-    def join(self, region: str, port: int | None = None) -> None:
-        machine = self.site.add_machine(region, port)
+    def join(self, region: str, port: int | None = None, backup: pathlib.Path | None = None) -> None:
+        machine = self.site.add_machine(region, port, backup)
         self.write_secret(machine)
         self.site.start(machine)
         self.site.wait_for(machine, "/readyz")
@@ -129,10 +130,27 @@ class Operator:
 
     # backup.md
 
-    def backup(self, mode: str = "full") -> None:
+    def backup_key(self) -> pathlib.Path:
         if not (key := self.site.directory / "backup.key").exists():
             key.touch(mode=0o600)
             key.write_text(secrets.token_hex(32))
+        return key
+
+    def schedule(self) -> None:
+        """Give every present and future node a short schedule with one shared folder, and wait for its first backup."""
+        if self.site.schedule:
+            return
+        self.site.scheduled.mkdir()
+        self.site.schedule = f'\n[backup]\nto = "{self.site.scheduled}"\nkey_file = "{self.backup_key()}"\n' \
+                             f"interval_s = 10\nkeep = {BACKUPS_KEPT}\n"
+        for machine in self.site.machines.values():
+            machine.config.write_text(machine.config.read_text() + self.site.schedule)
+            machine.signal(signal.SIGHUP)
+        self.site.wait("a scheduled backup is not taken", lambda: None if any(self.site.scheduled.glob("*.backup")) else "none")
+        checks.check_backups(self.site)
+
+    def backup(self, mode: str = "full") -> None:
+        key = self.backup_key()
         file = self.site.directory / f"backup-{len(self.backups) + 1}"
         made = Backup(file, len(self.workload.acknowledged), self.workload.token, self.surroundings())
         if mode == "scheduled":
@@ -161,13 +179,29 @@ class Operator:
 
     def surroundings(self) -> object:
         """The operator takes a new backup after one of these changes, because a restore would undo it."""
-        return set(self.site.machines), self.workload.plants[:], self.workload.erp_secrets[-1], self.site.trusted.read_text()
+        return set(self.site.machines), self.workload.plants[:], self.workload.erp_secrets[-1], self.site.trusted.read_text(), self.key_changes
+
+    def current_backup(self) -> Backup:
+        if not self.backups or self.backups[-1].surroundings != self.surroundings():
+            self.backup()
+        return self.backups[-1]
+
+    def total_loss(self) -> None:
+        """Only a backup and its key are left. The doctor's advice then brings the cluster's secrets back."""
+        self.schedule()
+        backup, lost = self.current_backup(), list(self.site.machines.values())
+        with self.workload.paused():
+            for machine in lost:
+                self.site.destroy(machine)
+            self.join(lost[0].region, backup=backup.file)
+            for machine in lost[1:]:
+                self.join(machine.region)
+            self.workload.token = backup.client_token
+            self.workload.repeat_after(backup.acknowledged)
 
     def restore(self, disks: str = "kept") -> None:
         """Restore the last backup with `--replace`, or onto empty disks with the files that the guide says to keep."""
-        if not self.backups or self.backups[-1].surroundings != self.surroundings():
-            self.backup()
-        backup, machines = self.backups[-1], list(self.site.machines.values())
+        backup, machines = self.current_backup(), list(self.site.machines.values())
         options = [backup.file, "--key", "backup.key"]
         options += ["--generation", self.choose_generation(self.site.run("cluster", "restore", *options, "--check"))]
         with self.workload.paused():
@@ -252,6 +286,10 @@ class Operator:
             self.write_secret(machine) if store == "files" else shutil.rmtree(machine.data / "secrets", ignore_errors=True)
         del self.workload.erp_secrets[:-1]
 
+    def rotate_key(self) -> None:
+        self.key_changes += 1
+        self.site.run("secret", "rotate-key")
+
     def renew_certificate(self, node: str) -> None:
         machine, name = self.machine(node), f"{secrets.token_hex(4)}.example.com"
         self.site.run("certificate", "renew", "--tls-name", name, on=machine)
@@ -273,6 +311,26 @@ class Operator:
     def lose(self, node: str) -> None:
         self.site.destroy(self.machine(node))
         self.check_survived("the loss of one node stops a plant")
+
+    def empty_disk(self, node: str) -> None:
+        """The service starts on a new disk, with its configuration and its backup schedule. It must refuse, and is replaced."""
+        self.schedule()
+        (machine := self.machine(node)).kill()
+        shutil.rmtree(machine.data)
+        machine.data.mkdir(mode=0o700)
+        if (started := self.site.attempt("node", "--config", machine.config, on=machine)).returncode != 3:
+            raise Failure("a node without its data does not refuse to start", started.stderr)
+        self.replace(node, "same")
+
+    def remove_key(self, nodes: str) -> None:
+        """The nodes start without secret-store.key. If no node has it any more, the doctor has to name what is lost."""
+        self.key_changes += 1
+        machines = [self.machine(node) for node in numbers(nodes)]
+        for machine in machines:
+            machine.kill()
+        for machine in machines:
+            (machine.data / "secret-store.key").unlink(missing_ok=True)
+        self.site.start(*machines)
 
     def pause(self, node: str, seconds: str) -> None:
         self.machine(node).signal(signal.SIGSTOP)

@@ -24,6 +24,15 @@ class Procedures(unittest.TestCase):
         self.sequence.play("failover region=east site=returns")
         self.sequence.play("kill node=4")
 
+    def test_a_lost_disk_lost_keys_and_a_total_loss(self):
+        self.sequence.play("install regions=east,east,east")
+        self.sequence.play("rotate-secret & rotate-key & remove-key nodes=1,2,3")
+        self.sequence.play("empty-disk node=1")
+        self.sequence.play("total-loss")
+        next(file for file, owner in sorted(self.sequence.site.owners.items()) if file.exists()).unlink()
+        with self.fails("a good backup is deleted early"):
+            checks.check_backups(self.sequence.site)
+
     def test_a_drawn_sequence(self):
         for line in Draw(self.sequence.operator, seed=4, without=set()).lines(2):
             self.sequence.play(line)

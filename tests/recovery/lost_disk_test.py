@@ -141,6 +141,18 @@ class SharedFolder(unittest.TestCase):
         self.assertIn(f"removed {first.name}", messages)
         self.assertEqual(backups(self.folder), {real, second})
 
+    def test_a_restore_of_an_older_backup_makes_the_schedule_take_a_new_one(self):
+        self.start(nodes=1)
+        node = self.cluster.live
+        older, _ = back_up(self.cluster, self.folder)
+        abandoned, _ = back_up(self.cluster, self.folder)
+        node.stop()
+        run("cluster", "restore", older, "--config", node.config, "--generation", 5, "--replace").check_returncode()
+        node.config.write_text(f'{node.config.read_text()}\n[backup]\nto = "{self.folder}"\ninterval_s = 86400\n')
+        self.cluster.start()
+        (new,) = eventually("a backup is taken", lambda: backups(self.folder) - {older, abandoned})
+        self.assertIn("generation 5", run("cluster", "restore", new, "--check").stderr)
+
     def test_the_backups_from_before_a_restore_stay_and_the_newest_is_selected(self):
         self.start(nodes=1)
         restored, _ = back_up(self.cluster, self.folder)

@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <thread>
 
+#include "nodes/cli/setup/takeover.hpp"
 #include "nodes/common/json_value.hpp"
 #include "nodes/demo/process.hpp"
 #include "nodes/http/http_client.hpp"
@@ -13,21 +14,38 @@ namespace millrace::cli {
 namespace {
 
 constexpr auto first_start_limit = std::chrono::minutes(2);
+constexpr auto restored_start_limit = std::chrono::minutes(60);  // it replays the increments
 
-result<std::string> request_token(const setup::first_start& start, const std::string& path,
-                                  const std::string& body) {
-  http_request post{
-      "POST",
+result<json_value> call_first_node(const setup::first_start& start, const std::string& path,
+                                   const json_value& body) {
+  http_request request{
+      body.is_null() ? "GET" : "POST",
       start.url + path,
       {{"Authorization", "Bearer " + start.token}, {"Content-Type", "application/json"}},
-      body};
-  post.tls.ca_file = start.ca_file;
-  const auto got = http_client().send(post);
+      body.is_null() ? "" : body.dump()};
+  request.tls.ca_file = start.ca_file;
+  const auto got = http_client().send(request);
   if (!got) return got.error();
-  const auto parsed = json_value::parse(got->body);
-  if (!parsed) return parsed.error();
-  if (!parsed->has("token")) return error{parsed->text("code"), parsed->text("detail")};
-  return parsed->text("token");
+  auto parsed = json_value::parse(got->body, 64);
+  if (!parsed || got->status < 300) return parsed;
+  return error{parsed->text("code"), parsed->text("detail")};
+}
+
+result<std::string> request_token(const setup::first_start& start) {
+  const auto call = [&](const std::string& path, const json_value& body) {
+    return call_first_node(start, path, body);
+  };
+  if (start.restored)
+    if (const auto taken = take_over(start, call); !taken) return taken.error();
+  auto client =
+      call("/v1/clients",
+           json_value::make_object({{"name", "operator"}, {"systems", json_value::array{"ops"}}}));
+  // The backup has the client, or an interrupted attempt has created it and lost its token.
+  if (!client && client.error().code.ends_with(".exists"))
+    client = call("/v1/clients/operator/rotate", json_value::make_object());
+  if (!client) return client.error();
+  if (!client->has("token")) return error{client->text("code"), client->text("detail")};
+  return client->text("token");
 }
 
 }  // namespace
@@ -37,14 +55,12 @@ result<std::string> create_first_operator(const setup::first_start& start) {
   auto child =
       process::start("/proc/self/exe", {"node", "--config", start.config_file}, start.log_file);
   if (!child) return child.error();
-  const auto deadline = std::chrono::steady_clock::now() + first_start_limit;
+  const auto deadline = std::chrono::steady_clock::now() +
+                        (start.restored ? restored_start_limit : first_start_limit);
   std::string last;
   while (child->running() && std::chrono::steady_clock::now() < deadline) {
-    auto token = request_token(start, "/v1/clients", R"({"name":"operator","systems":["ops"]})");
-    // An interrupted attempt has created the client and lost its token.
-    if (!token && token.error().code.ends_with(".exists"))
-      token = request_token(start, "/v1/clients/operator/rotate", "{}");
-    if (token) {
+    auto token = request_token(start);
+    if (token || (start.restored && token.error().code == "config.invalid")) {
       child->stop(first_start_limit);
       return token;
     }

@@ -5,6 +5,7 @@
 #include <iostream>
 #include <memory>
 
+#include "nodes/cli/backup_command.hpp"
 #include "nodes/cli/plant_parts.hpp"
 #include "nodes/cli/secret_command.hpp"
 #include "nodes/cli/setup/first_operator.hpp"
@@ -19,6 +20,7 @@ namespace {
 struct setup_flags : setup::setup_options {
   std::string cluster = "millrace";
   std::string invitation;
+  std::string backup, backup_key;
 };
 
 int setup_failed(const error& e) {
@@ -39,11 +41,21 @@ void print_next_steps(const setup::configured_node& made, const setup_flags& giv
 }
 
 int run_init(const setup_flags& given) {
-  const auto made = setup::init_node(given, given.cluster, create_first_operator);
+  const auto restore = [&](const std::string& data) {
+    return restore_whole_cluster(given.backup, given.backup_key, given.cluster, data);
+  };
+  const auto made = given.backup.empty()
+                        ? setup::init_node(given, given.cluster, create_first_operator)
+                        : setup::init_node_from_backup(given, restore, create_first_operator);
   if (!made) return setup_failed(made.error());
   print_next_steps(*made, given);
   std::printf("  Act as operator:  . %s/operator.env\n", made->config_dir.c_str());
   std::puts("  Add a node:       millrace cluster invite");
+  if (!given.backup.empty())
+    std::printf(
+        "  Clients:          keep their tokens, and must trust %s/ca.pem\n"
+        "  Secrets:          millrace cluster doctor\n",
+        made->config_dir.c_str());
   return exit_fine;
 }
 
@@ -140,6 +152,11 @@ void add_setup_commands(CLI::App& app, int& exit_code) {
       "init", "Create a cluster: keys, TLS certificate, configuration and operator token");
   add_new_node_options(*first, *o);
   first->add_option("--name", o->cluster, "name of the cluster")->capture_default_str();
+  auto* from = first->add_option("--from-backup", o->backup,
+                                 "replace a lost cluster: its backup, or a directory or "
+                                 "s3://BUCKET/PREFIX for the newest there");
+  first->add_option("--key", o->backup_key, "the key that the backup was encrypted with")
+      ->needs(from);
   first->callback([o, &exit_code] { exit_code = run_init(*o); });
 
   o = std::make_shared<setup_flags>();

@@ -94,7 +94,8 @@ void add_doctor_routes(route_table& routes) {
       disk?: {path, free_bytes: integer, reserve_bytes: integer, warning_bytes: integer,
       limited_by_map: boolean}, certificates?: {use: `http`|`authority`, expires: Time}[],
       tokens?: {name, expires: Time}[], backup_age_s_max?: integer, backup_failure?,
-      has_backup_schedule?: boolean})");
+      has_backup_schedule?: boolean, round_trips?: {node: integer, ms: integer}[],
+      round_trip_warning_ms?: integer, undecryptable?: {type: `secret`|`authority`, name?}[]})");
   routes.add(
       {.route = "GET /v1/cluster/doctor",
        .summary = "Check cluster health and name the next command for each problem",

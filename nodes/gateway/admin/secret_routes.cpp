@@ -125,6 +125,33 @@ result<json_value> remove_secret(const secret_call& in, const secret_set::StateT
       {{"name", in.name}, {"unconfirmed_nodes", unconfirmed_nodes(in.store.exchange().holders())}});
 }
 
+/// The former keys stay in the file, because older backups need them.
+result<json_value> rotate_key(const secret_call& in, const secret_set::StateT& state) {
+  constexpr std::size_t nonce_characters = 32;
+  const auto key = in.store.new_key();
+  if (!key) return key.error();
+  secret_set::ChangeKeyT command;
+  for (const auto& id : in.store.ring().saved_ids())
+    if (id != *key) command.retired_keys.push_back(id);
+  for (const auto& one : secrets::encrypted_values(state)) {
+    const auto plain = in.store.ring().decrypt(*one.value, one.label);
+    if (!plain)
+      return error{"request.invalid",
+                   "No node can decrypt " + (one.is_authority ? "the rotated CA" : one.label) +
+                       ", so nothing was changed. `millrace cluster doctor` has the remedy."};
+    auto& changed = *command.values.emplace_back(std::make_unique<secret_set::ReencryptedT>());
+    changed.replaces = one.value->text.substr(0, nonce_characters);
+    changed.value =
+        std::make_unique<secret_set::EncryptedT>(in.store.ring().encrypt(*key, *plain, one.label));
+  }
+  const auto count = command.values.size();
+  if (const auto changed = in.commit(std::move(command), false); !changed) return changed.error();
+  return json_value::make_object(
+      {{"values", count},
+       {"key_file", in.store.ring().file().string()},
+       {"unconfirmed_nodes", unconfirmed_nodes(in.store.exchange().holders())}});
+}
+
 json_value authority_json(const std::string& certificate) {
   const auto facts = joining::inspect_certificate(certificate);
   if (!facts) return {};
@@ -297,6 +324,12 @@ void add_secret_routes(route_table& routes) {
               .response = "{name, unconfirmed_nodes: integer[]}",
               .tag = "access"},
              secret_route(remove_secret, {"force", "reason"}));
+  routes.add({.route = "POST /v1/secret-key/rotate",
+              .summary = "Encrypt the secrets and a rotated CA with a new key",
+              .request = "{reason?}",
+              .response = "{values: integer, key_file, unconfirmed_nodes: integer[]}",
+              .tag = "access"},
+             secret_route(rotate_key, {"reason"}));
   add_authority_routes(routes);
 }
 

@@ -39,6 +39,16 @@ json_value secret_entry(const std::string& plant, const std::string& name, bool 
       {{"plant", plant}, {"name", name}, {"in_file", in_file}, {"digest", sha256_hex(value)}});
 }
 
+json_value undecryptable_in(const secret_set::StateT& state, const secrets::key_ring& ring) {
+  auto out = json_value::make_array();
+  for (const auto& one : secrets::encrypted_values(state))
+    if (!ring.decrypt(*one.value, one.label))
+      out.push(one.is_authority
+                   ? json_value::make_object({{"type", "authority"}})
+                   : json_value::make_object({{"type", "secret"}, {"name", one.label}}));
+  return out;
+}
+
 /// Of several signing secrets only the newest counts, because a rotation lists two for a while.
 std::string credentials_of(const endpoint_config& entry) {
   auto out = entry.secrets.empty() ? std::string() : entry.secrets.front();
@@ -56,6 +66,7 @@ void node_report::configure(const node_config& config) {
   const std::scoped_lock lock(mutex_);
   if (configured_.data.empty()) configured_.data = std::filesystem::absolute(config.data);
   configured_.disk_warning_bytes = config.disk_warning_bytes;
+  configured_.round_trip_warning_ms = config.round_trip_warning_ms;
   configured_.curve_clients.clear();
   for (const auto& client : config.curve_clients)
     configured_.curve_clients.emplace_back(client.rights).name = client.name;
@@ -76,10 +87,10 @@ json_value node_report::make() const {
   auto now = configured_;
   lock.unlock();
   auto out = json_value::make_object({{"node", local_.self()}});
-  if (auto space = disk(now); space.is_null())
-    out.set("error", "its replication thread does not respond");
-  else
-    out.set("disk", std::move(space));
+  add_replication(now, out);
+  if (const auto* store = g_.services.get<secrets::secret_store>())
+    if (const auto state = store->state())
+      out.set("undecryptable", undecryptable_in(*state, store->ring()));
 
   auto unreachable = json_value::make_array(), certificates = unreachable;
   for (const auto& peer : local_.peers())
@@ -102,22 +113,26 @@ json_value node_report::make() const {
 }
 
 /// The free space is the figure that the engine compares with its reserve.
-json_value node_report::disk(const configured& now) const {
+void node_report::add_replication(const configured& now, json_value& to) const {
   endpoints::blocking_engine waiting(std::chrono::seconds(4));
   waiting.attach(local_);
   const auto status = waiting.call<loop_status>([this](engine_api&, auto cb) {
     local_.loop_statistics([cb](loop_status figures) { cb(figures); });
   });
-  if (!status) return {};
+  if (!status) return void(to.set("error", "its replication thread does not respond"));
+  auto trips = json_value::make_array();
+  for (const auto& [peer, ms] : status->round_trips_ms)
+    trips.push(json_value::make_object({{"node", peer}, {"ms", ms}}));
+  to.set("round_trips", std::move(trips)).set("round_trip_warning_ms", now.round_trip_warning_ms);
   std::error_code failed;
   const auto on_disk = std::filesystem::space(now.data + "/journal", failed).available;
   const auto reserve = loop_options().reserve_bytes;
-  return json_value::make_object(
-      {{"path", now.data},
-       {"free_bytes", status->free_bytes},
-       {"reserve_bytes", reserve},
-       {"warning_bytes", now.disk_warning_bytes},
-       {"limited_by_map", !failed && on_disk > status->free_bytes + reserve}});
+  to.set("disk", json_value::make_object(
+                     {{"path", now.data},
+                      {"free_bytes", status->free_bytes},
+                      {"reserve_bytes", reserve},
+                      {"warning_bytes", now.disk_warning_bytes},
+                      {"limited_by_map", !failed && on_disk > status->free_bytes + reserve}}));
 }
 
 /// An endpoint with a secret that this node lacks is left out, because its status reports that.

@@ -30,12 +30,14 @@ class node_report {
   struct configured {
     std::string data;
     std::uint64_t disk_warning_bytes = 0;
+    std::uint32_t round_trip_warning_ms = 0;
     std::vector<token_entry> curve_clients;
     json_value file_secrets = json_value::make_array();
     timestamp certificate_expires;
   };
 
-  [[nodiscard]] json_value disk(const configured& now) const;
+  /// The disk and the round trips.
+  void add_replication(const configured& now, json_value& to) const;
   void add_endpoint_secrets(json_value& to) const;
 
   core& g_;

@@ -27,6 +27,14 @@ bool holds_for_a_peer(const std::vector<holder>& all, const auto& condition) {
 
 }  // namespace
 
+std::vector<encrypted_value> encrypted_values(const secret_set::StateT& state) {
+  std::vector<encrypted_value> out;
+  for (const auto& one : state.secrets) out.push_back({one.value.get(), one.name});
+  for (const auto* one : {state.authority.get(), state.next_authority.get()})
+    if (one != nullptr) out.push_back({one->private_key.get(), one->certificate, true});
+  return out;
+}
+
 secret_store::secret_store(const std::filesystem::path& data, bool clustered,
                            std::function<bool()> enabled)
     : ring_(data / key_file_name),
@@ -129,7 +137,8 @@ result<std::string> secret_store::usual_key(const secret_set::StateT& current) {
   if (const auto collected = collect_keys(); !collected) return collected.error();
   if (auto id = in_use()) return *id;
   std::unique_lock lock(choice_mutex_);
-  const auto saved = ring_.saved_ids();
+  auto saved = ring_.saved_ids();
+  for (const auto& id : current.retired_keys) saved.erase(id);
   const auto chosen = saved.empty() ? ring_.create() : result<std::string>(*saved.begin());
   lock.unlock();
   return share(chosen);

@@ -7,6 +7,14 @@ namespace millrace::secrets {
 
 using secret_state = std::shared_ptr<const secret_set::StateT>;
 
+struct encrypted_value {
+  const secret_set::EncryptedT* value;
+  std::string label;  // a secret's name, or a CA's certificate
+  bool is_authority = false;
+};
+/// Everything in `state` that needs a key. The result points into it.
+[[nodiscard]] std::vector<encrypted_value> encrypted_values(const secret_set::StateT& state);
+
 /// Thread-safe. Calls that block must not run on an engine or HTTP thread.
 class secret_store {
  public:
