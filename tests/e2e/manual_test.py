@@ -2,13 +2,18 @@
 
 import json
 import os
+import pathlib
 import re
 import subprocess
 import sys
 import tempfile
 import unittest
 
-from millrace_cluster import PROGRAM, ROOT, free_port, run
+from millrace_cluster import PROGRAM, ROOT, free_port
+
+sys.path.insert(0, str(ROOT / "docs"))
+import generate  # noqa: E402
+from catalogues.constants import Constants  # noqa: E402
 
 
 class Manual(unittest.TestCase):
@@ -32,10 +37,19 @@ class Manual(unittest.TestCase):
     def test_generated_pages_are_current(self):
         self.assertEqual(subprocess.run([sys.executable, ROOT / "docs/generate.py", "--check"]).returncode, 0)
 
-    def test_delivery_types_are_listed(self):
-        api = json.loads(run("api", "asyncapi").stdout)
-        types = {message["x-delivery"] for message in api["components"]["messages"].values() if "x-delivery" in message}
-        self.assertEqual(set(re.findall(r"`([\w.]+\.v\d)`", (ROOT / "docs/reference/mappings.md").read_text())), types)
+    def test_a_missing_changed_or_left_over_page_is_noticed(self):
+        with tempfile.TemporaryDirectory() as name:
+            folder = pathlib.Path(name)
+            pages = {folder / f"{page}.md": generate.NOTICE + page for page in ("current", "changed", "missing")}
+            for page, text in {"current": "current", "changed": "edited", "removed": "removed"}.items():
+                (folder / f"{page}.md").write_text(generate.NOTICE + text)
+            (folder / "by-hand.md").write_text("# By hand\n")
+            self.assertEqual(generate.outdated(pages), [folder / "changed.md", folder / "missing.md"])
+            self.assertEqual(generate.left_over(pages, folder), [folder / "removed.md"])
+
+    def test_a_limit_needs_its_constant(self):
+        with self.assertRaisesRegex(SystemExit, "cell.hpp does not define renamed_max"):
+            "{cell.renamed_max}".format(cell=Constants("cluster/cell/cell.hpp"))
 
     def test_links(self):
         broken = []

@@ -35,7 +35,7 @@ class Rules(unittest.TestCase):
                     for codes in re.findall(r'millrace_doctor_findings\{code=~?"(.*?)"', rule) for code in codes.split("|")}
         self.assertEqual(selected, {code: alert for code, alert in FINDINGS.items() if code not in DIRECT})
         self.assertLessEqual({FINDINGS[code] for code in DIRECT}, set(rules))
-        manual = (ROOT / "docs/operations/troubleshoot.md").read_text()
+        manual = (ROOT / "docs/reference/findings.md").read_text()
         self.assertEqual([code for code in FINDINGS if f"`{code}`" not in manual], [])
 
 
