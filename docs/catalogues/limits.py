@@ -13,13 +13,18 @@ SOURCES = {
     "capa": "actors/quality/capa.cpp",
     "cell": "cluster/cell/cell.hpp",
     "cell_run": "cluster/cell/cell_run.cpp",
+    "clients": "actors/system/client_set.hpp",
+    "custom": "actors/common/custom_fields.cpp",
+    "custom_index": "actors/common/custom_fields.hpp",
     "departures": "actors/logistics/shipment_departures.cpp",
     "dry_run": "nodes/gateway/domain/rules_dry_run.cpp",
+    "endpoint_jobs": "nodes/services/endpoints/endpoint_service.cpp",
     "epcis_chains": "nodes/adapters/epcis/epcis_chains.cpp",
     "epcis_event": "nodes/adapters/epcis/epcis_goods.hpp",
     "epcis_goods": "nodes/adapters/epcis/epcis_goods.cpp",
     "epcis_history": "actors/logistics/epcis_history.cpp",
     "expiry": "actors/inventory/batch_expiry.cpp",
+    "export": "nodes/gateway/export.cpp",
     "folders": "nodes/adapters/kit/files/folders.hpp",
     "grants": "actors/inventory/batch_grants.cpp",
     "handling_unit": "actors/logistics/handling_unit.cpp",
@@ -31,6 +36,7 @@ SOURCES = {
     "idoc_flat": "nodes/adapters/idoc/idoc_flat.cpp",
     "inspection": "actors/quality/inspection_parts.hpp",
     "json": "nodes/common/json_input.hpp",
+    "json_reader": "nodes/common/json_input.cpp",
     "kind": "cluster/kind.hpp",
     "lanes": "cluster/host/lanes.hpp",
     "ledger": "nodes/services/endpoints/input_ledger.cpp",
@@ -40,6 +46,7 @@ SOURCES = {
     "mapping": "nodes/adapters/mapping.cpp",
     "material": "actors/masterdata/material.cpp",
     "migration": "actors/platform/erp_migration.cpp",
+    "native": "nodes/native/client_envelope.hpp",
     "node_toml": "config/node.toml",
     "nonconformance": "actors/quality/nonconformance.cpp",
     "onboarding": "actors/platform/onboarding.cpp",
@@ -55,7 +62,10 @@ SOURCES = {
     "rest": "nodes/adapters/rest/rest_adapter.hpp",
     "run": "actors/production/batch_run_parts.hpp",
     "script": "nodes/adapters/mapping_script.cpp",
+    "secret_routes": "nodes/gateway/admin/secret_routes.cpp",
+    "secrets": "actors/system/secret_set.hpp",
     "sending": "actors/inventory/batch_sending.cpp",
+    "session": "nodes/http/session.cpp",
     "settings": "nodes/ingress/settings.hpp",
     "shipment": "actors/logistics/shipment.cpp",
     "sparkplug": "nodes/adapters/mqtt/sparkplug_payload.hpp",
@@ -65,6 +75,7 @@ SOURCES = {
     "sync": "actors/masterdata/master_data_sync.cpp",
     "table_header": "nodes/tables/header.cpp",
     "table_reader": "nodes/tables/reader.cpp",
+    "timeline": "nodes/gateway/lookup/order_timeline.cpp",
     "transcript": "nodes/adapters/transcript.hpp",
     "turns": "nodes/services/endpoints/upload_budget.hpp",
     "view": "nodes/gateway/domain/views.hpp",
@@ -89,14 +100,21 @@ the lots of a hold, the results and samples of an inspection, or the size of an 
 
 ## Requests
 
-The [configuration](configuration.md) limits HTTP bodies, headers and bulk requests, and [Schemas](schemas.md) limits ids and
-JSON nesting. One command may have {cell.command_bytes_max:bytes} in binary form (413 `request.too_large`).
+The [configuration](configuration.md) limits HTTP bodies, headers and bulk requests, and [Schemas](schemas.md) limits ids.
+JSON may nest {json_reader.input_depth_max} levels deep, and a [native frame](native-protocol.md) may have \
+{native.envelope_tables_max} tables.
+One command may have {cell.command_bytes_max:bytes} in binary form (413 `request.too_large`).
 Beyond {host.slot_stash_max} waiting requests per actor or {lanes.inputs_max} per plant, clients get 429 `plant.overloaded`
 and should retry.
 
 By default, a plant remembers idempotency keys for {window.age_us_max:days}, up to {window.ids_max} of them.
 A UUIDv7 key from before that window gets `command.expired`.
 A message that is uploaded to `…/documents` or `…/records` may have {http.document_bytes_max:bytes} (`document_bytes_max`).
+It may take {session.upload_time_factor} times `handling_ms_max`, which is {push_minutes} minutes by default. \
+If the sender stops waiting, the push continues,
+unless it still waits for its turn or runs [Lua scripts](#connectors-and-files).
+A node handles {endpoint_jobs.jobs_per_class_max} pushes with a token at a time, and as many without. \
+Further ones get 429 `plant.overloaded`.
 
 ### Large bodies
 
@@ -128,6 +146,7 @@ port can occupy the webhooks' part, for `body_ms_max` at a time. If that matters
 Parsing and mapping a pushed message takes many times its size, so large pushes to a node take turns.
 A push waits while the running ones have {turns.running_bytes_max:bytes} or more together. A very large one counts as only a part of that,
 so it leaves room for others. A push of up to {turns.small_bytes_max:bytes} never waits, so that a pushed hold is not delayed.
+At most {turns.waiting_max} pushes wait. Further ones get 503 `node.not_ready`, and should be sent again later.
 
 A request has at most {json.json_values_max} JSON values (413 `request.too_large`). Each object, array, string, number, boolean and null
 is one value. In a bulk request the limit applies to each entry.
@@ -193,6 +212,10 @@ It is not retried automatically. Remove the cause, then `retry` or `discard` it 
 | Onboarding | {onboarding.files_max} files | `onboarding.too_many` |
 | ERP migration | {migration.interfaces_max} legacy interfaces | `erp_migration.too_many` |
 
+An object has at most {custom.custom_fields_max} [fields of your own](../domain/custom-fields.md), each with a name of 40 characters
+and a value of 500 bytes. A command beyond that is rejected as a whole. \
+Search finds only values of up to {custom_index.indexed_value_bytes_max:bytes}.
+
 Three limits reject nothing and err on the safe side:
 
 - One hold that names more than {held_units.named_bytes_max:bytes} of serial numbers in one lot (about 30,000) holds the whole lot.
@@ -217,6 +240,15 @@ Until an [upgrade](../operations/upgrade.md) to feature level 3 is finished, the
 | Work center | 100 open downtimes; {work_center.maintenance_in_state_max} open maintenance orders |
 | Supplier | {supplier.containments_max} open containments |
 
+## Clients, secrets and endpoints
+
+| Item | Limit | Beyond it |
+| --- | --- | --- |
+| Clients of a cluster | {clients.clients_max} | `client_set.full` |
+| One secret | {secret_routes.secret_bytes_max:bytes} | rejected |
+| All secrets of a cluster, once encrypted | {secrets.total_bytes_max:bytes} | `secret_set.full` |
+| Settings of an endpoint, including its mapping | {cell.command_bytes_max:bytes} | rejected |
+
 ## Responses
 
 | Response | Limit | Beyond it |
@@ -224,6 +256,9 @@ Until an [upgrade](../operations/upgrade.md) to feature level 3 is finished, the
 | Lists, rows, events, exceptions | {query.list_max} items a page | `next` cursor |
 | A view without `?plant=` | {view.view_plants_max} plants | 422 |
 | All pages of a trace | 500,000 lots, or the page size if larger | `complete: false`; narrow it by plant or depth |
+| `/v1/export` | about {export.export_events_max} events or {export.export_bytes_max:bytes} | continue with `Link` or `Next-Cursor` |
+| Order timeline | {timeline.timeline_related_max} each of lots, batch runs, exceptions per actor, \
+and queued deliveries per key and system | `incomplete` names what is left out |
 | Rules dry run | {dry_run.events_max} events | `next` cursor |
 | Batch record | {batch_record.record_bytes_max:bytes} | 413 `request.too_large` |
 | `/v1/transactions/{{id}}` | {query.hops_entries_max} journal entries per plant | a last hop `truncated`; \
@@ -281,7 +316,7 @@ A node keeps the {mapping.entries_max} mappings that it used last in parsed form
 about {script.script_cpu_s_max} s of CPU time | `mapping.script` |
 | All Lua scripts of one HTTP request | {allowance.script_time_base} s, and one more for each \
 {allowance.body_bytes_per_script_second:bytes} of its body; {allowance.script_time_after_leaving} s if the client has disconnected \
-| 503 `node.not_ready`; send fewer records at once |
+| 413 `request.too_large`; send fewer records at once |
 | Sample for a mapping preview | {preview.preview_sample_bytes_max:bytes} | 422; use `millrace mapping try` |
 | Response to a delivery | {rest.answer_bytes_max:bytes} | the attempt fails |
 | Response to a `rest`, `sap`, `tryton` or `odoo` poll | {poll.response_bytes_max:bytes} | the poll fails |
@@ -292,8 +327,10 @@ about {script.script_cpu_s_max} s of CPU time | `mapping.script` |
 | A plant's [imported history](../guides/import-history.md) | {history.movements_max} movements in {history.imports_max} imports; \
 {all_uploads:bytes} in one upload | `request.too_large`, `history_import.too_many` |
 | Document file in a folder or for `millrace ingest` | {folders.file_bytes_max:bytes} | rejected |
-| XML through a mapping | see [The file connector](../connectors/file.md) | the file is rejected |
-| Flat-file IDoc | {idoc.flat_segments_max} segments in {idoc_flat.segment_levels_max} levels | the IDoc is rejected |
+| [XML through a mapping](../connectors/file.md) | {json.json_values_max} elements and attributes in a record; \
+{xml_stream.nesting_max} levels | the file is rejected |
+| Flat-file IDoc | {idoc.flat_segments_max} segments in {idoc_flat.segment_levels_max} levels; \
+{idoc_flat.data_width} characters in a data record | the IDoc is rejected |
 | [EPCIS](../connectors/epcis.md) event | {epcis_event.lots_per_event_max} lots in one list; {epcis_links} links from \
 inputs to outputs; {epcis_goods.objects_per_event_max} units and containers behind it | rejected |
 | EPCIS entries remembered for one container or unit | {epcis_history.statements_per_object_max} | rejected |
@@ -343,6 +380,7 @@ def limits() -> str:
         items=ListLimits(),
         workbook_attributes=Number(files["package"].sheet_bytes_max // 4),
         epcis_links=Number(10 * files["epcis_event"].lots_per_event_max),
+        push_minutes=Number(files["session"].upload_time_factor * files["http"].handling_ms_max // 60_000),
         uploads=uploads,
         webhooks=webhooks,
         all_bodies=Number(largest_body * files["bodies"].largest_bodies_max),
