@@ -53,7 +53,7 @@ def main() -> int:
             cluster.must("erp", "p", "materials/M/define", {"revision": "A", "base_unit": "EA"})
             usual, resumed = zip(*(lose_region(cluster, line, str(n)) for n in range(options.times)))
         longest_s = max(longest_s, *resumed)
-        print(f"{round_trip_ms:7} ms {statistics.median(usual):6.2f} s {statistics.median(resumed):14.2f} s {max(resumed):6.2f} s", flush=True)
+        print(f"{round_trip_ms:7} ms {statistics.median(usual):6.2f} s {statistics.median(resumed):14.2f} s {max(resumed):6.2f} s")
     return 0 if longest_s <= RESUME_S_MAX else 1
 
 

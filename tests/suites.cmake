@@ -4,7 +4,7 @@ set(LONG_TESTS  # the slowest first, because CTest starts them in this order
   tryton_users_test erp_life_cycle_test simulation plant_model_coverage_test custom_connector_test tryton_connector_test
   simulation_mutants simulation_cluster_mutants plant_model_test opcua_connector_test simulation_cluster simulation_members
   simulation_failover sql_feed_test workbook_limits_test custom_kind_test recall_views_test monitoring_test lost_disk_test
-  total_loss_test slow_links_test request_budgets_test
+  total_loss_test slow_links_test request_budgets_test ways_in_test
   cluster_failover_test early_warnings_test procedures_test cluster_edge_test request_cost_test backup_schedule_test
   subscriptions_test ten_systems_test opcua_controller_test sql_query_test
   kafka_feed_test sql_faults_test sap_connector_test tryton_contract_test sql_connector_test config_files_test
@@ -52,4 +52,4 @@ set_tests_properties(input_limits_test simulation simulation_cluster simulation_
   simulation_cluster_mutants plant_model_coverage_test PROPERTIES PROCESSORS 2)
 # The slowest of the quick suite start first. On its first run, Tryton needs a minute to create its database.
 set_tests_properties(input_limits_test tryton_demo_test_excerpt console_jobs_test console_pages_test console_quality_test
-  monitoring_test_excerpt console_connect_test console_history_test live_demo_test sap_users_test PROPERTIES COST 500)
+  monitoring_test_excerpt console_connect_test console_history_test console_start_test live_demo_test sap_users_test PROPERTIES COST 500)

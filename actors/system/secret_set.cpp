@@ -40,7 +40,7 @@ void apply_key_change(StateT& state, const KeyChangedT& e) {
 /// A value that was set after the sender had read the state would stay under a retired key.
 made change_key(const StateT& state, const ChangeKeyT& c, const context& ctx) {
   if (!in_force(ctx, feature::recovery))
-    return made::refuse(Refusal::not_enabled, "Run `millrace cluster upgrade --finish` first.");
+    return made::refuse(Refusal::not_enabled, secret_set::key_change_needs);
   KeyChangedT event;
   event.retired_keys = c.retired_keys;
   for (const auto& one : c.values) event.values.push_back(std::make_unique<ReencryptedT>(*one));

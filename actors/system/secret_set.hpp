@@ -12,6 +12,8 @@ struct secret_set {
   static constexpr std::string_view its_id = "all";
   /// Of all encrypted values. Every node reads the whole set twice a second.
   static constexpr std::size_t total_bytes_max = 256 * 1024;
+  static constexpr const char* key_change_needs =
+      "Changing the key needs feature level 5. Run `millrace cluster upgrade --finish` first.";
   static decision<schema> decide(const schema::state& state, const schema::command& command,
                                  context& ctx);
   static result<void> evolve(schema::state& state, const schema::event& event, evolution& evo);

@@ -9,7 +9,7 @@ install(FILES "${here}/millrace.service" DESTINATION lib/systemd/system)
 install(FILES "${here}/sysusers.conf" DESTINATION lib/sysusers.d RENAME millrace.conf)
 install(DIRECTORY config/ DESTINATION share/millrace PATTERN golden EXCLUDE PATTERN README.md EXCLUDE
         PATTERN *.sh PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
-install(DIRECTORY docs DESTINATION share/doc/millrace PATTERN *.py EXCLUDE PATTERN __pycache__ EXCLUDE)
+install(DIRECTORY docs DESTINATION share/doc/millrace PATTERN *.py EXCLUDE PATTERN __pycache__ EXCLUDE PATTERN catalogues EXCLUDE)
 install(FILES README.md DESTINATION share/doc/millrace)
 install(CODE "
   file(MAKE_DIRECTORY \"${staged}\")

@@ -40,7 +40,8 @@ def help_sections(*command: str) -> Iterator[str]:
 def cli() -> str:
     return (
         "# Command line\n\nExit codes of `millrace`: 0 success; 1 the operation failed or found a problem;"
-        " 2 wrong options or configuration;\n3 a port, directory or peer is unusable, or the cluster's feature level"
+        " 2 wrong options or configuration;\n3 the outcome of a request is unknown, a port, directory or peer is unusable,"
+        " or the cluster's feature level"
         " is too new; 70 a storage failure.\n\n## Common options\n\n"
         "Each command lists the ones that it takes. Its `--help` lists the output formats.\n\n"
         + "\n".join([table(("Option", "Meaning"), [(label, meaning) for (_, meaning), label in COMMON_OPTIONS.items()]), *help_sections()])

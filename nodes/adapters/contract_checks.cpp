@@ -147,9 +147,9 @@ void check_delivery_types(const endpoint_context& context, std::vector<check_res
   if (rules == nullptr) return;
   for (const auto& [type, rule] : rules->members())
     if (type != "*" && !is_delivery_type(type))
-      checks.push_back(
-          {"mapping", check_result::verdict::failed,
-           "There is no delivery type " + type + ". docs/reference/mappings.md lists the types."});
+      checks.push_back({"mapping", check_result::verdict::failed,
+                        "There is no delivery type " + type +
+                            ". docs/reference/deliveries.md lists the types."});
 }
 
 }  // namespace

@@ -28,9 +28,10 @@ result<void> script_allowance::check() {
   const auto* own = current_allowance;
   if (own == nullptr) return {};
   if (own->spent_ >= own->time_max_)
-    return error{"node.not_ready", "The mapping's scripts have used up the " +
-                                       std::to_string(own->time_max_.count()) +
-                                       " seconds of this request. Send fewer records at once."};
+    return error{"request.too_large",
+                 "The mapping's scripts have used up the " +
+                     std::to_string(own->time_max_.count()) +
+                     " seconds of this request. Send the records in smaller messages."};
   // A client may close its sending side and still wait for the response to a short request.
   if (own->spent_ >= script_time_after_leaving && own->has_client_left_())
     return error{"node.not_ready", "The client has closed the connection."};

@@ -19,7 +19,8 @@ class script_allowance {
 
   static void spend(std::chrono::steady_clock::duration time);
   /// Ask between two messages. Fails once scripts have used up the time, or have run for a client
-  /// that has left. Succeeds on a thread without an allowance. Error: node.not_ready.
+  /// that has left. Succeeds on a thread without an allowance. Errors: request.too_large,
+  /// node.not_ready.
   [[nodiscard]] static result<void> check();
 
  private:

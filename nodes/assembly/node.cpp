@@ -32,16 +32,18 @@
 namespace millrace::assembly {
 namespace {
 
-endpoints::local_node local_node_of(node_engine& local, bool clustered) {
+endpoints::local_node local_node_of(node_engine& local, const node_config& config) {
   endpoints::local_node out;
   out.number = local.self();
-  out.clustered = clustered;
+  out.clustered = config.cluster.given;
   out.plants = [&local] {
     auto all = local.plant_names();
     std::erase(all, system_plant);
     return all;
   };
-  out.leads = [&local](std::string_view name) { return local.leads(name); };
+  out.leads = [&local, &config](std::string_view name) {
+    return !config.without_endpoints && local.leads(name);
+  };
   out.enabled = [&local] {
     return local.levels().in_force() >= static_cast<level_number>(feature::connectors);
   };
@@ -184,7 +186,8 @@ result<void> assembled_node::start_engine() {
       const auto* routed = routed_now_.load();
       return routed != nullptr ? routed->voters(plant) : std::vector<node_number>();
     };
-  auto started = node_engine::start(std::move(options), kinds_, staged_.get());
+  auto started = node_engine::start(std::move(options), kinds_,
+                                    config_.without_endpoints ? nullptr : staged_.get());
   if (!started) return started.error();
   engine_ = std::move(*started);
   messages_.start();
@@ -203,10 +206,10 @@ result<void> assembled_node::start_engine() {
   }
   routed_now_ = routed_.get();
   secrets_.start(api(), {engine_->self(), routed_ ? &engine_->bulk() : nullptr, routed_.get()});
-  endpoints_->start(api(), local_node_of(*engine_, config_.cluster.given));
-  feeds_ = std::make_unique<gateway::feeds::feed_service>(
-      blocking_, endpoints_->inputs().factory, local_node_of(*engine_, config_.cluster.given),
-      endpoints_->inputs().log);
+  endpoints_->start(api(), local_node_of(*engine_, config_));
+  feeds_ = std::make_unique<gateway::feeds::feed_service>(blocking_, endpoints_->inputs().factory,
+                                                          local_node_of(*engine_, config_),
+                                                          endpoints_->inputs().log);
   return {};
 }
 

@@ -96,13 +96,13 @@ result<void> check_voters(const restore_wish& wish, const restored_plant& plant)
 }
 
 /// A new installation has the numbers of the old one, but other keys.
-result<void> check_link(const restore_wish& wish, const recorded_node& recorded) {
+result<void> check_link(const restore_wish& wish, const recorded_cluster& recorded) {
   if (!wish.link || !recorded.link || recorded.system_members.sole_voter_is(wish.self)) return {};
   const auto node = "The backup knows node " + std::to_string(wish.self);
   if (wish.link->public_key != recorded.link->public_key)
     return error{"config.invalid",
-                 node + " by another key, so the nodes would refuse each other. Put back the " +
-                     "files that you kept of it" + new_installation_advice};
+                 node + " by another key, so the nodes would refuse each other. Put back " +
+                     "its configuration directory and its joined.json" + new_installation_advice};
   const auto own = resolve_tcp_address(wish.link->consensus);
   const auto former = resolve_tcp_address(recorded.link->consensus);
   const auto is_resolved = [](const std::string& address) {
@@ -117,7 +117,7 @@ result<void> check_link(const restore_wish& wish, const recorded_node& recorded)
 
 /// Checks the wish against the backup's system group, and fills in what that group decides.
 result<restore_wish> fit_to_system_group(restore_wish wish, const backup_contents& contents,
-                                         file_area& files) {
+                                         file_area& files, bool& has_secrets) {
   const auto system = std::ranges::find(contents.parts, system_plant, &backup_part::plant);
   if (system == contents.parts.end()) {
     if (!wish.needs_system_group) return wish;
@@ -129,10 +129,15 @@ result<restore_wish> fit_to_system_group(restore_wish wish, const backup_content
     return error{"config.invalid",
                  "the backup is a cluster's: --config has to name a configuration with "
                  "[cluster], of the node that the directory is for"};
-  const auto recorded = read_recorded_node(files, part_file_name(*system), wish.self);
+  const auto recorded = read_recorded_cluster(files, part_file_name(*system), wish.self);
   if (!recorded) return recorded.error();
   if (auto ok = check_link(wish, *recorded); !ok) return ok.error();
+  has_secrets = recorded->has_secrets;
   if (wish.replaces_cluster) {
+    for (const auto& plant : recorded->plants)
+      if (std::ranges::count(contents.parts, plant, &backup_part::plant) == 0)
+        return error{"config.invalid",
+                     "The backup lacks plant " + plant + ". Use a backup of all plants"};
     const auto& members = recorded->system_members.members();
     wish.self = std::ranges::find(members, member_role::voter, &member::role)->node;
     wish.node = "node-" + std::to_string(wish.self);
@@ -146,7 +151,8 @@ result<std::vector<restored_plant>> found_all(const restore_wish& given, const f
   if (!files) return files.error();
   const auto contents = read_chain(given.file, given.key, files->get());
   if (!contents) return contents.error();
-  const auto fitted = fit_to_system_group(given, *contents, **files);
+  bool has_secrets = false;
+  const auto fitted = fit_to_system_group(given, *contents, **files, has_secrets);
   if (!fitted) return fitted.error();
   const auto& wish = *fitted;
 
@@ -174,6 +180,9 @@ result<std::vector<restored_plant>> found_all(const restore_wish& given, const f
     if (!founded) return founded.error();
     if (auto ok = (*files)->remove(part_name); !ok) return ok.error();
     auto& one = out.emplace_back(restored_plant{part, {}, founded->here});
+    std::error_code unknown;
+    one.lacks_secret_key = has_secrets && part.plant == system_plant &&
+                           !fs::exists(wish.data / "secret-store.key", unknown);
     for (const auto& m : founded->members.members())
       if (m.role == member_role::voter) one.voters.push_back(m.node);
     std::ranges::copy_if(one.voters, std::back_inserter(one.absent), [&](node_number voter) {

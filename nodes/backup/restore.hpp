@@ -11,7 +11,7 @@
 
 #include "cluster/storage/lmdb_store.hpp"
 #include "nodes/backup/archive.hpp"
-#include "nodes/backup/recorded_node.hpp"
+#include "nodes/backup/recorded_cluster.hpp"
 
 namespace millrace::backup {
 
@@ -40,6 +40,7 @@ struct restored_plant {
   std::vector<node_number> voters;
   bool here = false;                     // this node belongs to it
   std::vector<node_number> absent = {};  // voters that are neither this node nor among its peers
+  bool lacks_secret_key = false;         // it has secrets, and this node has no file of keys
 };
 
 /// Where `replace` leaves the previous data.

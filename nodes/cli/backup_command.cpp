@@ -171,6 +171,24 @@ int take(const options& o) {
   return exit_fine;
 }
 
+/// Only generated names are selected. A later backup under another name must not be passed over.
+result<void> check_none_is_later(const std::filesystem::path& chosen,
+                                 const std::optional<backup::master_key>& key) {
+  const auto taken_of = [&](const std::filesystem::path& file) {
+    const auto in = backup::archive_reader::open(file, key);
+    const auto taken = timestamp::parse(in ? in->taken() : "");
+    return taken ? *taken : timestamp();
+  };
+  const auto newest = taken_of(chosen);
+  std::error_code ignored;
+  for (const auto& other : std::filesystem::directory_iterator(chosen.parent_path(), ignored))
+    if (newest.given() && other.is_regular_file(ignored) &&
+        !other.path().filename().string().starts_with("millrace-") && taken_of(other) > newest)
+      return error{"config.invalid", other.path().string() + " is a later backup than " +
+                                         chosen.filename().string() + ". Name the file to restore"};
+  return {};
+}
+
 /// The local file of the named backup, or of the store's newest.
 result<std::string> fetch(const backup_location& from,
                           const std::optional<backup::master_key>& key) {
@@ -179,6 +197,8 @@ result<std::string> fetch(const backup_location& from,
     const auto newest = backup::backup_to_restore(*from.store, key);
     if (!newest) return newest.error();
     name = *newest;
+    if (const auto where = from.store->location(name); !backup::is_bucket(where))
+      if (auto ok = check_none_is_later(from.store->local_file(name), key); !ok) return ok.error();
     std::fprintf(stderr, "backup: the newest is %s\n", from.store->location(name).c_str());
   }
   if (auto ok = from.store->fetch(name); !ok) return ok.error();
@@ -249,6 +269,10 @@ void print(const std::vector<backup::restored_plant>& plants, std::uint32_t gene
   for (const auto& p : plants) {
     print(p.part, "  -> generation " + std::to_string(generation) + ", voters" +
                       listed_nodes(p.voters) + (p.here ? "" : ", not this node"));
+    if (p.lacks_secret_key)
+      warn_of(
+          "the backup has secrets, and this node has no secret-store.key. Unless another node or "
+          "your copy has it, you must set them again");
     if (!p.absent.empty())
       warn_of("these voters of plant " + p.part.plant + " are not among this node's peers:" +
               listed_nodes(p.absent) + ". The plant needs a majority of its voters. After the " +
@@ -354,9 +378,9 @@ result<setup::restored_cluster> restore_whole_cluster(const std::string& locatio
   const auto plants = backup::restore(wish);
   if (!plants) return plants.error();
   print(*plants, wish.generation);
-  setup::restored_cluster out{wish.cluster, plants->front().voters.front(), {}};
-  for (const auto& one : *plants) out.plants.push_back(one.part.plant);
-  return out;
+  if (const auto aside = backup::set_aside_as(wish); std::filesystem::exists(aside))
+    std::fprintf(stderr, "backup: you can delete the interrupted attempt in %s\n", aside.c_str());
+  return setup::restored_cluster{wish.cluster, plants->front().voters.front()};
 }
 
 void add_backup_commands(CLI::App& cluster, int& exit_code) {

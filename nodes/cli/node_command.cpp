@@ -24,7 +24,7 @@ namespace {
 struct flags {
   std::string config, data, http, client, log_level, log_format, join;
   std::vector<std::string> endpoints;
-  bool dev = false;
+  bool dev = false, without_endpoints = false;
 };
 
 result<node_config> read_settings(const flags& f) {
@@ -39,6 +39,7 @@ result<node_config> read_settings(const flags& f) {
   if (!f.log_level.empty()) c.log_level = f.log_level;
   if (!f.log_format.empty()) c.log_format = f.log_format;
   c.dev = f.dev;
+  c.without_endpoints = f.without_endpoints;
   if (!f.http.empty()) {
     const auto where = parse_host_port(f.http);
     if (!where) return where.error();
@@ -118,6 +119,8 @@ void add_node_command(CLI::App& app, int& exit_code) {
   command->add_flag(
       "--dev", f->dev,
       "development: built-in tokens; loopback only, unless MILLRACE_DEV_SECRET is set");
+  command->add_flag("--without-endpoints", f->without_endpoints,
+                    "neither poll nor deliver, for example to inspect restored data");
   command->add_option("--log-level", f->log_level, "trace, debug, info, warn or error")
       ->check(CLI::IsMember({"trace", "debug", "info", "warn", "error"}));
   command->add_option("--log-format", f->log_format, "text or json")

@@ -127,7 +127,8 @@ int run_secret_list(const secret_flags& f) {
   warn_of_unconfirmed_nodes(*response);
   if (readable) return exit_fine;
   std::fputs(
-      "A key is missing. Put your copy of secret-store.key into the data directory of any node, or "
+      "A key is missing. Put your copy of secret-store.key into the data directory of a running "
+      "node, or "
       "set those secrets again. If other nodes have the key, see the log of the node without it.\n",
       stderr);
   return exit_failed;

@@ -90,8 +90,8 @@ void check_keys(const json_value& report, std::vector<diagnosis>& out) {
         "key_missing", {},
         "node " + joined(json_value::array(nodes.begin(), nodes.end())) + " cannot decrypt " +
             (name.empty() ? "the key of the rotated CA" : "the secret " + name) +
-            ". Put your copy of secret-store.key into the data directory of any node, or " +
-            (name.empty() ? "rotate the CA again" : "set the secret again"),
+            ". Put your copy of secret-store.key into the data directory of a running node, or " +
+            (name.empty() ? "rotate the CA again, including --finish" : "set the secret again"),
         name.empty() ? "millrace certificate rotate-ca"
                      : "millrace secret set " + shell_word(name)));
 }

@@ -26,6 +26,8 @@ namespace {
 namespace fs = std::filesystem;
 using joining::certificate_authority;
 
+constexpr const char* restore_marker = "# init --from-backup\n";  // starts init.toml
+
 bool is_present(const std::string& path) { return ::access(path.c_str(), F_OK) == 0; }
 
 result<void> write_public(const std::string& file, const std::string& content) {
@@ -147,11 +149,11 @@ result<void> give_to_service_user(const setup_options& o) {
   return {};
 }
 
-/// A new file system counts as empty.
-result<void> check_empty(const std::string& data) {
+/// A new file system counts as empty. So does one with only the file `allowed`.
+result<void> check_empty(const std::string& data, std::string_view allowed = {}) {
   std::error_code failed;
   for (fs::directory_iterator it(data, failed), end; !failed && it != end; it.increment(failed))
-    if (it->path().filename() != "lost+found")
+    if (it->path().filename() != "lost+found" && it->path().filename() != allowed)
       return error{"directory.refused",
                    data + " is not empty. A new node needs an empty --data-dir."};
   return {};
@@ -159,14 +161,21 @@ result<void> check_empty(const std::string& data) {
 
 /// Locks the configuration's directory. An interrupted `init` has left init.toml, and may have
 /// data.
-result<directory_lock> begin_init(const setup_options& o) {
+result<directory_lock> begin_init(const setup_options& o, bool from_backup) {
   const auto marker = o.config_dir + "/init.toml";
   const auto earlier = joining::read_key_file(marker);
   const bool resumed = earlier && earlier->find(toml_line("data", o.data_dir)) != std::string::npos;
-  if (const auto empty = check_empty(o.data_dir); !empty && !resumed) return empty.error();
+  const auto empty = check_empty(o.data_dir, from_backup ? "secret-store.key" : "");
+  if (!empty && !resumed) return empty.error();
+  if (!empty && !from_backup && earlier->starts_with(restore_marker))
+    return error{"directory.refused", o.data_dir +
+                                          " has an unfinished restore. Repeat `millrace init "
+                                          "--from-backup`, or empty it for a new cluster."};
   auto lock = make_directories(o);
   if (!lock) return lock;
-  if (auto marked = replace_file(marker, toml_line("data", o.data_dir)); !marked)
+  if (auto marked =
+          replace_file(marker, (from_backup ? restore_marker : "") + toml_line("data", o.data_dir));
+      !marked)
     return marked.error();
   return lock;
 }
@@ -180,7 +189,7 @@ result<std::string> first_config(const setup_options& o, const node_address& at,
   if (!port) return port.error();
   const auto address = "127.0.0.1:" + std::to_string(*port);
   start.url = "http://" + address;
-  return config_text(o, at, cluster, toml_line("address", address));
+  return restore_marker + config_text(o, at, cluster, toml_line("address", address));
 }
 
 result<configured_node> finish_init(const setup_options& o, const node_address& at,
@@ -225,7 +234,7 @@ result<configured_node> init_node(setup_options options, const std::string& clus
   if (const auto valid = check_label("--name", cluster); !valid) return valid.error();
   const auto at = check_options(options);
   if (!at) return at.error();
-  const auto lock = begin_init(options);
+  const auto lock = begin_init(options, false);
   if (!lock) return lock.error();
   return finish_init(options, *at, cluster, std::nullopt, create_operator);
 }
@@ -234,7 +243,7 @@ result<configured_node> init_node_from_backup(setup_options options, const data_
                                               const operator_factory& create_operator) {
   const auto at = check_options(options);
   if (!at) return at.error();
-  const auto lock = begin_init(options);
+  const auto lock = begin_init(options, true);
   if (!lock) return lock.error();
   const auto restored = restore(options.data_dir);
   if (!restored) return restored.error();

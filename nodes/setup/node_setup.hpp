@@ -29,7 +29,6 @@ struct configured_node {
 struct restored_cluster {
   std::string name;
   std::uint64_t node = 0;
-  std::vector<std::string> plants;
 };
 using data_restorer = std::function<result<restored_cluster>(const std::string& data_dir)>;
 

@@ -1,7 +1,5 @@
-"""The manual is true: its first commands work, its generated pages are current, and its links lead somewhere."""
+"""The manual is true: its generated pages are current, and its links lead somewhere."""
 
-import json
-import os
 import pathlib
 import re
 import subprocess
@@ -9,7 +7,7 @@ import sys
 import tempfile
 import unittest
 
-from millrace_cluster import PROGRAM, ROOT, free_port
+from millrace_cluster import ROOT
 
 sys.path.insert(0, str(ROOT / "docs"))
 import generate  # noqa: E402
@@ -17,23 +15,6 @@ from catalogues.constants import Constants  # noqa: E402
 
 
 class Manual(unittest.TestCase):
-    def test_getting_started(self):
-        page = (ROOT / "docs/getting-started.md").read_text()
-        script = "".join(re.findall(r"^```bash\n(.*?)^```", page, re.M | re.S))
-        with tempfile.TemporaryDirectory() as data:
-            script = script.replace("8480", str(free_port())).replace("/tmp/millrace", data)
-            environment = os.environ | {"PATH": f"{os.path.dirname(PROGRAM)}:{os.environ['PATH']}"}
-            done = subprocess.run(["bash", "-ec", "trap 'kill $! || true; wait' EXIT\n" + script],
-                                  env=environment, capture_output=True, text=True, timeout=600)
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        responses = [json.loads(line) for line in done.stdout.splitlines() if line.startswith("{") and "}{" not in line]
-        self.assertIn("batch.short_stock", done.stdout)
-        stock = next(response for response in responses if "materials" in response)
-        self.assertEqual(stock["items"][0]["quantity"], "90")
-        hold = responses[-3]["state"]
-        self.assertEqual(hold["status"], "enforced")
-        self.assertIn("erp", hold["not_notified"])
-
     def test_generated_pages_are_current(self):
         self.assertEqual(subprocess.run([sys.executable, ROOT / "docs/generate.py", "--check"]).returncode, 0)
 

@@ -179,7 +179,8 @@ class Operator:
 
     def surroundings(self) -> object:
         """The operator takes a new backup after one of these changes, because a restore would undo it."""
-        return set(self.site.machines), self.workload.plants[:], self.workload.erp_secrets[-1], self.site.trusted.read_text(), self.key_changes
+        credentials = self.workload.erp_secrets[-1], self.site.trusted.read_text(), self.key_changes
+        return set(self.site.machines), self.workload.plants[:], credentials
 
     def current_backup(self) -> Backup:
         if not self.backups or self.backups[-1].surroundings != self.surroundings():

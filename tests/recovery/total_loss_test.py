@@ -1,7 +1,9 @@
 """Only a backup and its key are left. Runs "Recover from a total loss" of docs/operations/backup.md on new machines."""
 
+import os
 import re
-import shutil
+import signal
+import subprocess
 import sys
 import unittest
 
@@ -59,9 +61,9 @@ class TotalLoss(Machines):
             for line in map(str.strip, block.splitlines()):
                 line = line.replace("/backups", f"{self.kept}/backups").replace("backup.key", f"{self.kept}/backup.key")
                 if line == "millrace cluster doctor":
-                    eventually("the doctor names the secrets", lambda: {"millrace secret set erp-token",
-                        "millrace secret set recall-drill-key"} <= {one["command"] for one in first.json(line).get("findings", [])})
-                    self.refused(first, "millrace recall drill hamburg/B", "lacks the key", 1)
+                    advice = {f"millrace secret set {name}" for name in ("erp-token", "recall-drill-key")}
+                    eventually("the doctor names them", lambda: advice <= {one["command"] for one in first.json(line).get("findings", [])})
+                    self.refused(first, "millrace recall --lot hamburg/B --drill", "lacks the key", 1)
                     first.type("millrace secret remove recall-drill-key")
                 elif line == "millrace cluster invite":
                     invitations.append(eventually("an invitation", lambda: first.shell(line).stdout.strip()))
@@ -76,6 +78,22 @@ class TotalLoss(Machines):
         until_done(machines[12], f"millrace kind batch place-hold hamburg/B hold=H type=quality reason=cracks {self.client}")
         until_done(machines[12], f"millrace hold get hamburg/H until=status:enforced {self.client}")
         self.assertEqual({r.headers["authorization"] for r in self.erp.requests if b"cracks" in r.body}, {"Bearer new-value"})
+
+    def test_a_kept_key_file_brings_the_secrets_back_and_a_missing_one_is_named(self):
+        old, new = self.create(41), self.machine(42)
+        old.type("echo kept-value | millrace secret set erp-token")
+        old.type("millrace certificate rotate-ca")
+        until_done(old, f"millrace cluster backup {new.root}/backup")
+        old.stop()
+        new.data.mkdir()
+        (old.data / "secret-store.key").rename(new.data / "secret-store.key")
+        rehearsed = old.shell(f"millrace cluster restore {new.root}/backup --config /etc/millrace/node.toml --check --rehearse")
+        self.assertIn("has no secret-store.key", rehearsed.stderr)
+        new.type(f"millrace init --from-backup backup --address {new.ip}")
+        new.start()
+        new.type(". /etc/millrace/operator.env")
+        new.type("millrace cluster doctor")
+        self.assertEqual([(one["name"], one["key_missing_on"]) for one in new.json("millrace secret list")["items"]], [("erp-token", [])])
 
     def test_a_restore_onto_other_keys_or_addresses_is_refused_before_it_changes_anything(self):
         old = self.create(21)
@@ -105,8 +123,12 @@ class TotalLoss(Machines):
             run("cluster", "backup", machine.root / "partial", "--url", cluster.url, "--plant", "_system").check_returncode()
         done = machine.shell(f"millrace init --from-backup partial --address {machine.ip}")
         self.assertIn("The backup lacks plant hamburg", done.stderr)
-        machine.type(f"millrace init --from-backup backup --address {machine.ip}")
-        shutil.rmtree(next(machine.data.glob("before-*")))
+        line = f"millrace init --from-backup backup --address {machine.ip}"
+        with subprocess.Popen(line.split(), env=machine.env, cwd=machine.root, start_new_session=True) as interrupted:
+            eventually("the restored node runs", lambda: (log := machine.etc / "init.log").exists() and "http on" in log.read_text())
+            os.killpg(interrupted.pid, signal.SIGKILL)
+        self.refused(machine, f"millrace init --address {machine.ip}", "unfinished restore", 3)
+        until_done(machine, line)
         machine.start()
         machine.type(". /etc/millrace/operator.env")
         until_done(machine, "millrace kind batch get hamburg/KEPT")

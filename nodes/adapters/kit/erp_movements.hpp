@@ -1,5 +1,5 @@
 // What the movements that users book in an ERP mean in Millrace. A connector describes a movement,
-// and these functions choose the commands. docs/guides/write-a-connector.md has the table.
+// and these functions choose the commands. README.md in this folder has the table.
 //
 // Every movement of a lot that Millrace knows is its own posting, a fact with its genealogy and
 // customer, a named gap in recalls, or a kept record. Only counts, scrap and corrections may become

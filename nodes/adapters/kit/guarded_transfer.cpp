@@ -8,13 +8,17 @@
 namespace millrace {
 namespace {
 
-/// Cookies also hold settings, and a response's token header may say only "Required". So their
-/// values count only if they are too long for a word.
-void add_long_values(std::string_view header, std::vector<std::string>& to) {
-  for (const auto part : connectors::split_at_any(header, "; "))
-    if (const auto value = part.substr(part.find('=') + 1);
-        value.size() >= connectors::redacted_in_data_bytes_min && !value.starts_with('/'))
-      to.emplace_back(value);
+/// Cookies also hold settings, and a response's token header may say only "Required". So such a
+/// value counts only if it is too long for a word.
+void add_if_long(std::string_view value, std::vector<std::string>& to) {
+  if (value.size() >= connectors::redacted_in_data_bytes_min) to.emplace_back(value);
+}
+
+void add_cookies(std::string_view pairs, std::vector<std::string>& to) {
+  for (const auto pair : connectors::split_at_any(pairs, "; ")) {
+    to.emplace_back(pair);
+    add_if_long(pair.substr(pair.find('=') + 1), to);
+  }
 }
 
 /// Only here are the tokens known that were fetched at run time.
@@ -23,7 +27,7 @@ std::vector<std::string> credentials_sent(const http_request& request, const htt
   for (const auto& [name, value] : request.headers) {
     if (!is_credential_header(name)) continue;
     if (name == "Cookie")
-      add_long_values(value, out);
+      add_cookies(value, out);
     else
       out.push_back(value.substr(value.rfind(' ') + 1));
   }
@@ -174,7 +178,11 @@ http_outcome guarded_transfer::finish(CURLcode how) {
   for (curl_header* h = nullptr; (h = curl_easy_nextheader(easy_, CURLH_HEADER, -1, h));) {
     auto& name = outcome_.headers.emplace_back(h->name, h->value).first;
     for (auto& c : name) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-    if (is_credential_header(name)) add_long_values(h->value, outcome_.credentials);
+    const std::string_view value = h->value;
+    if (name == "set-cookie")
+      add_cookies(value.substr(0, value.find(';')), outcome_.credentials);
+    else if (is_credential_header(name))
+      add_if_long(value.substr(value.rfind(' ') + 1), outcome_.credentials);
   }
   return std::move(outcome_);
 }

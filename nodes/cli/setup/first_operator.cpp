@@ -2,8 +2,10 @@
 #include "nodes/cli/setup/first_operator.hpp"
 
 #include <chrono>
+#include <cstdio>
 #include <cstdlib>
 #include <thread>
+#include <utility>
 
 #include "nodes/cli/setup/takeover.hpp"
 #include "nodes/common/json_value.hpp"
@@ -52,19 +54,23 @@ result<std::string> request_token(const setup::first_start& start) {
 
 result<std::string> create_first_operator(const setup::first_start& start) {
   ::setenv("no_proxy", "*", 1);  // the node is on this machine
-  auto child =
-      process::start("/proc/self/exe", {"node", "--config", start.config_file}, start.log_file);
+  std::vector<std::string> arguments{"node", "--config", start.config_file};
+  // A repeated `init` restores again, so this run must not acknowledge or deliver anything.
+  if (start.restored) arguments.emplace_back("--without-endpoints");
+  auto child = process::start("/proc/self/exe", arguments, start.log_file);
   if (!child) return child.error();
   const auto deadline = std::chrono::steady_clock::now() +
                         (start.restored ? restored_start_limit : first_start_limit);
   std::string last;
   while (child->running() && std::chrono::steady_clock::now() < deadline) {
     auto token = request_token(start);
-    if (token || (start.restored && token.error().code == "config.invalid")) {
+    if (token) {
       child->stop(first_start_limit);
       return token;
     }
-    last = token.error().detail;
+    if (std::exchange(last, token.error().detail) != token.error().detail && start.restored &&
+        token.error().code != "client.connection")
+      std::fprintf(stderr, "Waiting: %s\n", last.c_str());
     std::this_thread::sleep_for(std::chrono::milliseconds(100));
   }
   return error{"process.failed", "The node's first start failed" +

@@ -2,8 +2,8 @@
 #include "nodes/cli/setup/takeover.hpp"
 
 #include <sys/stat.h>
+#include <cstdio>
 
-#include "actors/policy/rules.hpp"
 #include "cluster/base/durable_file.hpp"
 #include "nodes/health/cluster_json.hpp"
 #include "nodes/joining/authority.hpp"
@@ -19,18 +19,13 @@ json_value takeover_reason() {
 
 error still_waiting(const std::string& what) { return {"node.not_ready", what}; }
 
-result<void> move_plants_here(const setup::restored_cluster& restored, const json_value& cluster,
+result<void> move_plants_here(std::uint64_t self, const json_value& cluster,
                               const first_start_call& call) {
-  const json_value::array only_self{json_value(restored.node)};
+  const json_value::array only_self{json_value(self)};
   result<void> outcome;
   for (const auto& plant : items(cluster, "plants")) {
     const auto name = plant.text("plant");
-    const bool is_here = items(plant, "voters") == only_self && items(plant, "standbys").empty();
-    const bool is_new = is_here && name == actors::enterprise_plant;  // the node creates it
-    if (std::ranges::count(restored.plants, name) == 0 && !is_new)
-      return error{"config.invalid",
-                   "The backup lacks plant " + name + ". Use a backup of all plants."};
-    if (is_here) {
+    if (items(plant, "voters") == only_self && items(plant, "standbys").empty()) {
       if (plant.has("move")) outcome = still_waiting("plant " + name + " is moving");
       continue;
     }
@@ -65,6 +60,8 @@ result<void> settle_authority(const setup::first_start& start, const first_start
   if (shown) shown = call(route + "/start-rotation", takeover_reason());
   if (shown) shown = call(route + "/finish-rotation", takeover_reason());
   if (!shown) return shown.error();
+  std::fprintf(stderr, "Copy %s to a safe place. It has a new key, so do not overwrite it.\n",
+               shown->text("key_file").c_str());
   if (auto written = replace_file(start.ca_file, shown->text("certificates")); !written)
     return written;
   if (::chmod(start.ca_file.c_str(), 0644) != 0)
@@ -85,7 +82,7 @@ result<void> take_over(const setup::first_start& start, const first_start_call& 
     const auto resumed = call("/v1/cluster/nodes/" + self + "/resume", json_value::make_object());
     return resumed ? still_waiting("node " + self + " is drained") : resumed.error();
   }
-  auto step = move_plants_here(*start.restored, *cluster, call);
+  auto step = move_plants_here(start.restored->node, *cluster, call);
   if (step) step = remove_lost_nodes(start.restored->node, *cluster, call);
   if (!step) return step;
   if (const auto ready = call("/readyz", {}); !ready) return ready.error();

@@ -14,7 +14,7 @@ namespace millrace::cli {
 using first_start_call =
     std::function<result<json_value>(const std::string& path, const json_value& body)>;
 
-/// Takes the steps that are possible now. Call it until it succeeds; only config.invalid is final.
+/// Takes the steps that are possible now. Call it until it succeeds.
 [[nodiscard]] result<void> take_over(const setup::first_start& start, const first_start_call& call);
 
 }  // namespace millrace::cli

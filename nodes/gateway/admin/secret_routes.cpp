@@ -22,7 +22,8 @@ struct secret_call {
   const secrets::certificate_keeper& certificates;
   std::string name;
   json_value body;
-  request envelope;  // the caller and its headers, without a command
+  request envelope;             // the caller and its headers, without a command
+  bool can_change_key = false;  // by the feature level
 
   /// A command with a random nonce differs on each attempt, so it cannot use an idempotency key.
   template <class Command>
@@ -128,6 +129,8 @@ result<json_value> remove_secret(const secret_call& in, const secret_set::StateT
 /// The former keys stay in the file, because older backups need them.
 result<json_value> rotate_key(const secret_call& in, const secret_set::StateT& state) {
   constexpr std::size_t nonce_characters = 32;
+  if (!in.can_change_key)
+    return error{"secret_set.not_enabled", actors::secret_set::key_change_needs};
   const auto key = in.store.new_key();
   if (!key) return key.error();
   secret_set::ChangeKeyT command;
@@ -246,6 +249,7 @@ void dispatch_secret_call(core& g, const call_ptr& c, secret_handler handler,
       c->param("name"),
       {},
       operator_request<secret_set::schema>(g, c, store->home(), secret_set::FinishRotationT())};
+  in.can_change_key = !g.in_force || g.in_force(feature::recovery);
   if (c->request().method == "POST") {
     if (!store->is_enabled())
       return c->fail({"secret_set.not_enabled", "Run `millrace cluster upgrade --finish` first."},

@@ -17,7 +17,7 @@ namespace {
 
 endpoint_response reports_json(result<std::vector<endpoints::record_report>> reports) {
   if (!reports)  // the sender has to repeat the message, whatever the cause
-    return http_status(reports.error().code) == 503
+    return http_status(reports.error().code) == 503 || reports.error().code == "request.too_large"
                ? reports.error()
                : error{"node.not_ready", reports.error().code + ": " + reports.error().detail};
   using enum endpoint_input::Status;
@@ -166,7 +166,9 @@ endpoint_response push_records(const endpoint_call& in) {
     if (const auto proven = (*processor)->input().authenticate(message); !proven)
       return error{unauthenticated.code, proven.error().detail};
   if (message.body.empty()) return error{"request.invalid", "The body is empty."};
-  const endpoints::upload_budget::turn turn(in.inputs().uploads, message.body.size());
+  const endpoints::upload_budget::turn turn(in.inputs().uploads, message.body.size(),
+                                            [&in] { return in.c->exchange->abandoned(); });
+  if (!turn) return error{"node.not_ready", "Too many large messages are waiting. Retry later."};
   const connectors::transcript recording;
   auto reports = (*processor)->take_pushed(message);
   // A record is logged together with its envelope, but this message may have had none.

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <condition_variable>
 #include <cstddef>
+#include <functional>
 #include <mutex>
 
 namespace millrace::endpoints {
@@ -15,18 +16,27 @@ class upload_budget {
   static constexpr std::size_t running_bytes_max = 4 << 20;
   /// A message up to this size never waits, so that a pushed hold does not.
   static constexpr std::size_t small_bytes_max = 64 << 10;
+  /// Each waits on one of the threads for pushes, and small messages need the others.
+  static constexpr std::size_t waiting_max = 32;
 
   class turn {
    public:
     /// Blocks. One very large message leaves room for others, because it runs for minutes.
-    turn(upload_budget& of, std::size_t bytes)
-        : of_(of),
-          bytes_(bytes <= small_bytes_max ? 0 : std::min(bytes, running_bytes_max / 4 * 3)) {
+    turn(upload_budget& of, std::size_t bytes, const std::function<bool()>& has_client_left)
+        : of_(of) {
+      if (bytes <= small_bytes_max) return;
       std::unique_lock lock(of_.mutex_);
-      of_.ended_.wait(lock,
-                      [this] { return bytes_ == 0 || of_.running_bytes_ < running_bytes_max; });
+      const auto has_room = [this] { return of_.running_bytes_ < running_bytes_max; };
+      const bool may_wait = ++of_.waiting_ <= waiting_max;
+      while (!has_room() && may_wait && !has_client_left())
+        of_.ended_.wait_for(lock, std::chrono::seconds(1));
+      --of_.waiting_;
+      is_granted_ = has_room();
+      if (is_granted_) bytes_ = std::min(bytes, running_bytes_max / 4 * 3);
       of_.running_bytes_ += bytes_;
     }
+    /// False if too many messages were waiting, or the client has left.
+    explicit operator bool() const { return is_granted_; }
     ~turn() {
       const std::lock_guard lock(of_.mutex_);
       of_.running_bytes_ -= bytes_;
@@ -37,13 +47,14 @@ class upload_budget {
 
    private:
     upload_budget& of_;
-    std::size_t bytes_;
+    std::size_t bytes_ = 0;
+    bool is_granted_ = true;
   };
 
  private:
   std::mutex mutex_;
   std::condition_variable ended_;
-  std::size_t running_bytes_ = 0;
+  std::size_t running_bytes_ = 0, waiting_ = 0;
 };
 
 }  // namespace millrace::endpoints

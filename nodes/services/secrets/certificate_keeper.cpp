@@ -47,11 +47,11 @@ result<joining::certificate_authority> certificate_keeper::open(
     const secret_set::AuthorityT& stored) const {
   if (auto pem = store_.ring().decrypt(*stored.private_key, stored.certificate))
     return joining::certificate_authority::parse(std::move(*pem));
-  return error{"config.invalid",
-               std::string("This node lacks the key of the rotated CA. Put your copy of ") +
-                   key_file_name +
-                   " into the data directory of any node, or rotate the CA again with `millrace "
-                   "certificate rotate-ca`."};
+  return error{
+      "config.invalid",
+      std::string("This node lacks the key of the rotated CA. Put your copy of ") + key_file_name +
+          " into the data directory of a running node, or rotate the CA again with `millrace "
+          "certificate rotate-ca`."};
 }
 
 result<joining::certificate_authority> certificate_keeper::authority() const {

@@ -77,10 +77,11 @@ result<std::optional<std::string>> secret_store::find(const std::string& name) c
   const auto found = std::ranges::find(known->secrets, name, &secret_set::SecretT::name);
   if (found == known->secrets.end()) return std::optional<std::string>();
   if (auto value = ring_.decrypt(*found->value, name)) return value;
-  return error{
-      "config.invalid",
-      "this node lacks the key of the secret " + name + "; put your copy of " + key_file_name +
-          " into the data directory of any node, or run `millrace secret set " + name + "` again"};
+  return error{"config.invalid",
+               "this node lacks the key of the secret " + name + "; put your copy of " +
+                   key_file_name +
+                   " into the data directory of a running node, or run `millrace secret set " +
+                   name + "` again"};
 }
 
 result<secret_state> secret_store::read() {

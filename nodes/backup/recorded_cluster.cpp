@@ -1,5 +1,5 @@
 // Each `joined` event has the whole address and key, so the last one overrides the checkpoint.
-#include "nodes/backup/recorded_node.hpp"
+#include "nodes/backup/recorded_cluster.hpp"
 
 #include "cluster/api/placement.hpp"
 #include "cluster/journal/entry.hpp"
@@ -20,14 +20,21 @@ std::optional<node_link> link_in(const flatbuffers::Vector<std::uint8_t>* packed
 
 }  // namespace
 
-result<recorded_node> read_recorded_node(file_area& files, const std::string& name,
-                                         node_number number) {
+result<recorded_cluster> read_recorded_cluster(file_area& files, const std::string& name,
+                                               node_number number) {
   const auto actor = "node/" + std::to_string(number);
-  const auto key = actor_key(system_plant, actor);
-  recorded_node out;
+  const auto prefix_bytes = plant_prefix(system_plant).size();
+  recorded_cluster out;
+  const auto note_actor = [&](std::string_view local) {
+    constexpr std::string_view placement = "placement/";
+    if (local.starts_with(placement)) out.plants.emplace(local.substr(placement.size()));
+    if (local.starts_with("secret_set/")) out.has_secrets = true;
+  };
   const auto on_row = [&](const write& row) {
-    if (row.table != state_table::actors || !std::ranges::equal(row.key, as_bytes_view(key)))
-      return;
+    if (row.table != state_table::actors) return;
+    const auto local = as_text(row.key).substr(prefix_bytes);
+    note_actor(local);
+    if (local != actor) return;
     if (const auto body = checked_body(row.head, actor)) {
       const bytes aligned(body->begin(), body->end());
       out.link =
@@ -37,7 +44,10 @@ result<recorded_node> read_recorded_node(file_area& files, const std::string& na
   const auto on_entry = [&](const log_entry& entry) {
     if (entry.type != entry_type::command) return;
     for (const auto* record : entry_view::trusted(*entry.payload)) {
-      if (record->events() == nullptr || flatbuffers::GetString(record->actor()) != actor) continue;
+      if (record->events() == nullptr || record->events()->size() == 0) continue;
+      const auto changed = flatbuffers::GetString(record->actor());
+      note_actor(changed);
+      if (changed != actor) continue;
       for (const auto* event : *record->events())
         if (event->type() == static_cast<std::uint8_t>(node::Event::Joined))
           out.link = link_in<node::Joined>(event->body());
