@@ -316,7 +316,7 @@ A node keeps the {mapping.entries_max} mappings that it used last in parsed form
 about {script.script_cpu_s_max} s of CPU time | `mapping.script` |
 | All Lua scripts of one HTTP request | {allowance.script_time_base} s, and one more for each \
 {allowance.body_bytes_per_script_second:bytes} of its body; {allowance.script_time_after_leaving} s if the client has disconnected \
-| 413 `request.too_large`; send fewer records at once |
+| 413 `request.too_large`; the records committed so far stay |
 | Sample for a mapping preview | {preview.preview_sample_bytes_max:bytes} | 422; use `millrace mapping try` |
 | Response to a delivery | {rest.answer_bytes_max:bytes} | the attempt fails |
 | Response to a `rest`, `sap`, `tryton` or `odoo` poll | {poll.response_bytes_max:bytes} | the poll fails |

@@ -31,7 +31,8 @@ result<void> script_allowance::check() {
     return error{"request.too_large",
                  "The mapping's scripts have used up the " +
                      std::to_string(own->time_max_.count()) +
-                     " seconds of this request. Send the records in smaller messages."};
+                     " seconds of this request. Some records may be applied. Make the scripts "
+                     "faster, then send the same message again."};
   // A client may close its sending side and still wait for the response to a short request.
   if (own->spent_ >= script_time_after_leaving && own->has_client_left_())
     return error{"node.not_ready", "The client has closed the connection."};

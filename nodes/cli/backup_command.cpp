@@ -179,11 +179,15 @@ result<void> check_none_is_later(const std::filesystem::path& chosen,
     const auto taken = timestamp::parse(in ? in->taken() : "");
     return taken ? *taken : timestamp();
   };
+  const auto is_generated = [](const std::filesystem::path& file) {  // also with ".partial"
+    return backup::time_in_name(file.filename()).given() ||
+           backup::time_in_name(file.stem()).given();
+  };
   const auto newest = taken_of(chosen);
   std::error_code ignored;
   for (const auto& other : std::filesystem::directory_iterator(chosen.parent_path(), ignored))
-    if (newest.given() && other.is_regular_file(ignored) &&
-        !other.path().filename().string().starts_with("millrace-") && taken_of(other) > newest)
+    if (newest.given() && other.is_regular_file(ignored) && !is_generated(other) &&
+        taken_of(other) > newest)
       return error{"config.invalid", other.path().string() + " is a later backup than " +
                                          chosen.filename().string() + ". Name the file to restore"};
   return {};

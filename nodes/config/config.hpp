@@ -109,7 +109,7 @@ struct node_config {
   std::uint64_t message_log_bytes = 256ull << 20;  // [limits]; 0 = no message log
   std::uint32_t message_log_days = 14;
   std::uint32_t round_trip_warning_ms = 150;  // [limits]
-  bool without_endpoints = false;             // no input, delivery or feed runs
+  bool without_endpoints = false;             // nothing is polled or delivered
 };
 
 /// Reads a file. Error: config.invalid with a finding per wrong, missing or unknown key

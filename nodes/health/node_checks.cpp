@@ -241,6 +241,12 @@ std::vector<diagnosis> check_nodes(const json_value& report, const json_value& c
                                  " could not be checked (" + node.text("error") + ')',
                              "millrace cluster doctor", number));
     check_disk(node, out);
+    if (truth(node, "without_endpoints"))
+      out.push_back(diagnose("endpoint_misconfigured", {},
+                             "node " + number +
+                                 " runs with --without-endpoints, so it neither polls nor "
+                                 "delivers. Start it without that option",
+                             "systemctl restart millrace  # on node " + number, number));
     check_links(node, cluster, out);
     check_round_trips(node, cluster, out);
     check_credentials(node, now_s, out);

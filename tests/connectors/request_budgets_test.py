@@ -38,7 +38,7 @@ class Budgets(unittest.TestCase):
     def test_a_push_is_refused_once_its_scripts_have_used_their_time(self):
         self.connect(receipts(ENDLESS))
         got = self.cluster.live.request("POST", "/v1/plants/p/endpoints/in/records?dry_run=true", records(2000), "erp")
-        self.assertEqual((got.status, "smaller messages" in got.json["detail"]), (413, True))
+        self.assertEqual((got.status, "same message again" in got.json["detail"]), (413, True))
 
     def test_scripts_stop_when_the_client_has_left(self):
         """The body's size allows 70 seconds."""

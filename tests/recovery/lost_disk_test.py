@@ -144,10 +144,10 @@ class SharedFolder(unittest.TestCase):
     def test_a_later_backup_under_another_name_is_not_passed_over(self):
         self.start(nodes=1)
         full, _ = back_up(self.cluster, self.folder)
-        run("cluster", "backup", self.folder / "monday", "--base", full, "--url", self.cluster.url).check_returncode()
+        run("cluster", "backup", self.folder / "millrace-monday", "--base", full, "--url", self.cluster.url).check_returncode()
         asked = run("cluster", "restore", self.folder, "--check")
         self.assertEqual((asked.returncode, "monday is a later backup" in asked.stderr), (1, True))
-        run("cluster", "restore", self.folder / "monday", "--check").check_returncode()
+        run("cluster", "restore", self.folder / "millrace-monday", "--check").check_returncode()
 
     def test_a_restore_of_an_older_backup_makes_the_schedule_take_a_new_one(self):
         self.start(nodes=1)

@@ -7,7 +7,7 @@ import subprocess
 import sys
 import unittest
 
-from millrace_cluster import PREVIOUS, ROOT, Cluster, Stub, eventually, run
+from millrace_cluster import PREVIOUS, PROGRAM, ROOT, Cluster, Stub, eventually, run, tied
 from stocked_plant import LOT, stock
 
 sys.path.append(str(ROOT / "tests/e2e"))
@@ -94,6 +94,23 @@ class TotalLoss(Machines):
         new.type(". /etc/millrace/operator.env")
         new.type("millrace cluster doctor")
         self.assertEqual([(one["name"], one["key_missing_on"]) for one in new.json("millrace secret list")["items"]], [("erp-token", [])])
+
+    def test_a_node_without_endpoints_delivers_nothing_and_the_doctor_says_so(self):
+        machine, erp = self.create(51), self.enterContext(Stub())
+        machine.type("millrace kind plant commission p/p region=eu time_zone=UTC")
+        machine.type(f"millrace endpoint add erp --plant p --system erp --connector rest --set url={erp.url} --set allowed=127.0.0.1/32")
+        client = "--token " + machine.type("millrace client add systems --systems erp,qms")
+        machine.stop()
+        command = tied(PROGRAM, "node", "--config", str(machine.etc / "node.toml"), "--without-endpoints")
+        machine.process = subprocess.Popen(command, stderr=subprocess.DEVNULL)
+        for words in ("material define p/M revision=A base_unit=EA", "batch receive p/B material=M quantity=5 unit=EA",
+                      "batch place-hold p/B hold=H type=quality reason=cracks"):
+            until_done(machine, f"millrace kind {words} {client}")
+        self.assertIn("runs with --without-endpoints", machine.shell("millrace cluster doctor").stdout)
+        machine.stop()
+        self.assertEqual([request for request in erp.requests if request.body], [])
+        machine.start()
+        eventually("the hold is delivered", lambda: any(b"cracks" in request.body for request in erp.requests))
 
     def test_a_restore_onto_other_keys_or_addresses_is_refused_before_it_changes_anything(self):
         old = self.create(21)

@@ -95,7 +95,8 @@ void add_doctor_routes(route_table& routes) {
       limited_by_map: boolean}, certificates?: {use: `http`|`authority`, expires: Time}[],
       tokens?: {name, expires: Time}[], backup_age_s_max?: integer, backup_failure?,
       has_backup_schedule?: boolean, round_trips?: {node: integer, ms: integer}[],
-      round_trip_warning_ms?: integer, undecryptable?: {type: `secret`|`authority`, name?}[]})");
+      round_trip_warning_ms?: integer, undecryptable?: {type: `secret`|`authority`, name?}[],
+      without_endpoints?: boolean})");
   routes.add(
       {.route = "GET /v1/cluster/doctor",
        .summary = "Check cluster health and name the next command for each problem",

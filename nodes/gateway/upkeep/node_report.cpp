@@ -67,6 +67,7 @@ void node_report::configure(const node_config& config) {
   if (configured_.data.empty()) configured_.data = std::filesystem::absolute(config.data);
   configured_.disk_warning_bytes = config.disk_warning_bytes;
   configured_.round_trip_warning_ms = config.round_trip_warning_ms;
+  configured_.without_endpoints = config.without_endpoints;
   configured_.curve_clients.clear();
   for (const auto& client : config.curve_clients)
     configured_.curve_clients.emplace_back(client.rights).name = client.name;
@@ -88,6 +89,7 @@ json_value node_report::make() const {
   lock.unlock();
   auto out = json_value::make_object({{"node", local_.self()}});
   add_replication(now, out);
+  if (now.without_endpoints) out.set("without_endpoints", true);
   if (const auto* store = g_.services.get<secrets::secret_store>())
     if (const auto state = store->state())
       out.set("undecryptable", undecryptable_in(*state, store->ring()));

@@ -31,6 +31,7 @@ class node_report {
     std::string data;
     std::uint64_t disk_warning_bytes = 0;
     std::uint32_t round_trip_warning_ms = 0;
+    bool without_endpoints = false;
     std::vector<token_entry> curve_clients;
     json_value file_secrets = json_value::make_array();
     timestamp certificate_expires;
