@@ -115,8 +115,8 @@ std::string toml_line(const std::string& key, const std::string& value) {
 std::string config_text(const setup_options& o, const node_address& at, const std::string& cluster,
                         std::string http = {}) {
   if (http.empty())
-    http = toml_line("address", at.http()) + toml_line("tls_certificate_file", "node.pem") +
-           toml_line("tls_key_file", "node.key");
+    http = toml_line("address", at.http()) +
+           "tls_certificate_file = \"node.pem\"\ntls_key_file = \"node.key\"\n";
   std::string out = "# All keys are explained in /usr/share/millrace/node.toml.\n\n[node]\n";
   out += toml_line("data", o.data_dir);
   out += "\n[http]\n" + http + "open_metrics = false\n";
