@@ -26,7 +26,7 @@ def timed_receipt(cluster: Cluster, lot: str) -> float:
 
 def lose_region(cluster: Cluster, line: Line, name: str) -> tuple[float, float]:
     """Seconds for a command at the leader, and for the first one after its loss."""
-    eventually("the cluster is healthy", lambda: cluster.get("/v1/cluster/doctor")["healthy"])
+    eventually("the cluster is healthy", lambda: bool(cluster.get("/v1/cluster/doctor")["healthy"]))
     leader = cluster.leader("p")
     cluster.nodes.sort(key=lambda node: node is not leader)
     usual_s = timed_receipt(cluster, f"before-{name}")

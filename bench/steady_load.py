@@ -2,7 +2,7 @@
 """Steady load on three nodes with short retention. Fails if a node's memory or journal keeps growing.
 
 One plant makes whole orders, with ERP, MES and QMS bound. Another polls the SAP simulator, and holds and releases its lots,
-which are verified every 15 s. Usage: ./mill bench soak [--minutes 60]
+which are verified every 15 s. Usage: ./mill bench steady_load [--minutes 60]
 """
 
 import argparse
@@ -97,7 +97,8 @@ def main() -> int:
             samples.append([sample(node) for node in site.cluster.nodes])
             time.sleep(max(0, start + ROUND_S * len(samples) - time.monotonic()))
         print(f"{ORDERS_A_ROUND * len(samples)} orders and {len(samples) - 10} holds")
-        return 0 if report(site.cluster, samples) else 1
+        is_flat = report(site.cluster, samples)
+    return 0 if is_flat else 1
 
 
 if __name__ == "__main__":
