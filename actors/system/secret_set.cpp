@@ -23,6 +23,7 @@ bool is_retired(const StateT& state, const EncryptedT& value) {
 
 std::vector<EncryptedT*> values_in(StateT& state) {
   std::vector<EncryptedT*> out;
+  out.reserve(state.secrets.size() + 2);
   for (auto& one : state.secrets) out.push_back(one.value.get());
   for (auto* one : {state.authority.get(), state.next_authority.get()})
     if (one != nullptr) out.push_back(one->private_key.get());

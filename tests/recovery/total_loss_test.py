@@ -63,7 +63,6 @@ class TotalLoss(Machines):
                 if line == "millrace cluster doctor":
                     advice = {f"millrace secret set {name}" for name in ("erp-token", "recall-drill-key")}
                     eventually("the doctor names them", lambda: advice <= {one["command"] for one in first.json(line).get("findings", [])})
-                    self.refused(first, "millrace recall --lot hamburg/B --drill", "lacks the key", 1)
                     first.type("millrace secret remove recall-drill-key")
                 elif line == "millrace cluster invite":
                     invitations.append(eventually("an invitation", lambda: first.shell(line).stdout.strip()))

@@ -251,9 +251,7 @@ void post_recall_drill(core& g, const call_ptr& c) {
                     "A drill starts stock reconciliations, so it needs a token for one of: " +
                         system_names(run.owners) + '.'});
   auto key = drill_key_of(g);
-  if (!key)  // nothing has started, so the client need not doubt the outcome
-    return c->fail({key.error().code == "config.invalid" ? "request.invalid" : key.error().code,
-                    key.error().detail});
+  if (!key) return c->fail(key.error());
   std::make_shared<recall_drill>(g, c, std::move(*body), std::move(*key))->trace();
 }
 

@@ -29,6 +29,7 @@ bool holds_for_a_peer(const std::vector<holder>& all, const auto& condition) {
 
 std::vector<encrypted_value> encrypted_values(const secret_set::StateT& state) {
   std::vector<encrypted_value> out;
+  out.reserve(state.secrets.size() + 2);
   for (const auto& one : state.secrets) out.push_back({one.value.get(), one.name});
   for (const auto* one : {state.authority.get(), state.next_authority.get()})
     if (one != nullptr) out.push_back({one->private_key.get(), one->certificate, true});
