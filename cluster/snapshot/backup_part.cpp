@@ -187,6 +187,39 @@ result<std::string> sha256_of(file_area& files, const std::string& name) {
 
 namespace {
 
+/// The reader then knows where the journal starts.
+result<snapshot_reader> read_rows_to_end(file_area& files, const std::string& name,
+                                         const std::function<void(const write&)>& on_row) {
+  auto rows = snapshot_reader::open(files, name, 0);
+  if (!rows) return rows;
+  for (auto row = rows->next(); !row || *row != nullptr; row = rows->next()) {
+    if (!row) return row.error();
+    if (on_row) on_row(**row);
+  }
+  return rows;
+}
+
+/// Who belongs to the group at the cut. `rows` has been read to its end.
+result<membership> members_at_cut(const snapshot_reader& rows, file_area& files,
+                                  const std::string& name,
+                                  const std::function<void(const log_entry&)>& on_entry) {
+  const auto& head = rows.head();
+  auto members = membership::decode(head.configuration);
+  chunk_reader chunks(files, name, rows.end());
+  while (true) {
+    const auto chunk = chunks.next();
+    if (!chunk) return chunk.error();
+    if (!*chunk) break;
+    for (const auto& e : (*chunk)->entries) {
+      if (e.type == entry_type::change && e.index > head.configuration_index)
+        members = membership::decode(*e.payload);
+      if (on_entry) on_entry(e);
+    }
+  }
+  if (!members) return not_whole("no configuration");
+  return *members;
+}
+
 /// A log that goes on behind `before`. Error: id.invalid, disk.failed.
 result<group_number> resume(store& to, journal& log, const snapshot_head& head,
                             const journal_anchor& before, std::uint32_t generation) {
@@ -228,24 +261,9 @@ result<group_number> copy_journal(const snapshot_head& head, chunk_reader chunks
 result<membership> read_part(file_area& files, const std::string& name,
                              const std::function<void(const write&)>& on_row,
                              const std::function<void(const log_entry&)>& on_entry) {
-  auto rows = snapshot_reader::open(files, name, 0);
+  const auto rows = read_rows_to_end(files, name, on_row);
   if (!rows) return rows.error();
-  for (auto row = rows->next(); !row || *row != nullptr; row = rows->next()) {
-    if (!row) return row.error();
-    if (on_row) on_row(**row);
-  }
-  auto members = membership::decode(rows->head().configuration);
-  chunk_reader chunks(files, name, rows->end());
-  for (auto chunk = chunks.next(); !chunk || *chunk; chunk = chunks.next()) {
-    if (!chunk) return chunk.error();
-    for (const auto& e : (*chunk)->entries) {
-      if (e.type == entry_type::change && e.index > rows->head().configuration_index)
-        members = membership::decode(*e.payload);
-      if (on_entry) on_entry(e);
-    }
-  }
-  if (!members) return not_whole("no configuration");
-  return *members;
+  return members_at_cut(*rows, files, name, on_entry);
 }
 
 result<founded_part> found_from(const backup_part& part, file_area& files, const std::string& name,
@@ -254,16 +272,14 @@ result<founded_part> found_from(const backup_part& part, file_area& files, const
   if (how.generation <= part.generation)
     return error{"config.invalid", "plant " + part.plant + " has had generation " +
                                        std::to_string(part.generation) + ": a later one is needed"};
+  const auto rows = read_rows_to_end(files, name, {});
+  if (!rows) return rows.error();
   if (how.members.members().empty()) {
-    auto members = read_part(files, name);
+    auto members = members_at_cut(*rows, files, name, {});
     if (!members) return members.error();
     how.members = std::move(*members);
   }
   if (!how.members.role_of(self)) return founded_part{how.members, false};
-  auto rows = snapshot_reader::open(files, name, 0);
-  if (!rows) return rows.error();
-  for (auto row = rows->next(); !row || *row != nullptr; row = rows->next())
-    if (!row) return row.error();
 
   journal log(journal_store);
   if (auto ok = log.load(); !ok) return ok.error();
