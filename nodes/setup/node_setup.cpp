@@ -30,13 +30,6 @@ constexpr const char* restore_marker = "# init --from-backup\n";  // starts init
 
 bool is_present(const std::string& path) { return ::access(path.c_str(), F_OK) == 0; }
 
-result<void> write_public(const std::string& file, const std::string& content) {
-  if (auto written = replace_file(file, content); !written) return written;
-  if (::chmod(file.c_str(), 0644) != 0)
-    return error{"disk.failed", "Cannot set the mode of " + file};
-  return {};
-}
-
 result<void> write_unless_present(const std::string& file, const std::string& content) {
   return is_present(file) ? result<void>() : replace_file(file, content);
 }
@@ -228,6 +221,13 @@ result<configured_node> finish_init(const setup_options& o, const node_address& 
 }
 
 }  // namespace
+
+result<void> write_public(const std::string& file, const std::string& content) {
+  if (auto written = replace_file(file, content); !written) return written;
+  if (::chmod(file.c_str(), 0644) != 0)
+    return error{"disk.failed", "Cannot set the mode of " + file};
+  return {};
+}
 
 result<configured_node> init_node(setup_options options, const std::string& cluster,
                                   const operator_factory& create_operator) {

@@ -51,5 +51,7 @@ using operator_factory = std::function<result<std::string>(const first_start&)>;
                                                 const std::string& invitation);
 /// Issues the node's certificate again, with `tls_names` added. Returns all its names.
 [[nodiscard]] result<std::vector<std::string>> renew_certificate(const setup_options& options);
+/// Replaces a file that every user may read, such as a certificate. Error: disk.failed.
+[[nodiscard]] result<void> write_public(const std::string& file, const std::string& content);
 
 }  // namespace millrace::setup

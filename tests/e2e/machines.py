@@ -20,6 +20,10 @@ UNIT = (ROOT / "cmake/package/millrace.service").read_text()
 SUBNET = "127.{}.{}.".format(*divmod(free_port(), 256))  # no other test holds this number
 
 
+def until_done(machine, line):
+    eventually(line, lambda: machine.shell(line).returncode == 0)
+
+
 class Machine:
     def __init__(self, number):
         self.temporary = tempfile.TemporaryDirectory(prefix="millrace-")

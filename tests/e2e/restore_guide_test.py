@@ -4,7 +4,7 @@ import os
 import re
 import unittest
 
-from machines import Machines
+from machines import Machines, until_done
 from millrace_cluster import ROOT, Stub, eventually
 
 GUIDE = (ROOT / "docs/operations/backup.md").read_text()
@@ -26,9 +26,6 @@ class RestoreGuide(Machines):
         def localized(line):
             line = line.replace("/etc/millrace/backup.key", str(first.etc / "backup.key"))  # "every node needs the key"
             return line.replace("/backups", str(folder)).replace("chown millrace", f"chown {os.getuid()}")
-
-        def until_done(machine, line):
-            eventually(line, lambda: machine.shell(line).returncode == 0)
 
         first.type("millrace cluster doctor")
         until_done(first, "millrace kind plant commission hamburg/hamburg region=eu time_zone=UTC")

@@ -11,13 +11,9 @@ from millrace_cluster import PREVIOUS, PROGRAM, ROOT, Cluster, Stub, eventually,
 from stocked_plant import LOT, stock
 
 sys.path.append(str(ROOT / "tests/e2e"))
-from machines import Machines  # noqa: E402
+from machines import Machines, until_done  # noqa: E402
 
 GUIDE = (ROOT / "docs/operations/backup.md").read_text().partition("## Recover from a total loss")[2]
-
-
-def until_done(machine, line):
-    eventually(line, lambda: machine.shell(line).returncode == 0)
 
 
 def voters(machine):

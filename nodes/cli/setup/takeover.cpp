@@ -1,10 +1,8 @@
 // Each step follows from what the node reports, so a step that failed is simply taken again.
 #include "nodes/cli/setup/takeover.hpp"
 
-#include <sys/stat.h>
 #include <cstdio>
 
-#include "cluster/base/durable_file.hpp"
 #include "nodes/health/cluster_json.hpp"
 #include "nodes/joining/authority.hpp"
 
@@ -62,11 +60,7 @@ result<void> settle_authority(const setup::first_start& start, const first_start
   if (!shown) return shown.error();
   std::fprintf(stderr, "Copy %s to a safe place. It has a new key, so do not overwrite it.\n",
                shown->text("key_file").c_str());
-  if (auto written = replace_file(start.ca_file, shown->text("certificates")); !written)
-    return written;
-  if (::chmod(start.ca_file.c_str(), 0644) != 0)
-    return error{"disk.failed", "Cannot set the mode of " + start.ca_file};
-  return {};
+  return setup::write_public(start.ca_file, shown->text("certificates"));
 }
 
 }  // namespace
