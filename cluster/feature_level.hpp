@@ -56,6 +56,9 @@ enum class feature : level_number {
   custom_fields = 5,
   subscriptions = 5,
   recovery = 5,
+  compressed_log = 5,
+  unplanned_items = 5,
+  early_reversals = 5,
 };
 
 struct feature_note {
@@ -113,6 +116,9 @@ inline constexpr std::array features{
                  "subscriptions, rescheduling by planning, and times for a given quantity"},
     feature_note{feature::recovery,
                  "a new key for the secrets, and restored plants that grow to three voters"},
+    feature_note{feature::compressed_log, "compressed files of the message log"},
+    feature_note{feature::unplanned_items, "a reversed departure leaves no plan behind"},
+    feature_note{feature::early_reversals, "a made-from report can be reversed before it arrives"},
 };
 
 struct program_levels {
