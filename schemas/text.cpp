@@ -20,6 +20,10 @@ struct freed {
   void operator()(utf8proc_uint8_t* text) const { std::free(text); }
 };
 
+bool is_all_ascii(std::string_view text) {
+  return std::ranges::all_of(text, [](char c) { return (c & 0x80) == 0; });
+}
+
 bool is_control(utf8proc_int32_t point) { return point < 0x20 || (point >= 0x7f && point < 0xa0); }
 
 bool has_control(std::string_view text) {
@@ -62,9 +66,7 @@ bool is_seen(utf8proc_int32_t point) {
 }  // namespace
 
 bool is_utf8(std::string_view text) {
-  const bool is_ascii =
-      std::all_of(text.begin(), text.end(), [](char c) { return (c & 0x80) == 0; });
-  return is_ascii || simdjson::validate_utf8(text.data(), text.size());
+  return is_all_ascii(text) || simdjson::validate_utf8(text.data(), text.size());
 }
 
 bool is_actor_id(std::string_view text) {
@@ -120,10 +122,15 @@ std::string_view trim_blanks(std::string_view text) {
 }
 
 std::string to_nfc(std::string_view text) {
-  const bool is_ascii = std::ranges::all_of(text, [](char c) { return (c & 0x80) == 0; });
-  return is_ascii ? std::string(text) : normalized(text, 0);
+  return is_all_ascii(text) ? std::string(text) : normalized(text, 0);
 }
 
-std::string fold_case(std::string_view text) { return normalized(text, UTF8PROC_CASEFOLD); }
+std::string fold_case(std::string_view text) {
+  if (!is_all_ascii(text)) return normalized(text, UTF8PROC_CASEFOLD);
+  std::string out(text);
+  for (auto& c : out)
+    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
+  return out;
+}
 
 }  // namespace millrace

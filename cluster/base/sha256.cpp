@@ -51,11 +51,11 @@ std::string sha256_hex(std::string_view text) { return to_hex(sha256(text)); }
 
 std::string to_hex(std::span<const std::uint8_t> data) {
   constexpr std::string_view digits = "0123456789abcdef";
-  std::string out;
-  out.reserve(data.size() * 2);
+  std::string out(data.size() * 2, '0');
+  char* next = out.data();
   for (const std::uint8_t b : data) {
-    out += digits[b >> 4];
-    out += digits[b & 15];
+    *next++ = digits[b >> 4];
+    *next++ = digits[b & 15];
   }
   return out;
 }
