@@ -110,6 +110,7 @@ void plant_shell::when_led(std::function<void()> cb) {
 
 void plant_shell::push(std::unique_ptr<inbox::task> t, std::size_t patient) {
   if (stopped_.load(std::memory_order_acquire)) return;
+  release_gathered();  // a read must see them
   inbox_.push(std::move(t));
   if (turning == this) return;
   // The plant's turn stores `proposing_` before it looks whether the inbox is empty: one of the two
@@ -125,7 +126,11 @@ void plant_shell::wake() {
 }
 
 bool plant_shell::turn(bool timer) {
-  if (timer) armed_ = {};
+  if (timer) {
+    armed_ = {};
+    gathered_.close();
+    release_gathered();
+  }
   if (way_.steps_back()) {
     actor_.wake();
     return true;
@@ -135,7 +140,9 @@ bool plant_shell::turn(bool timer) {
   way_.withdraw();  // who was announced before has this turn, and no wake-up of its own
   if (failed_) discard_failed_host();
   core().limit_memory(memory_max_.load(std::memory_order_relaxed));
+  const auto applied_before = core().applied();
   const bool answered = run_rounds();
+  if (!core().leading() && core().applied() > applied_before) gathered_.open();
   if (closing_) {
     way_.withdraw();
     return false;
@@ -188,7 +195,11 @@ bool plant_shell::led() const {
 
 void plant_shell::arm(timestamp at) {
   const bool restarts = policy_.restart_at().given() && !replica_.paused();
-  const auto next = restarts ? policy_.restart_at() : core().next_wake(at);
+  auto next = restarts ? policy_.restart_at() : core().next_wake(at);
+  if (const auto gathered_until =
+          timestamp::from_micros(at.micros() + gathered_commits::wait_us_max);
+      gathered_.is_open() && (!next.given() || gathered_until < next))
+    next = gathered_until;
   if (!next.given()) return;
   const auto due = std::max(next.micros(), at.micros() + delay_us_min);
   if (armed_.given() && armed_.micros() <= due + delay_us_min) return;
@@ -257,12 +268,21 @@ void plant_shell::on_committed(group_number group, std::span<const log_entry> en
     status_ = status;
   }
   if (group_.load(std::memory_order_relaxed) == 0) set_group(group);
-  commit_backlog::slice next{{entries.begin(), entries.end()},
-                             status,
-                             throttle_.acquire(commit_backlog::size_of(entries))};
+  auto permit = throttle_.acquire(commit_backlog::size_of(entries));
+  if (!permit && watching_ == 0 && gathered_.add(entries, status)) return;
+  commit_backlog::slice next{{entries.begin(), entries.end()}, status, std::move(permit)};
   post([next = std::move(next)](plant_shell& s) mutable {
     s.replica_.on_committed(std::move(next));
     if (s.core().leading()) s.feed();
+  });
+}
+
+void plant_shell::release_gathered() {
+  gathered_.release([this](commit_backlog::slice all) {
+    inbox_.push(inbox::make([all = std::move(all)](plant_shell& s) mutable {
+      s.replica_.on_committed(std::move(all));
+      s.feed();
+    }));
   });
 }
 

@@ -17,6 +17,7 @@
 #include "cluster/host/host.hpp"
 #include "cluster/journal/journal_reader.hpp"
 #include "cluster/replication/replication_loop.hpp"
+#include "cluster/runtime/gathered_commits.hpp"
 #include "cluster/runtime/node_supervisor.hpp"
 #include "cluster/runtime/plant_mail.hpp"
 #include "cluster/runtime/plant_world.hpp"
@@ -226,6 +227,7 @@ class plant_shell final : public group_listener,
   void go_on(const result<void>& changed, node_number from, snapshot_head head,
              std::function<void(bool)> done);
   void feed();
+  void release_gathered();
   [[nodiscard]] bool led() const;
   [[nodiscard]] result<std::unique_ptr<cell>> make_cell(store_snapshot& state,
                                                         const cell_query& query);
@@ -285,7 +287,8 @@ class plant_shell final : public group_listener,
 
   right_of_way::place way_;
   inbox inbox_;
-  std::unique_ptr<inbox::task> taken_;   // from the inbox and not run yet; survives a failure
+  std::unique_ptr<inbox::task> taken_;  // from the inbox and not run yet; survives a failure
+  gathered_commits gathered_;
   std::atomic<bool> woken_{false};       // a turn is on its way
   std::atomic<bool> proposing_{false};   // as its last turn left it: a commit brings the next one
   std::atomic<std::size_t> patient_{0};  // inputs that came without a wake-up

@@ -5,6 +5,7 @@
 
 #include <future>
 
+#include "cluster/runtime/gathered_commits.hpp"
 #include "cluster/runtime/replay_throttle.hpp"
 #include "cluster/runtime/supervision/commit_backlog.hpp"
 
@@ -72,4 +73,36 @@ BOOST_AUTO_TEST_CASE(the_replay_waits_for_a_permit_until_it_has_finished) {
   permit = next.get();
   throttle.finish();
   BOOST_TEST(!throttle.acquire(10));
+}
+
+BOOST_AUTO_TEST_CASE(a_follower_gathers_only_consecutive_entries_up_to_its_limit) {
+  gathered_commits gathered;
+  const auto add = [&](journal_index index, group_role role = group_role::follower,
+                       std::size_t size = 1) {
+    log_entry entry;
+    entry.index = index;
+    entry.payload = std::make_shared<const bytes>(size);
+    group_status status;
+    status.role = role;
+    status.delivered = index;
+    return gathered.add({&entry, 1}, status);
+  };
+  std::string released;
+  const auto queue = [&](const commit_backlog::slice& all) {
+    for (const auto& entry : all.entries) released += std::to_string(entry.index);
+    released += '@' + std::to_string(all.status.delivered) + ' ';
+  };
+  BOOST_TEST(!add(1));
+  gathered.open();
+  BOOST_TEST((add(2) && add(3)));
+  BOOST_TEST(!add(5));
+  BOOST_TEST(!add(4, group_role::leader));
+  BOOST_TEST(!add(4, group_role::follower, gathered_commits::bytes_max));
+  gathered.release(queue);
+  gathered.release(queue);
+  BOOST_TEST(add(5));
+  gathered.close();
+  BOOST_TEST(!add(6));
+  gathered.release(queue);
+  BOOST_TEST(released == "23@3 5@5 ");
 }
