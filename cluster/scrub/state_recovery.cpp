@@ -3,6 +3,9 @@
 
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
+#include <thread>
+
 #include "cluster/base/durable_file.hpp"
 #include "cluster/base/row.hpp"
 #include "cluster/journal/journal.hpp"
@@ -23,10 +26,21 @@ struct state_survey {
   bool identity_damaged = false;
 };
 
+result<lmdb_damage> scan_state_file(const std::filesystem::path& directory, state_scan& whole) {
+  constexpr unsigned threads_max = 8;
+  std::vector<state_scan> parts(std::clamp(std::thread::hardware_concurrency(), 1U, threads_max));
+  std::vector<lmdb_row_visitor> visitors;
+  visitors.reserve(parts.size());
+  for (auto& part : parts) visitors.emplace_back(std::bind_front(&state_scan::take, &part));
+  auto pages = check_lmdb_pages_in_parallel(directory, visitors);
+  for (const auto& part : parts) whole.add(part);
+  return pages;
+}
+
 result<state_survey> survey_state(const std::filesystem::path& directory, lmdb_options options) {
   state_survey out;
   state_scan scan;
-  auto pages = check_lmdb_pages(directory, UINT64_MAX, std::bind_front(&state_scan::take, &scan));
+  auto pages = scan_state_file(directory, scan);
   if (!pages) return pages.error();
   out.pages = std::move(*pages);
   for (table_id table = 0; table < digested_tables; ++table)

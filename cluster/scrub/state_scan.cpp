@@ -33,6 +33,16 @@ void state_scan::take(table_id table, bytes_view key, bytes_view value) {
   damage.actors.emplace(local.substr(0, local.find('\0')));
 }
 
+void state_scan::add(const state_scan& other) {
+  for (const auto& [name, counted] : other.sums_)
+    for (table_id table = 0; table < digested_tables; ++table)
+      digests_of(sums_, name)[table] += counted[table];
+  for (auto [name, damage] : other.found_.plants) {
+    found_.plants[name].bad_rows.merge(damage.bad_rows);
+    found_.plants[name].actors.merge(damage.actors);
+  }
+}
+
 void state_scan::forget_indexes() {
   for (auto& each : sums_) each.second[state_table::indexes] = 0;
 }

@@ -32,6 +32,8 @@ class state_scan {
   [[nodiscard]] result<bool> step(store_snapshot& state, std::size_t bytes_max);
   /// Counts one row. A caller that reads all rows itself uses this instead of step().
   void take(table_id table, bytes_view key, bytes_view value);
+  /// Counts the rows that another scan has taken.
+  void add(const state_scan& other);
   /// Treats the index table as empty.
   void forget_indexes();
   /// A commit between steps changed a row, and with it the table's digest by `delta`.

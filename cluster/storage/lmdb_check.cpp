@@ -9,11 +9,14 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <bit>
 #include <cerrno>
 #include <cstring>
 #include <functional>
+#include <future>
 #include <map>
+#include <mutex>
 #include <vector>
 
 namespace millrace {
@@ -46,25 +49,26 @@ class page_checker {
   page_checker(std::string_view file, std::uint64_t leaf_bytes_max)
       : file_(file), leaf_bytes_max_(leaf_bytes_max) {}
 
-  lmdb_damage run(const lmdb_row_visitor& visit) {
+  lmdb_damage run(std::span<const lmdb_row_visitor> visitors) {
     std::map<std::string_view, mdb_tree> tables;
     walk directory{.node_flags = named_table, .row = [&](auto name, std::string_view value) {
                      if (value.size() != sizeof(mdb_tree)) return false;
                      return tables.emplace(name, load<mdb_tree>(value)).second;
                    }};
-    bool opens = read_meta() && tree(meta_.tables, directory) && found_.detail.empty();
+    bool opens = read_meta() && tree(meta_.tables, {&directory, 1}) && found_.detail.empty();
     for (std::size_t id = 0; opens && id < tables.size(); ++id) {
       const auto table = tables.find(std::to_string(id));
-      walk rows;
-      if (visit)
-        rows.row = [&](std::string_view key, std::string_view value) {
-          visit(static_cast<table_id>(id), raw(key), raw(value));
-          return true;
-        };
+      std::vector<walk> walks(visitors.size());
+      for (std::size_t i = 0; i < walks.size(); ++i)
+        if (visitors[i])
+          walks[i].row = [&visit = visitors[i], id](std::string_view key, std::string_view value) {
+            visit(static_cast<table_id>(id), raw(key), raw(value));
+            return true;
+          };
       if (table == tables.end() || id >= store_tables_max || table->second.flags != 0)
         opens = fault(meta_.tables.root, "a table's name or flags are wrong");
       else
-        found_.unreadable[id] = !tree(table->second, rows);
+        found_.unreadable[id] = !tree(table->second, walks);
     }
     if (opens)
       check_free_list();
@@ -79,6 +83,13 @@ class page_checker {
   static constexpr unsigned levels_max = 32;
   static constexpr std::size_t cache_line_bytes = 64;
 
+  static constexpr unsigned subtree_levels = 2;
+
+  /// A branch page above leaves. Its keys are at least `from`, and below that of the next one.
+  struct subtree {
+    std::uint64_t number;
+    std::string_view from;
+  };
   struct walk {
     std::uint16_t node_flags = 0;
     std::function<bool(std::string_view key, std::string_view value)> row = {};
@@ -86,6 +97,7 @@ class page_checker {
     std::string_view previous = {};  // the last key or separator, in tree order
     bool after_separator = false;
     std::uint64_t entries = 0, leaf_bytes = 0;
+    std::vector<subtree>* put_off = nullptr;  // collects the subtrees instead of entering them
   };
 
   template <class T>
@@ -100,6 +112,7 @@ class page_checker {
   }
 
   bool fault(std::uint64_t number, const char* what) {
+    const std::scoped_lock lock(fault_mutex_);
     if (found_.detail.empty()) found_.detail = "page " + std::to_string(number) + ": " + what;
     return false;
   }
@@ -118,24 +131,52 @@ class page_checker {
       return fault(0, "the commit numbers are not consecutive");
     if (meta_.free_list.flags != integer_keys || meta_.tables.flags != 0)
       return fault(0, "the header has unknown flags");
-    used_.resize(std::min<std::uint64_t>(file_.size() / page_size_, meta_.last_page + 1));
+    used_ = std::vector<std::atomic<bool>>(
+        std::min<std::uint64_t>(file_.size() / page_size_, meta_.last_page + 1));
     return true;
   }
 
   bool claim(std::uint64_t number) {
-    if (number < 2 || number >= used_.size() || used_[number])
+    if (number < 2 || number >= used_.size() || used_[number].exchange(true))
       return fault(number, "it is outside the file or is used twice");
-    used_[number] = true;
     return true;
   }
 
-  bool tree(const mdb_tree& t, walk& w) {
+  /// On one thread for each walk.
+  bool tree(const mdb_tree& t, std::span<walk> walks) {
     if (t.root == UINT64_MAX)
       return (t.entries == 0 && t.depth == 0) || fault(0, "a table has no root");
     if (t.depth == 0 || t.depth > levels_max) return fault(t.root, "the tree's depth is wrong");
-    if (!page(t.root, t.depth, w)) return false;
-    return w.entries == t.entries || w.leaf_bytes > leaf_bytes_max_ ||
+    std::vector<subtree> rest;
+    walk upper{.put_off = &rest};
+    const bool is_shared = walks.size() > 1 && t.depth > subtree_levels;
+    if (!page(t.root, t.depth, is_shared ? upper : walks.front())) return false;
+    if (is_shared && !share(rest, walks)) return false;
+    std::uint64_t entries = 0;
+    for (const auto& w : walks) entries += w.entries;
+    return entries == t.entries || walks.front().leaf_bytes > leaf_bytes_max_ ||
            fault(t.root, "the number of rows is wrong");
+  }
+
+  bool share(std::span<const subtree> all, std::span<walk> walks) {
+    std::atomic<std::size_t> next{0};
+    const auto work = [&](walk& shared) {
+      auto w = shared;  // neighbouring walks would share a cache line
+      for (auto i = next++; i < all.size(); i = next++) {
+        w.previous = all[i].from;
+        w.after_separator = i > 0;
+        if (!page(all[i].number, subtree_levels, w)) return false;
+        if (i + 1 < all.size()) order(all[i].number, all[i + 1].from, true, w);
+      }
+      shared.entries = w.entries;
+      return true;
+    };
+    std::vector<std::future<bool>> others;
+    others.reserve(walks.size());
+    for (auto& w : walks.subspan(1)) others.push_back(std::async(work, std::ref(w)));
+    bool is_sound = work(walks.front());
+    for (auto& one : others) is_sound = one.get() && is_sound;
+    return is_sound;
   }
 
   void order(std::uint64_t number, std::string_view key, bool separator, walk& w) {
@@ -147,6 +188,10 @@ class page_checker {
   }
 
   bool page(std::uint64_t number, unsigned levels, walk& w) {
+    if (w.put_off != nullptr && levels == subtree_levels) {
+      w.put_off->push_back({number, w.previous});
+      return true;
+    }
     if (!claim(number)) return false;
     const bool leaf = levels == 1;
     if (leaf && (w.leaf_bytes += page_size_) > leaf_bytes_max_) return true;
@@ -209,7 +254,7 @@ class page_checker {
     };
     constexpr std::uint64_t unwritten_pages_max = 1 << 17;  // LMDB's dirty pages in one commit
     walk w{.row = release, .numeric = true};
-    tree(meta_.free_list, w);
+    tree(meta_.free_list, {&w, 1});
     if (meta_.last_page < used_.size() + unwritten_pages_max) return;
     fault(0, "the last page is outside the file");
     found_.unreadable.set();
@@ -219,14 +264,14 @@ class page_checker {
   std::uint64_t leaf_bytes_max_;
   std::size_t page_size_ = 0;
   mdb_meta meta_{};
-  std::vector<bool> used_;
+  std::vector<std::atomic<bool>> used_;
+  std::mutex fault_mutex_;
   lmdb_damage found_;
 };
 
-}  // namespace
-
-result<lmdb_damage> check_lmdb_pages(const std::filesystem::path& directory,
-                                     std::uint64_t leaf_bytes_max, const lmdb_row_visitor& visit) {
+result<lmdb_damage> check_mapped_file(const std::filesystem::path& directory,
+                                      std::uint64_t leaf_bytes_max,
+                                      std::span<const lmdb_row_visitor> visitors) {
   const auto path = directory / "data.mdb";
   std::error_code missing;
   const auto size = std::filesystem::file_size(path, missing);
@@ -236,9 +281,21 @@ result<lmdb_damage> check_lmdb_pages(const std::filesystem::path& directory,
   const int why = errno;
   if (file >= 0) ::close(file);
   if (map == MAP_FAILED) return error{"disk.failed", path.string() + ": " + std::strerror(why)};
-  auto found = page_checker({static_cast<const char*>(map), size}, leaf_bytes_max).run(visit);
+  auto found = page_checker({static_cast<const char*>(map), size}, leaf_bytes_max).run(visitors);
   ::munmap(map, size);
   return found;
+}
+
+}  // namespace
+
+result<lmdb_damage> check_lmdb_pages(const std::filesystem::path& directory,
+                                     std::uint64_t leaf_bytes_max, const lmdb_row_visitor& visit) {
+  return check_mapped_file(directory, leaf_bytes_max, {&visit, 1});
+}
+
+result<lmdb_damage> check_lmdb_pages_in_parallel(const std::filesystem::path& directory,
+                                                 std::span<const lmdb_row_visitor> visitors) {
+  return check_mapped_file(directory, UINT64_MAX, visitors);
 }
 
 }  // namespace millrace

@@ -29,4 +29,9 @@ using lmdb_row_visitor = std::function<void(table_id table, bytes_view key, byte
                                                    std::uint64_t leaf_bytes_max = UINT64_MAX,
                                                    const lmdb_row_visitor& visit = {});
 
+/// The same for all leaves, on one thread for each of the `visitors`, which must not be empty. Each
+/// row goes to one of them, in no particular order.
+[[nodiscard]] result<lmdb_damage> check_lmdb_pages_in_parallel(
+    const std::filesystem::path& directory, std::span<const lmdb_row_visitor> visitors);
+
 }  // namespace millrace

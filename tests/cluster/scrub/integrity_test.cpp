@@ -103,6 +103,41 @@ BOOST_FIXTURE_TEST_CASE(pages_that_pass_the_check_are_safe_and_digests_find_the_
   BOOST_TEST((by_pages > 100 && by_digests > 100));
 }
 
+BOOST_FIXTURE_TEST_CASE(several_threads_find_what_one_finds, state_on_disk) {
+  write_batch batch;  // long keys make a deep tree of few pages
+  for (int i = 0; i < 400; ++i)
+    put_checked(batch, state_table::actors,
+                actor_key(i % 2 != 0 ? "a" : "b", std::to_string(random()) + std::string(400, 'x')),
+                std::make_shared<const bytes>(i % 40 == 0 ? 5000 : 300, i));
+  BOOST_REQUIRE(state->commit(batch.writes()));
+  state.reset();
+  const auto pages = std::filesystem::file_size(path / "data.mdb") / 4096;
+  int faults = 0, bad_rows = 0;
+  for (int i = 0; i < 1500; ++i) {
+    const auto bit = random() % pages * 4096 * 8 + random() % (i % 2 != 0 ? 4096 * 8 : 32 * 8);
+    flip(bit);
+    state_scan alone, together;
+    std::array<state_scan, 3> parts;
+    const auto take = [](state_scan& scan) {
+      return lmdb_row_visitor(std::bind_front(&state_scan::take, &scan));
+    };
+    const auto by_one = *check_lmdb_pages(path, UINT64_MAX, take(alone));
+    const auto by_three = *check_lmdb_pages_in_parallel(
+        path, std::array{take(parts[0]), take(parts[1]), take(parts[2])});
+    flip(bit);
+    BOOST_TEST(by_three.detail.empty() == by_one.detail.empty(), "bit " << bit);
+    BOOST_TEST(by_three.unreadable == by_one.unreadable, "bit " << bit);
+    faults += !by_one.detail.empty();
+    if (by_one.unreadable.any()) continue;
+    for (const auto& part : parts) together.add(part);
+    BOOST_TEST((together.sums() == alone.sums()), "bit " << bit);
+    const auto damaged = alone.findings({}).plants.size();
+    BOOST_TEST(together.findings({}).plants.size() == damaged, "bit " << bit);
+    bad_rows += damaged != 0;
+  }
+  BOOST_TEST((faults > 100 && bad_rows > 50));
+}
+
 BOOST_AUTO_TEST_CASE(only_the_original_entry_repairs_a_damaged_one) {
   const auto disk = std::make_shared<memory_disk>();
   memory_store stored(disk);
