@@ -248,6 +248,9 @@ std::chrono::milliseconds upkeep::review_open_holds() {
   if (local_.levels().in_force() < static_cast<level_number>(feature::doubts) ||
       !g_.endpoint_runtime->ready())
     return resend_check_interval;
+  // The node's first list reads every hold that there has ever been. No user should wait for it.
+  if (g_.engine.ready() && !std::exchange(has_listed_holds_, true))
+    (void)api_of(local_.self()).call("GET", "/v1/views/holds?limit=1", {});
   return review_.step(led_plants());
 }
 

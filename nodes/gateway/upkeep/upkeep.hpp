@@ -82,6 +82,7 @@ class upkeep {
   peer_calls peers_;
   endpoints::hold_resender resender_;
   hold_review review_;
+  bool has_listed_holds_ = false;  // used by `review_task_`
   history_service history_{g_, [this] { return led_plants(); }};
   endpoints::repeating_task resend_task_, review_task_;
   endpoints::repeating_task standby_task_;
