@@ -301,6 +301,7 @@ void assembled_node::tick() {
   auth_.limits().sweep(auth_);
   adapter_->release_idle();
   gateway_->tick();
+  if (gateway_->shared().in_force(feature::compressed_log)) messages_.allow_compression();
   if (!was_ready_ && api().ready() && endpoints_->ready()) {
     spdlog::info("ready");
     was_ready_ = true;

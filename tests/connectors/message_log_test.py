@@ -280,6 +280,26 @@ class Limits(Logged):
         for query in ("from=2099-01-01T00:00:00Z", "to=2020-01-01T00:00:00Z"):
             self.assertTrue(self.cluster.get("/v1/messages?" + query)["complete"], query)
 
+    def test_messages_in_compressed_files_are_found_after_a_restart(self):
+        self.cluster = self.enterContext(Cluster(settings="[limits]\nmessage_log_bytes = 1048576\n"))
+        node = self.cluster.live
+        stock_plant(self.cluster, "hamburg")
+        self.connect("hamburg", "receipts", mapping=RECEIPTS)
+        numbers = itertools.count()
+
+        def fills_a_file():
+            record = {"document": f"GR-{next(numbers)}", "lot": "IN", "count": 1, "remark": "x" * 70_000}
+            self.cluster.must("erp", "hamburg", "endpoints/receipts/records", record)
+            return self.find() and list(node.data.glob("messages/*.zst"))
+
+        eventually("a file is compressed", fills_a_file)
+        before = self.find()
+        self.assertEqual(node.stop(), 0)
+        node.start()
+        node.wait_ready()
+        self.assertEqual(self.find(), before)
+        self.assertIn("x" * 70_000, self.show(before[1])["input"])
+
     def test_a_node_without_a_log_says_so(self):
         self.cluster = self.enterContext(Cluster(settings="[limits]\nmessage_log_bytes = 0\n"))
         stock_plant(self.cluster, "hamburg")

@@ -5,9 +5,11 @@
 
 #include <cstdlib>
 #include <fstream>
+#include <set>
 
 #include "nodes/adapters/transcript.hpp"
 #include "nodes/common/wall_clock.hpp"
+#include "nodes/services/messages/compressed_file.hpp"
 #include "nodes/services/messages/message_log.hpp"
 #include "nodes/services/messages/message_secrets.hpp"
 
@@ -231,6 +233,88 @@ BOOST_FIXTURE_TEST_CASE(a_torn_end_is_skipped_and_damage_is_reported, log_folder
     BOOST_TEST(found.items.size() == 1U);
     BOOST_TEST(found.is_damaged == (content == damaged));
   }
+}
+
+BOOST_FIXTURE_TEST_CASE(finished_files_are_compressed_once_that_is_allowed, log_folder) {
+  const auto names = [this] {
+    std::set<std::string> sorted;
+    for (const auto& file : std::filesystem::directory_iterator(path))
+      sorted.insert(file.path().filename().string());
+    std::string all;
+    for (const auto& name : sorted) all += name + ' ';
+    return all;
+  };
+  logged::message_files files(path, {80'000, 1});
+  const auto later = std::chrono::floor<std::chrono::hours>(std::chrono::file_clock::now() +
+                                                            std::chrono::hours(2));
+  for (int n = 1; n <= 4; ++n) {
+    if (n == 3) files.allow_compression();
+    if (n == 3) std::filesystem::last_write_time(path / "2.log", later);
+    BOOST_REQUIRE(files.append(run_of(n, 'K' + std::to_string(n), 6'000)));
+  }
+  BOOST_TEST(names() == "1.log 2.zst 3.zst 4.log ");
+  BOOST_TEST(std::filesystem::file_size(path / "2.zst") < 600U);
+  BOOST_TEST((std::filesystem::last_write_time(path / "2.zst") == later));
+  BOOST_TEST(keys_in(files) == "K4 K3 K2 K1 ");
+  const auto unpack = "zstd -qd " + (path / "2.zst").string() + " -o " + (path / "2.log").string();
+  BOOST_REQUIRE(std::system(unpack.c_str()) == 0);  // also what a crash would leave
+  BOOST_TEST(std::filesystem::file_size(path / "2.log") == run_of(2, "K2", 6'000).frames.size());
+  std::ofstream(path / "4.zst.new") << "torn";
+  logged::message_files restarted(path, {80'000, 1});
+  restarted.open();
+  BOOST_TEST(names() == "1.log 2.zst 3.zst 4.log ");
+  BOOST_TEST(restarted.bytes() == files.bytes());
+  BOOST_TEST(keys_in(restarted) == "K4 K3 K2 K1 ");
+  BOOST_TEST(keys_in(restarted, {{}, "k2"}) == "K2 ");
+  restarted.prune(2 * day_micros);
+  BOOST_TEST(names() == "");
+}
+
+BOOST_FIXTURE_TEST_CASE(any_damage_of_a_compressed_file_is_reported_or_harmless, log_folder) {
+  logged::message_files files(path, {80'000, 1});
+  files.allow_compression();
+  for (int n = 1; n <= 2; ++n) BOOST_REQUIRE(files.append(run_of(n, std::to_string(n), 6'000)));
+  std::ifstream in(path / "1.zst", std::ios::binary);
+  const std::string whole(std::istreambuf_iterator<char>(in), {});
+  BOOST_REQUIRE(!whole.empty());
+  for (std::size_t at = 0; at < whole.size(); ++at) {
+    auto flipped = whole;
+    flipped[at] ^= 0x10;
+    for (const auto& content : {flipped, whole.substr(0, at)}) {
+      std::ofstream(path / "1.zst", std::ios::binary) << content;
+      logged::message_files restarted(path, {80'000, 1});
+      restarted.open();
+      const auto found = restarted.search({}, 1, std::chrono::steady_clock::time_point::max());
+      BOOST_TEST(found.items.size() == (found.is_damaged ? 1U : 2U), "byte " << at);
+    }
+  }
+}
+
+BOOST_FIXTURE_TEST_CASE(a_header_with_an_impossible_size_costs_a_full_log_no_file, log_folder) {
+  logged::message_files files(path, {80'000, 1});
+  files.allow_compression();
+  for (int n = 1; n <= 13; ++n) BOOST_REQUIRE(files.append(run_of(n, std::to_string(n), 6'000)));
+  BOOST_REQUIRE(files.bytes() > 78'000U);
+  // zstd's magic number, a descriptor that announces four bytes of size, and 16 MB.
+  std::ofstream(path / "2.zst", std::ios::binary) << std::string("\x28\xb5\x2f\xfd\xa4\0\0\0\1", 9);
+  BOOST_REQUIRE(logged::original_size(path / "2.zst") == 16U << 20);
+  logged::message_files restarted(path, {80'000, 1});
+  restarted.open();
+  restarted.prune(13);
+  BOOST_TEST(std::filesystem::exists(path / "1.zst"));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_file_that_is_too_large_to_compress_stays_whole, log_folder) {
+  constexpr std::uintmax_t limit = 64 << 20;
+  std::filesystem::create_directories(path);
+  std::ofstream(path / "1.log").close();
+  std::filesystem::resize_file(path / "1.log", limit + 1);
+  BOOST_TEST(!logged::compress_file(path / "1.log", path / "1.zst"));
+  BOOST_TEST(std::filesystem::file_size(path / "1.log") == limit + 1);
+  BOOST_TEST(!std::filesystem::exists(path / "1.zst"));
+  std::filesystem::resize_file(path / "1.log", limit);
+  BOOST_REQUIRE(logged::compress_file(path / "1.log", path / "1.zst"));
+  BOOST_TEST(logged::read_compressed(path / "1.zst").value_or("").size() == limit);
 }
 
 BOOST_FIXTURE_TEST_CASE(a_full_queue_drops_messages_and_says_so_also_after_a_restart, log_folder) {

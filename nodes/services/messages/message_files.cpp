@@ -10,6 +10,7 @@
 #include <fstream>
 
 #include "nodes/common/path.hpp"
+#include "nodes/services/messages/compressed_file.hpp"
 #include "schemas/native.hpp"
 #include "schemas/text.hpp"
 
@@ -35,6 +36,19 @@ result<void> append_to_file(const std::filesystem::path& path, std::string_view 
   ::close(descriptor);
   if (written != std::ssize(data)) return write_failed(code);
   return {};
+}
+
+std::filesystem::path compressed_path(std::filesystem::path plain) {
+  return plain.replace_extension(".zst");
+}
+
+/// The writer may compress the file meanwhile, so the plain form is tried first.
+std::optional<std::string> read_either_form(const std::filesystem::path& plain, std::size_t size) {
+  std::ifstream in(plain, std::ios::binary);
+  if (!in) return read_compressed(compressed_path(plain));
+  std::string content(size, '\0');
+  if (!in.read(content.data(), std::ssize(content))) return std::nullopt;
+  return content;
 }
 
 /// A binary record, such as a compressed workbook, hides its numbers as a cut does.
@@ -77,14 +91,14 @@ class message_files::scan {
     found.is_damaged |= words.is_damaged;
     const auto needed = words.has_cut_message ? scope_.words() : filter_.words();
     if (words.bytes >= file.bytes && !words.filter.may_contain(needed)) return;
-    std::string content(file.bytes, '\0');
-    std::ifstream in(path, std::ios::binary);
-    if (!in.read(content.data(), std::ssize(content))) {
-      std::error_code ignored;
-      found.is_damaged |= std::filesystem::exists(path, ignored);  // else it was just pruned
+    const auto content = read_either_form(path, file.bytes);
+    if (!content) {
+      std::error_code ignored;  // if both are gone, the file was just pruned
+      found.is_damaged |= std::filesystem::exists(path, ignored) ||
+                          std::filesystem::exists(compressed_path(path), ignored);
       return;
     }
-    const auto frames = split_frames(content);
+    const auto frames = split_frames(*content);
     found.is_damaged |= words.is_damaged = frames.is_damaged;
     if (!filter_.words().empty()) {
       for (; words.frames < frames.payloads.size(); ++words.frames) {
@@ -175,10 +189,21 @@ void message_files::open() {
     const auto& path = one->path();
     const std::int64_t first = gateway::parse_number(path.stem().string(), timestamp::last_us);
     struct stat status {};
-    if (first < 0 || path.extension() != ".log" || ::stat(path.c_str(), &status) != 0) continue;
+    // A crash during compression leaves a draft, or both forms.
+    std::error_code ignored;
+    const bool is_plain = path.extension() == ".log";
+    if (path.string().ends_with(".zst.new") ||
+        (is_plain && std::filesystem::exists(compressed_path(path), ignored)))
+      std::filesystem::remove(path, ignored);
+    if (first < 0 || (!is_plain && path.extension() != ".zst") ||
+        ::stat(path.c_str(), &status) != 0)
+      continue;
+    const auto stored = static_cast<std::uint64_t>(status.st_size);
     const std::int64_t written = status.st_mtime * timestamp::scale_us + mtime_slack_micros;
+    // A damaged header may claim any size. It must not take the room of more than one file.
+    const auto claimed = is_plain ? stored : original_size(path).value_or(stored);
     files_.push_back({first, std::clamp(written, first, first + log_file_span_micros),
-                      static_cast<std::uint64_t>(status.st_size)});
+                      claimed <= file_bytes_max() ? claimed : stored});
   }
   std::ranges::sort(files_, {}, &log_file::first);
 }
@@ -200,6 +225,9 @@ result<void> message_files::append(const frame_run& run) {
   std::error_code unknown;
   if (std::filesystem::space(directory_, unknown).available < free_bytes_min)
     return error{"disk.failed", "less than 512 MiB are free"};
+  // If that fails, the file stays readable as it is.
+  if (is_new && may_continue_ && may_compress_)
+    (void)compress_file(path_of(files_.back()), compressed_path(path_of(files_.back())));
   auto file = is_new ? log_file{run.first} : files_.back();
   auto written = append_to_file(path_of(file), run.frames, is_new);
   may_continue_ = written.has_value();
@@ -226,6 +254,7 @@ void message_files::prune(std::int64_t now_micros, std::uint64_t more) {
     may_continue_ &= i + 1 < files_.size();
     std::error_code ignored;
     std::filesystem::remove(path_of(file), ignored);
+    std::filesystem::remove(compressed_path(path_of(file)), ignored);
     const std::lock_guard lock(mutex_);
     files_.erase(files_.begin() + static_cast<std::ptrdiff_t>(i));
   }

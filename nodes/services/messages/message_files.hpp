@@ -1,7 +1,9 @@
 // The files of one node's message log. Frames are appended without a sync and without an index, and
 // the oldest file is deleted as a whole. A file is named after the time of its first message.
+// It is compressed when the next one begins. Sizes and limits count the bytes before compression.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <filesystem>
 #include <memory>
@@ -42,6 +44,8 @@ class message_files {
 
   /// Finds the files of earlier runs. Call it before the others.
   void open();
+  /// Earlier versions do not read compressed files. Thread-safe.
+  void allow_compression() { may_compress_ = true; }
   /// Error: disk.failed, also if the disk is nearly full.
   [[nodiscard]] result<void> append(const frame_run& run);
   /// Deletes files that are too old, and makes room for `bytes` more.
@@ -76,6 +80,7 @@ class message_files {
 
   const std::filesystem::path directory_;
   const log_limits limits_;
+  std::atomic<bool> may_compress_{false};
   mutable std::mutex mutex_;     // the writer reads `files_` without it
   std::vector<log_file> files_;  // oldest first
   bool may_continue_ = false;    // the last file ends with a whole frame of this process

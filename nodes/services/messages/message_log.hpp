@@ -27,6 +27,8 @@ class message_log {
 
   /// Messages wait until this is called. The node must own its data directory by then.
   void start();
+  /// Call it once the node cannot return to a version without compressed files.
+  void allow_compression() { files_.allow_compression(); }
   [[nodiscard]] bool is_on() const { return limits_.bytes_max > 0; }
   /// Does not block. `bytes` is roughly the memory that `describe` holds.
   void add(std::size_t bytes, description describe);
