@@ -14,21 +14,28 @@ namespace history = millrace::epcis_history;
 constexpr std::size_t statements_per_object_max = 5'000;
 constexpr std::size_t marks_reserve = 1'000;  // so that a full container can be held and shipped
 
-/// The rows of the objects that a command or event names, as it leaves them.
+auto identity_of(const history::StatementT& s) {
+  return std::tie(s.object, s.other, s.event, s.action, s.product, s.lot, s.written_quantity,
+                  s.shipment);
+}
+
+/// The rows of the objects that a command or event names, as it leaves them. The last copy of a
+/// statement replaces all earlier ones.
 template <class Change, class Rows>
 std::map<std::string, history::ObjectRowT> history_after(const Change& change, Rows& stored) {
-  const auto fields = [](const history::StatementT& s) {
-    return std::tie(s.other, s.event, s.action, s.product, s.lot, s.written_quantity, s.shipment);
-  };
+  std::map<decltype(identity_of(change.statements.front())), const history::StatementT*> last_copy;
+  for (const auto& one : change.statements) last_copy[identity_of(one)] = &one;
+  const auto is_named = [&](const auto& known) { return last_copy.contains(identity_of(known)); };
   std::map<std::string, history::ObjectRowT> rows;
   for (const auto& one : change.statements) {
     const auto [row, is_new] = rows.try_emplace(one.object);
-    if (is_new)
-      if (auto known = stored.template row<history::ObjectRowT>("objects", one.object))
-        row->second = std::move(*known);
     auto& all = row->second.statements;
-    std::erase_if(all, [&](const auto& other) { return fields(other) == fields(one); });
-    if (!change.withdrawn) all.push_back(one);
+    if (is_new) {
+      if (auto known = stored.template row<history::ObjectRowT>("objects", one.object))
+        all = std::move(known->statements);
+      std::erase_if(all, is_named);
+    }
+    if (!change.withdrawn && last_copy.at(identity_of(one)) == &one) all.push_back(one);
   }
   return rows;
 }

@@ -3,6 +3,7 @@
 #define BOOST_TEST_MODULE handling_unit
 #include <boost/test/unit_test.hpp>
 
+#include "schemas/logistics/epcis_history_generated.h"
 #include "tests/support/floor_double.hpp"
 
 namespace {
@@ -82,4 +83,24 @@ BOOST_FIXTURE_TEST_CASE(the_history_of_a_container_is_limited, warehouse) {
   };
   for (int first = 0; first < 5'000; first += 1'000) BOOST_TEST(record(first, 1'000) == "");
   BOOST_TEST(record(5'000, 1) == "epcis_history.too_many");
+}
+
+BOOST_FIXTURE_TEST_CASE(the_last_copy_of_a_statement_decides_its_place, warehouse) {
+  const auto contents_after = [&](std::string_view contents, const std::string& withdrawn) {
+    std::string statements;
+    for (const char other : contents)
+      for (const char object : {'P', 'Q'})
+        statements += std::string(statements.empty() ? "" : ",") + R"({"object":")" + object +
+                      R"(","action":"added","other":")" + other + "\"}";
+    BOOST_TEST(code_of("epcis-histories/plant/record",
+                       R"({"statements":[)" + statements + R"(],"withdrawn":)" + withdrawn + '}') ==
+               "");
+    std::string out;
+    for (const auto& row : rows<epcis_history::ObjectRowT>("epcis_history/plant", "objects"))
+      for (const auto& one : row.statements) out += one.other;
+    return out;
+  };
+  BOOST_TEST(contents_after("abca", "false") == "bcabca");
+  BOOST_TEST(contents_after("dbd", "false") == "cabdcabd");
+  BOOST_TEST(contents_after("axa", "true") == "cbdcbd");
 }
