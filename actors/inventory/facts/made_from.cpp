@@ -211,6 +211,10 @@ made made_from_answered(step& s, const answer& a) {
 
 made reverse_made_from(step& s, const lot::ReverseMadeFromT& c) {
   auto record = s.ctx.row<lot::MadeFromRowT>("made_from", c.report);
+  if (!record && c.may_precede && in_force(s.ctx, feature::early_reversals)) {
+    record.emplace().reversed = true;
+    store(s, c.report, *record);
+  }
   if (!record)
     return made::refuse(lot::Refusal::report_unknown, "The lot has no report " + c.report + '.');
   if (record->reversed) return s.done();

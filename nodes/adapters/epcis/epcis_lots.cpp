@@ -4,6 +4,27 @@
 #include <algorithm>
 
 namespace millrace::documents::epcis {
+namespace {
+
+/// Each GTIN=MATERIAL of the setting. One value may have several, with commas between them.
+std::vector<std::string> material_pairs(const connectors::setting_values& settings) {
+  std::vector<std::string> out;
+  for (const auto& value : settings.list("materials")) {
+    std::size_t start = 0;
+    for (auto comma = value.find(','); comma != std::string::npos;
+         comma = value.find(',', comma + 1)) {
+      const auto next = value.find_first_not_of(' ', comma + 1);
+      const auto sign = value.find_first_not_of("0123456789", next);
+      if (sign == std::string::npos || sign == next || value[sign] != '=') continue;
+      out.push_back(value.substr(start, comma - start));
+      start = next;
+    }
+    out.push_back(value.substr(start));
+  }
+  return out;
+}
+
+}  // namespace
 
 std::string lot_finder::material_of(const std::string& product) {
   auto [known, is_new] = materials_.try_emplace(product);
@@ -11,7 +32,7 @@ std::string lot_finder::material_of(const std::string& product) {
   const auto bare = [](const std::string& code) {
     return code.substr(std::min(code.find_first_not_of('0'), code.size()));
   };
-  for (const auto& entry : t_.settings().list("materials"))
+  for (const auto& entry : material_pairs(t_.settings()))
     if (const auto sign = entry.find('='); bare(entry.substr(0, sign)) == bare(product))
       return known->second = entry.substr(sign + 1);
   for (const auto& id : {product, product.starts_with('0') ? product.substr(1) : "", bare(product)})
@@ -63,7 +84,7 @@ std::vector<std::string> lot_finder::lots_with_unit(const trade_item& item) {
   const auto material = material_of(item.product);
   if (material.empty() && !serial_managed_) {
     serial_managed_ = t_.find_all("material", "tracking", "serial");
-    for (const auto& entry : t_.settings().list("materials"))  // these have another GTIN
+    for (const auto& entry : material_pairs(t_.settings()))  // these have another GTIN
       std::erase(*serial_managed_, entry.substr(entry.find('=') + 1));
   }
   std::vector<std::string> out;

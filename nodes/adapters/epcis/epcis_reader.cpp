@@ -238,7 +238,8 @@ class event_reader {
     if (input.text("batch") == target.id) return;
     const auto report = event_report + '-' + fingerprint(input.dump()).substr(0, 12);
     auto body = json_value::make_object({{"report", report}});
-    if (error_) body.set("reason", "The sender declared the EPCIS event an error.");
+    if (error_)
+      body.set("reason", "The sender declared the EPCIS event an error.").set("may_precede", true);
     if (!error_) body.set("inputs", json_value::array(1, input)).set("occurred_at", occurred_);
     auto& command = t_.send(System::erp, "batch", target.id,
                             error_ ? "reverse-made-from" : "made-from", std::move(body));
@@ -295,9 +296,10 @@ class event_reader {
                                                 {"unit", input.unit},
                                                 {"already_issued", true}}));
     }
-    if (ours.empty() && !error_ && (targets.empty() || targets.front().known.is_null()))
+    if (ours.empty() && (targets.empty() || targets.front().known.is_null()))
       return t_.wait("No lot made by this event is in this plant yet" +
-                     (targets.empty() ? "." : ", such as " + missing_output_ + '.'));
+                     (targets.empty() ? "." : ", such as " + missing_output_ + '.') +
+                     (error_ ? " If none ever will be, discard this record." : ""));
     if (targets.size() * (foreign.size() + ours.size()) > 10 * lots_per_event_max)
       return t_.reject("The event makes more than 10,000 links. Split it.");
     t_.filter_if_empty("");
@@ -305,6 +307,12 @@ class event_reader {
     for (const auto& target : targets)
       for (const auto& input : ours)
         if (!error_ || !target.known.is_null()) link(target, input, report);
+    // The withdrawn event is parked or waiting, and would still link such a lot.
+    if (error_ && !targets.empty() && targets.back().known.is_null()) awaited = targets.back().id;
+    if (error_ && !awaited.empty())
+      t_.send_and_wait("Lot " + awaited +
+                       " is not in this plant yet. Its links are reversed when it arrives. If it "
+                       "never will, discard this record.");
     if (error_ && !foreign.empty()) return t_.note("The supplier lots that the event added stay.");
     for (const auto& target : targets)
       for (const auto& number : foreign)

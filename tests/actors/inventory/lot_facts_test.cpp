@@ -3,6 +3,7 @@
 #define BOOST_TEST_MODULE lot_facts
 #include <boost/test/unit_test.hpp>
 
+#include "cluster/feature_level.hpp"
 #include "schemas/production/order_kind.hpp"
 #include "tests/support/lot_floor.hpp"
 
@@ -259,6 +260,22 @@ BOOST_FIXTURE_TEST_CASE(a_mistyped_input_can_be_taken_back, fact_floor) {
   BOOST_TEST(made_from("OUT", input("TYPO", 4)) == "parked batch.unknown");
   ok("batches/OUT/reverse-made-from", System::erp, "'report':'X','reason':'r'");
   BOOST_TEST(free("OUT") == "4");
+}
+
+BOOST_FIXTURE_TEST_CASE(a_reversal_may_precede_its_report_if_it_says_so, fact_floor) {
+  receive("A", 10);
+  receive("OUT", 4);
+  const auto reverse = [&](const std::string& more) {
+    return outcome_of("batches/OUT/reverse-made-from", System::erp,
+                      "'report':'X','reason':'r'" + more);
+  };
+  BOOST_TEST(reverse("") == "batch.report_unknown");
+  rules[std::string(level_rule)] = "4";
+  BOOST_TEST(reverse(",'may_precede':true") == "batch.report_unknown");
+  rules.erase(std::string(level_rule));
+  BOOST_TEST(reverse(",'may_precede':true") == "ok");
+  BOOST_TEST(made_from("OUT", input("A", 4)) == "batch.posting_differs");
+  BOOST_TEST(stock("A") + stock("OUT") == "=10=4");
 }
 
 BOOST_FIXTURE_TEST_CASE(a_count_revokes_what_is_no_longer_there, fact_floor) {

@@ -26,6 +26,7 @@ LEFT_OUT = {
     "batches/adjust-stock write_off": "ERP connectors set it for what users book. The model's ERP only counts.",
     "batches/made-from history": "ERP connectors set it in their first poll. The model's ERP is not polled for its past.",
     "batches/made-from receipt": "It matters only for stock without a lot, and every piece of the model has a lot.",
+    "batches/reverse-made-from may_precede": "The EPCIS connector sets it. The model's senders reverse only what they have reported.",
     "batches/explain-difference doubt": "The model's signatures name a material or an order. One rule reads all three.",
     "holds/inform-customer": LABEL,
     "holds/report-escape": READ_BACK,
