@@ -59,6 +59,8 @@ made allocate(step& s, const goods::AllocateT& c) {
     return made::refuse(Refusal::unit_mismatch,
                         "The item is in " + item->unit + ", not in " + c.unit + '.');
   if (s.next.addition) return made::refuse(Refusal::busy, "An allocation waits for its batches.");
+  if (is_withdrawn(*item) && is_busy(s.next))  // that request does not reckon with this item
+    return made::refuse(Refusal::busy, "An operation waits for its batches.");
   // Without another location or serial numbers, the request may be a repeat.
   const auto* known = find_allocation(s.next, c.item, c.batch);
   const bool is_other_stock =

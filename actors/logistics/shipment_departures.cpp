@@ -91,9 +91,10 @@ std::string item_for(step& s, const goods::DepartedLineT& line) {
     const bool has_lot = allocation_for(s.next, item.item, line.batch) != nullptr;
     if ((!has_lot && item.material != line.material) || !in_item_unit(s, item, line)) continue;
     if (has_lot) return item.item;
-    const int rank = gone_of(item) < item.quantity                    ? 3
-                     : find_allocation(s.next, item.item, line.batch) ? 2
-                                                                      : 1;
+    const int rank = is_withdrawn(item)                               ? 1
+                     : gone_of(item) < item.quantity                  ? 4
+                     : find_allocation(s.next, item.item, line.batch) ? 3
+                                                                      : 2;
     if (rank > best_rank) best = &item;
     best_rank = std::max(rank, best_rank);
   }
@@ -269,6 +270,12 @@ void return_surplus(step& s) {
   }
 }
 
+/// False if a departure has to add that item, in its own material and unit.
+bool expects_item(const goods::StateT& state, const std::string& id) {
+  const auto* item = find_item(state, id);
+  return item != nullptr && state.life != Life::cancelled && !is_withdrawn(*item);
+}
+
 /// Completes the line's item and material. Returns its quantity in the item's unit.
 std::optional<decimal> place_line(step& s, goods::DepartedLineT& line) {
   const auto* named = find_item(s.next, line.item);
@@ -277,8 +284,8 @@ std::optional<decimal> place_line(step& s, goods::DepartedLineT& line) {
       line.material = known->material;
   if (line.material.empty() && named) line.material = named->material;
   if (line.item.empty()) line.item = item_for(s, line);
-  const auto* item = find_item(s.next, line.item);
-  return item && s.next.life != Life::cancelled ? in_item_unit(s, *item, line) : line.quantity;
+  if (!expects_item(s.next, line.item)) return line.quantity;
+  return in_item_unit(s, *find_item(s.next, line.item), line);
 }
 
 made record(step& s, const goods::ReportDepartureT& c) {
@@ -334,6 +341,7 @@ made record(step& s, const goods::ReportDepartureT& c) {
     gone.handling_unit = line.handling_unit;
     event.carrier = c.carrier;
     event.document = c.document;
+    event.adds_item = in_force(s.ctx, feature::unplanned_items) && !expects_item(s.next, line.item);
     depart(s, std::move(event));
   }
   if (!asked) return s.done();
@@ -480,7 +488,7 @@ bool left_before_hold(const goods::StateT& state, timestamp occurred_at) {
     auto sum = gone_of(item);
     for (const auto& one : parts_at(state, item, occurred_at, false))
       if (one.part.status == AllocationStatus::picked) sum += one.part.quantity;
-    return sum >= item.quantity;
+    return sum >= item.quantity || is_withdrawn(item);
   });
 }
 

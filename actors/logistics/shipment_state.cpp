@@ -157,6 +157,20 @@ void add_departed(goods::StateT& state, std::string_view item, decimal quantity)
     if (one.item == item) one.departed += quantity;
 }
 
+/// A report that no longer stands is no evidence that more of an unplanned item is to leave. An
+/// item of which nothing stands keeps its quantity, so that it can be allocated.
+void fit_unplanned_items(goods::StateT& state) {
+  for (auto& item : state.items)
+    if (item.unplanned && item.departed.is_positive())
+      item.quantity = std::min<decimal>(item.quantity, item.departed);
+}
+
+/// Whoever allocates to an item means to ship its quantity.
+void take_as_planned(goods::StateT& state, std::string_view item) {
+  for (auto& one : state.items)
+    if (one.item == item) one.unplanned = false;
+}
+
 void departure_reported(goods::StateT& state, const goods::DepartureReportedT& e) {
   auto& gone = state.departures.emplace_back(*e.departure);
   gone.request = e.request;
@@ -165,12 +179,14 @@ void departure_reported(goods::StateT& state, const goods::DepartureReportedT& e
     state.items.clear();
     state.life = Life::planned;
   }
-  if (find_item(state, gone.item) == nullptr) {
-    auto& item = state.items.emplace_back();
+  const auto known = std::ranges::find(state.items, gone.item, &goods::ItemStateT::item);
+  if (known == state.items.end() || e.adds_item) {  // it may take the place of a withdrawn one
+    auto& item = known == state.items.end() ? state.items.emplace_back() : *known;
     item.item = gone.item;
     item.material = e.material;
     item.quantity = gone.quantity;
     item.unit = gone.unit;
+    item.unplanned = e.adds_item;
   }
   add_departed(state, gone.item, gone.of_item);
   forget_revoked(state, gone.item, gone.batch);
@@ -184,7 +200,9 @@ void departure_answered(goods::StateT& state, const goods::DepartureAnsweredT& e
   gone.code = e.code;
   gone.detail = e.detail;
   gone.exception = e.exception;
-  if (!stands(gone)) add_departed(state, gone.item, -gone.of_item);
+  if (stands(gone)) return;
+  add_departed(state, gone.item, -gone.of_item);
+  if (!state.reversal) fit_unplanned_items(state);  // else the reversal's end does
 }
 
 void reversal_requested(goods::StateT& state, const goods::ReversalRequestedT& e) {
@@ -196,7 +214,32 @@ void reversal_requested(goods::StateT& state, const goods::ReversalRequestedT& e
 
 void end_reversing(goods::StateT& state, goods::DepartureT& gone) {
   gone.reversing = false;
-  if (std::ranges::none_of(state.departures, &goods::DepartureT::reversing)) state.reversal.reset();
+  if (std::ranges::any_of(state.departures, &goods::DepartureT::reversing)) return;
+  state.reversal.reset();
+  if (std::ranges::none_of(state.items, &goods::ItemStateT::unplanned)) return;
+  fit_unplanned_items(state);
+  if (life_of(state) != Life::shipped) state.shipped_at = {};
+}
+
+bool is_same_truck(const goods::DepartureT& a, const goods::DepartureT& b) {
+  return !a.document.empty() && !b.document.empty() ? a.document == b.document
+                                                    : a.occurred_at == b.occurred_at;
+}
+
+/// How much more the echo's sender has reported of its truck than still stands. A sender may repeat
+/// several trucks as one. So there is no surplus if its repeats add up to all that stands, and this
+/// truck's excess is too small to be the reversed quantity.
+decimal surplus_of(const goods::StateT& state, const goods::DepartureT& echo, decimal reversed) {
+  decimal of_truck, of_all;
+  for (const auto& one : state.departures) {
+    if (one.item != echo.item || one.batch != echo.batch) continue;
+    decimal part;
+    if (one.by == echo.by && is_echo(one)) part += one.quantity;
+    if (one.by != echo.by && stands(one)) part -= one.of_item;
+    of_all += part;
+    if (is_same_truck(one, echo)) of_truck += part;
+  }
+  return of_all == decimal() && of_truck < reversed ? decimal() : std::max(of_truck, decimal());
 }
 
 void item_reversed(goods::StateT& state, const goods::ItemReversedT& e) {
@@ -204,21 +247,22 @@ void item_reversed(goods::StateT& state, const goods::ItemReversedT& e) {
   if (gone.report.empty()) drop(state, gone.item, gone.batch);
   if (stands(gone)) add_departed(state, gone.item, -gone.of_item);
   gone.status = goods::DepartureStatus::reversed;
+  const auto* item = find_item(state, gone.item);
+  const bool is_unplanned = item != nullptr && item->unplanned;
   // Other senders' reports of these goods must not count against the next departure.
   std::map<std::string_view, decimal> forgotten;  // by sender
   for (const bool of_this_truck : {true, false})
     for (auto& one : state.departures) {
-      const bool same = !one.document.empty() && !gone.document.empty()
-                            ? one.document == gone.document
-                            : one.occurred_at == gone.occurred_at;
       if (!is_echo(one) || one.item != gone.item || one.batch != gone.batch || one.by == gone.by ||
-          same != of_this_truck)
+          is_same_truck(one, gone) != of_this_truck)
         continue;
-      const auto part = std::min(one.quantity, gone.of_item - forgotten[one.by]);
+      const auto rest = gone.of_item - forgotten[one.by];
+      auto part = std::min(one.quantity, rest);
+      if (is_unplanned && !of_this_truck) part = std::min(part, surplus_of(state, one, rest));
       one.quantity -= part;
       forgotten[one.by] += part;
     }
-  state.shipped_at = {};
+  if (!is_unplanned) state.shipped_at = {};
   end_reversing(state, gone);
 }
 
@@ -257,6 +301,7 @@ void add_allocated(goods::StateT& state, const goods::AddedStockT& added, timest
   if (part->location != added.location) part->location.clear();
   part->quantity += added.quantity;
   part->status = AllocationStatus::allocated;
+  take_as_planned(state, added.item);
 }
 
 void unloaded(goods::StateT& state, const goods::UnloadedT& e) {
@@ -349,6 +394,10 @@ decimal claimed(const goods::ItemStateT& item) {
   return sum;
 }
 
+bool is_withdrawn(const goods::ItemStateT& item) {
+  return item.unplanned && claimed(item).is_zero();
+}
+
 bool any_at(const goods::StateT& state, goods::AllocationStatus status) {
   return std::any_of(state.items.begin(), state.items.end(), [&](const auto& item) {
     return std::any_of(item.allocations.begin(), item.allocations.end(),
@@ -366,11 +415,11 @@ bool any_granted(const goods::StateT& state) {
 }
 
 bool all_reached(const goods::StateT& state, goods::AllocationStatus status) {
-  return !state.items.empty() &&
-         std::all_of(state.items.begin(), state.items.end(), [&](const auto& item) {
-           return claimed(item) >= item.quantity &&
-                  std::all_of(item.allocations.begin(), item.allocations.end(),
-                              [&](const auto& part) { return granted(part.status) >= status; });
+  const auto has_reached = [&](const auto& part) { return granted(part.status) >= status; };
+  return !std::ranges::all_of(state.items, is_withdrawn) &&
+         std::ranges::all_of(state.items, [&](const auto& item) {
+           return is_withdrawn(item) || (claimed(item) >= item.quantity &&
+                                         std::ranges::all_of(item.allocations, has_reached));
          });
 }
 
@@ -378,6 +427,7 @@ static void allocated(goods::StateT& state, const goods::AllocatedT& e) {
   if (auto* part = allocation(state, e.item, e.batch)) {
     part->status = AllocationStatus::allocated;
     part->quantity = e.quantity;
+    take_as_planned(state, e.item);
   }
 }
 

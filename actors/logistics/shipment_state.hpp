@@ -19,6 +19,8 @@ void apply(goods::StateT& state, const goods::EventUnion& event, timestamp at);
                                                         std::string_view batch);
 /// What is allocated, asked for or has departed.
 [[nodiscard]] decimal claimed(const goods::ItemStateT& item);
+/// An unplanned item of which no departure stands. The shipment is complete without it.
+[[nodiscard]] bool is_withdrawn(const goods::ItemStateT& item);
 /// True when an allocation stands at that status.
 [[nodiscard]] bool any_granted(const goods::StateT& state);
 [[nodiscard]] bool any_at(const goods::StateT& state, goods::AllocationStatus status);

@@ -301,6 +301,16 @@ class Business(Connected, unittest.TestCase):
         self.wait_for(self.lot, shipped="3", allocatable="7")
         self.expect_stock({FREE: 7})
 
+    def test_goods_issue_of_a_reversed_line_counts_although_the_rest_has_shipped(self):
+        self.receive()
+        lines = [{"item": item, "batch": lot, "quantity": "3", "unit": "EA"} for item, lot in (("10", self.name), ("20", "SUPPLY"))]
+        self.must("erp", "shipments/80000004/report-departure", report="R", customer="4712", lines=lines)
+        self.must("erp", "shipments/80000004/reverse", item="10", reason="test")
+        self.assertEqual((self.state("shipments/80000004")["life"], self.state(self.lot)["shipped"]), ("shipped", "0"))
+        self.clerk("601", 3, Customer="0000004712", Delivery="80000004")
+        self.wait_for(self.lot, shipped="3", allocatable="7")
+        self.must("erp", "shipments/80000004/reverse", batch="SUPPLY", reason="SAP still has this stock")
+
     def test_bad_product_leading_zeros_and_batch_change(self):
         self.sap.product("ODD", "1010", unit="?")
         self.sap.product("000000000000000815", "1010", unit="KG")

@@ -279,10 +279,18 @@ bool read_issue_of_shipment(translation& t, const json_value& item, const erp_mo
     return one.text("report").starts_with(mirrored_issue);
   };
   const auto is_its_lot = [&](const json_value& one) { return one.text("batch") == m.lot.id; };
+  const auto& items = items_of(ours, "items");
+  // A shipment counts as shipped without such a line, so SAP's issue of its lot may be news.
+  const auto is_given_up = [&](const json_value& one) {
+    return is_one_of(one.text("status"), {"refused", "reversed"}) &&
+           std::ranges::any_of(items, [&](const json_value& known) {
+             return known.text("item") == one.text("item") && flagged(known, "unplanned");
+           });
+  };
   bool has_lot = std::ranges::any_of(items_of(ours, "departures"), [&](const json_value& one) {
-    return is_its_lot(one) && !from_sap(one);
+    return is_its_lot(one) && !from_sap(one) && !is_given_up(one);
   });
-  for (const auto& one : items_of(ours, "items"))
+  for (const auto& one : items)
     has_lot |= std::ranges::none_of(items_of(ours, "departures"), from_sap) &&
                std::ranges::any_of(items_of(one, "allocations"), is_its_lot);
   if (ours.text("life") == "shipped" && has_lot) t.filter("Millrace shipped this delivery.");

@@ -89,6 +89,10 @@ struct dock : testing::floor_double {
   }
 };
 
+std::string truck(const std::string& id, const std::string& document, int quantity) {
+  return R"({"document":")" + document + "\"," + dock::departure("A", quantity, id).substr(1);
+}
+
 }  // namespace
 
 BOOST_FIXTURE_TEST_CASE(the_erps_departure_of_held_stock_is_an_escape_and_not_posted_back, dock) {
@@ -337,6 +341,160 @@ BOOST_FIXTURE_TEST_CASE(a_reversed_fact_stays_reversed, dock) {
   BOOST_TEST(parked("batch/A") == 0u);
   BOOST_TEST(postings<goods::GoodsIssueReversalT>().empty());
   must("shipments/S/cancel", System::wms);
+}
+
+BOOST_AUTO_TEST_CASE(without_a_plan_a_shipment_is_what_has_left) {
+  for (const std::string lot : {"A", "OTHER"})
+    for (const bool reverses_first : {true, false}) {
+      dock d;
+      d.must("materials/N/define", System::erp, R"({"revision":"A","base_unit":"EA"})");
+      d.must("batches/OTHER/receive", System::erp, R"({"material":"N",)" + dock::amount(50) + '}');
+      const auto reverse_wrong = [&] {
+        d.must("shipments/S/reverse", System::wms, R"({"report":"WRONG","reason":"miscounted"})");
+      };
+      d.report(System::wms, dock::departure("A", 40, "WRONG"));
+      if (reverses_first) reverse_wrong();
+      BOOST_TEST(d.life() == (reverses_first ? "planned" : "shipped"));
+      d.report(System::wms, dock::departure(lot, 30));
+      const timestamp shipped_at = d.state<goods::schema>("S").shipped_at;
+      if (!reverses_first) reverse_wrong();
+      BOOST_TEST(d.life() == "shipped");
+      BOOST_TEST((shipped_at.given() && shipped_at == d.state<goods::schema>("S").shipped_at));
+      BOOST_TEST(d.state<goods::schema>("S").items.back().quantity.to_string() == "30");
+      d.report(System::erp, dock::departure(lot, 30, "SAME-TRUCK"));
+      BOOST_TEST(d.lot(lot).shipped.to_string() == "30");
+      BOOST_TEST(d.reverse() == "");
+      BOOST_TEST(d.life() == "planned");
+      BOOST_TEST(!d.state<goods::schema>("S").shipped_at.given());
+    }
+}
+
+BOOST_FIXTURE_TEST_CASE(a_withdrawn_item_does_not_attract_another_senders_report, dock) {
+  const auto of_item = [](const std::string& item, int quantity) {
+    return R"({"report":")" + item + R"(","customer":"C","lines":[{"item":")" + item +
+           R"(","batch":"A",)" + amount(quantity) + "}]}";
+  };
+  report(System::wms, of_item("10", 40));
+  BOOST_TEST(reverse() == "");
+  report(System::wms, of_item("20", 30));
+  report(System::erp, departure("A", 30));
+  BOOST_TEST(stock() == "70");
+}
+
+BOOST_FIXTURE_TEST_CASE(a_withdrawn_item_takes_the_next_reports_material_and_unit, dock) {
+  must("materials/N/define", System::erp, R"({"revision":"A","base_unit":"KGM"})");
+  must("batches/B/receive", System::erp, R"({"material":"N","quantity":"90","unit":"KGM"})");
+  report(System::wms, departure("A", 40));
+  BOOST_TEST(reverse() == "");
+  const std::string line = R"("batch":"B","quantity":"30","unit":"KGM"}]})";
+  must("shipments/S/report-departure", System::wms,
+       R"({"report":"W","lines":[{"item":"1",)" + line);
+  must("shipments/S/report-departure", System::erp, R"({"report":"E","lines":[{)" + line);
+  BOOST_TEST(stock("B") == "60");
+  BOOST_TEST(state<goods::schema>("S").items.size() == 1U);
+  BOOST_TEST(state<goods::schema>("S").items.at(0).material == "N");
+}
+
+BOOST_AUTO_TEST_CASE(after_a_correction_a_later_truck_counts_once) {
+  for (const int repeated : {30, 70})
+    for (const bool wms_reports_it : {false, true}) {
+      dock d;
+      d.report(System::wms, truck("WRONG", "T0", 40));
+      d.report(System::wms, truck("RIGHT", "T1", 30));
+      d.report(System::erp, truck("SAME", "T1", repeated));
+      d.must("shipments/S/reverse", System::wms, R"({"report":"WRONG","reason":"miscounted"})");
+      BOOST_TEST(d.stock() == "70");
+      if (wms_reports_it) d.report(System::wms, truck("FIRST", "T2", 30));
+      d.report(System::erp, truck("NEXT", "T2", 30));
+      BOOST_TEST(d.stock() == "40");
+    }
+}
+
+BOOST_FIXTURE_TEST_CASE(a_correction_keeps_the_repeat_of_two_standing_trucks, dock) {
+  report(System::wms, truck("WRONG", "T0", 40));
+  report(System::wms, truck("FIRST", "T1", 30));
+  report(System::wms, truck("SECOND", "T2", 30));
+  report(System::erp, truck("BOTH", "T1", 60));
+  must("shipments/S/reverse", System::wms, R"({"report":"WRONG","reason":"miscounted"})");
+  BOOST_TEST(stock() == "40");
+  report(System::erp, truck("NEXT", "T3", 30));
+  BOOST_TEST(stock() == "10");
+}
+
+BOOST_AUTO_TEST_CASE(a_repeat_that_includes_the_wrong_truck_covers_no_other) {
+  for (const bool is_repeated_first : {true, false}) {
+    dock d;
+    d.report(System::wms, truck("WRONG", "T0", 40));
+    d.report(System::wms, truck("FIRST", "T1", 30));
+    if (is_repeated_first) d.report(System::erp, truck("BOTH", "T1", 70));
+    d.report(System::wms, truck("SECOND", "T2", 30));
+    if (!is_repeated_first) d.report(System::erp, truck("BOTH", "T1", 70));
+    d.must("shipments/S/reverse", System::wms, R"({"report":"WRONG","reason":"miscounted"})");
+    d.report(System::erp, truck("SAME", "T2", 30));
+    BOOST_TEST(d.stock() == "40");
+  }
+}
+
+BOOST_FIXTURE_TEST_CASE(a_repeat_may_precede_the_corrected_report_of_its_truck, dock) {
+  report(System::wms, truck("WRONG", "T0", 40));
+  report(System::erp, truck("SAME", "T1", 30));
+  report(System::wms, truck("RIGHT", "T1", 30));
+  must("shipments/S/reverse", System::wms, R"({"report":"WRONG","reason":"miscounted"})");
+  report(System::erp, truck("NEXT", "T2", 30));
+  BOOST_TEST(stock() == "40");
+}
+
+BOOST_AUTO_TEST_CASE(a_repeated_miscount_falls_to_the_corrected_quantity) {
+  for (const bool is_reversed_first : {true, false}) {
+    dock d;
+    const auto reverse = [&] {
+      d.must("shipments/S/reverse", System::wms, R"({"report":"WRONG","reason":"miscounted"})");
+    };
+    d.report(System::wms, truck("WRONG", "T0", 40));
+    d.report(System::erp, truck("SAME", "T1", 40));
+    d.report(System::wms, truck("RIGHT", "T1", 30));
+    if (is_reversed_first) reverse();
+    d.report(System::wms, truck("SECOND", "T2", 30));
+    if (!is_reversed_first) reverse();
+    d.report(System::erp, truck("NEXT", "T2", 30));
+    BOOST_TEST(d.stock() == "40");
+  }
+}
+
+BOOST_FIXTURE_TEST_CASE(a_reversal_cuts_a_repeat_that_came_in_parts, dock) {
+  report(System::wms, truck("WRONG", "T0", 40));
+  report(System::wms, truck("FIRST", "T1", 30));
+  report(System::erp, truck("PART-1", "T1", 20));
+  report(System::erp, truck("PART-2", "T1", 20));
+  report(System::erp, truck("PART-3", "T1", 30));
+  report(System::wms, truck("SECOND", "T2", 20));
+  must("shipments/S/reverse", System::wms, R"({"report":"WRONG","reason":"miscounted"})");
+  report(System::erp, truck("SAME", "T2", 20));
+  BOOST_TEST(stock() == "50");
+}
+
+BOOST_FIXTURE_TEST_CASE(a_full_reversal_leaves_an_unplanned_item_its_quantity, dock) {
+  report(System::wms, departure("A", 40, "FIRST"));
+  report(System::wms, departure("A", 30, "SECOND"));
+  BOOST_TEST(reverse() == "");
+  must("shipments/S/allocate", System::wms, R"({"item":"1","batch":"A",)" + amount(40) + '}');
+  BOOST_TEST(life() == "allocated");
+}
+
+BOOST_AUTO_TEST_CASE(a_plan_or_an_allocation_outlasts_a_reversal_as_does_any_item_below_level_5) {
+  for (const std::string reason : {"plan", "allocation", "level"}) {
+    dock d;
+    if (reason == "plan") d.plan(40);
+    if (reason == "level") d.rules[std::string(level_rule)] = "4";
+    d.report(System::wms, dock::departure("A", 40, "WRONG"));
+    BOOST_TEST(d.reverse() == "");
+    if (reason == "allocation")
+      d.must("shipments/S/allocate", System::wms,
+             R"({"item":"1","batch":"A",)" + dock::amount(40) + '}');
+    d.report(System::wms, dock::departure("A", 30));
+    BOOST_TEST(d.life() == "planned", reason);
+    BOOST_TEST(d.state<goods::schema>("S").items.at(0).departed.to_string() == "30");
+  }
 }
 
 BOOST_FIXTURE_TEST_CASE(bad_reports_and_older_levels_are_rejected, dock) {
