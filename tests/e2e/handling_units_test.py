@@ -336,6 +336,13 @@ class Holding(Case):
         self.s.send("wms", "shipments/S/report-departure", {"report": "R", "customer": "K", "handling_units": ["SOLO"]})
         becomes(lambda: self.s.state("holds/H")["status"], "enforced_with_escapes")
 
+    def test_the_hold_of_a_pallet_that_has_left_keeps_its_quantity_until_the_release(self):
+        self.hold("SOLO")
+        self.s.send("wms", "shipments/S/report-departure", {"report": "R", "customer": "K", "handling_units": ["SOLO"]})
+        self.assertEqual((self.s.lot("X")["shipped"], self.s.lot("X")["allocatable"]), ("30", "40"))
+        self.s.free("X")
+        becomes(lambda: self.s.lot("X")["allocatable"], "70")
+
 
 class Shipping(Case):
     def shipped(self, lot):
