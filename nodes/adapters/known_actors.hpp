@@ -32,6 +32,9 @@ class known_actors {
 class remembering_reader : public plant_reader {
  public:
   [[nodiscard]] virtual known_actors& known() = 0;
+  /// An input calls this if its `map` keeps nothing that it has read. A record may then be mapped
+  /// on trial, with guesses for what has not been read yet.
+  virtual void allow_guesses() {}
 };
 
 }  // namespace millrace::connectors

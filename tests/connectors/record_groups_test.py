@@ -3,6 +3,7 @@
 import concurrent.futures
 import contextlib
 import itertools
+import json
 import os
 import pathlib
 import pty
@@ -15,12 +16,13 @@ import threading
 import unittest
 
 from document_builders import response, tag
-from document_fixture import DocumentCase, document
+from document_fixture import DocumentCase, columns, document
+from epcis_pallets_test import ERROR, OURS, about, event, kg, packing, shipping
 from millrace_cluster import PATIENCE_S, PROGRAM, Cluster, Stub, eventually
 
 MATERIAL = ("<MATMAS05><IDOC><EDI_DC40><MESTYP>MATMAS</MESTYP></EDI_DC40>"
             "<E1MARAM><MATNR>{}</MATNR><MEINS>{}</MEINS><XCHPF>X</XCHPF></E1MARAM></IDOC></MATMAS05>\n")
-COMPARED = ("material", "stock", "consumed", "life", "quantity", "yield", "scrap", "delivered", "confirmations")
+COMPARED = ("material", "stock", "consumed", "life", "quantity", "yield", "scrap", "delivered", "confirmations", "shipped", "sources")
 
 
 def command(kind, name, fields, **fixed):
@@ -44,6 +46,13 @@ COMMANDS = {
     "scrap": [command("batch", "post-movement", "posting", movement="551", quantity="1", unit="EA")],
     "decide": [command("inspection", "decide-usage", "decision")],
     "result": [command("inspection", "record-result", "result value", characteristic="t")],
+    "source": [command("batch", "add-supplier-lot", "supplier_lot", reason="test")
+               | {"signature_meaning": "reported", "signature_reason": "test"}],
+    "buy": [command("batch", "receive", "supplier supplier_lot", material="P", quantity="9", unit="EA")],
+    "use": [command("order", "report-consumption", "report batch serials", material="U", quantity="1", unit="EA")],
+    "unit": [command("batch", "receive", "serials", material="U", quantity="1", unit="EA")],
+    "depart": [command("shipment", "report-departure", "report lines", customer="C")],
+    "make": [command("order", "report-production", "report batch", quantity="1", unit="EA")],
     "take": [command("order", "report-consumption", "report material quantity", unit="EA")],
     "consume": [command("order", "report-consumption", "report material batch quantity", unit="EA")],
 }
@@ -109,6 +118,27 @@ def documents(dice, count):
 
 def document_actors(count):
     return [actor for n in range(count) for actor in (f"batches/STEEL{n}-1", f"batches/PUMP-{n}", f"orders/{5000 + n}")]
+
+
+def epcis_events(dice, count):
+    """Each chain makes a lot, packs and ships it, and may repeat or withdraw an event. Chains share inputs and despatch advices."""
+    chains = []
+    for n in range(count):
+        lot, pallet = f"L{n}", f"urn:epc:id:sscc:4012345.{n:010}"
+        advice = {"bizTransactionList": [{"type": "desadv", "bizTransaction": f"urn:epcglobal:cbv:bt:4012345000016:D{n // 3}"}]}
+        inputs = [kg(dice.choice([f"IN{n % 4}", f"ORE{n}", f"ORE{n // 2}"]), 1)]
+        made = event(1, "Transformation", action=None, inputQuantityList=inputs, outputQuantityList=[kg(lot, 1)],
+                     readPoint={"id": "urn:epc:id:sgln:5012345.00009.0"})
+        loose = shipping(4, kg(lot, dice.randint(1, 9)), eventID=f"urn:loose:{n}", **advice)
+        chain = [made, packing(2, pallet, kg(lot, 10)), packing(3, pallet, kg(f"L{(n + 1) % count}", 1)), loose,
+                 shipping(5, pallet, **advice)]
+        chain += dice.choice([[], [loose | {"bizStep": "departing"}], [loose | ERROR], [shipping(6, pallet, eventID=f"urn:again:{n}")]])
+        chains.append(chain + [about(7, pallet, disposition="recalled")] * (n % 10 == 9))
+    return chains
+
+
+def epcis_file(events):
+    return json.dumps({"type": "EPCISDocument", "epcisBody": {"eventList": events}})
 
 
 class GroupCase(DocumentCase):
@@ -202,6 +232,85 @@ class DistantDescendants(GroupCase):
         self.assertEqual(self.codes(self.node, "mes", self.USE | {"to": "O0", "batch": "X"}, self.USE), ["batch.held"] * 2)
 
 
+class UnnamedHolds(GroupCase):
+    """A record brings a hold that it does not name to the start of the chain, and the next one scraps the distant descendant L20."""
+
+    def setUp(self):
+        super().setUp()
+        self.make_chain()
+
+    def make_l0_from(self, lot):
+        self.must("erp", "batches/L0/made-from",
+                  {"report": lot, "inputs": [{"batch": lot, "quantity": "1", "unit": "EA", "already_issued": True}]})
+
+    def expect_scrapping_to_fail(self, *records):
+        self.assertEqual(self.codes(self.cluster.live, "erp", *records, DistantDescendants.SCRAP)[-1], "batch.held")
+
+    def hold_supplier_lot(self):
+        self.must("qms", "supplier-containments/H/place-hold", {"supplier_lot": "BAD", "type": "quality", "reason": "test"})
+        eventually("the plant knows the hold", lambda: self.state("suppliers/*").get("containments"))
+
+    def test_by_a_receipt_from_a_held_supplier_lot(self):
+        self.hold_supplier_lot()
+        self.expect_scrapping_to_fail({"type": "buy", "to": "L0", "supplier": "S", "supplier_lot": "BAD"})
+
+    def test_by_a_supplier_lot_that_is_added_after_a_receipt(self):
+        self.cluster.commission("enterprise")
+        self.cluster.must("qms", "enterprise", "suppliers/T/report-quality-event",
+                          {"event": "E", "supplier_lots": ["BAD"], "reason": "test", "contain": True})
+        stock = {"material": "P", "quantity": "1", "unit": "EA"}
+        self.must("erp", "batches/Z/receive", stock | {"supplier": "T", "supplier_lot": "GOOD"})
+        eventually("the plant knows the containment", lambda: self.state("suppliers/T").get("containments"))
+        self.cluster.command("mes", self.plant, "orders/O0/report-consumption", stock | {"report": "EARLY", "batch": "NEW"})
+        self.expect_scrapping_to_fail({"type": "buy", "to": "NEW", "supplier": "T", "supplier_lot": "GOOD"},
+                                      {"type": "source", "to": "NEW", "supplier_lot": "BAD"})
+
+    def hold_unit_7(self):
+        self.must("erp", "materials/U/define", {"revision": "A", "base_unit": "EA", "batch_managed": True, "serial_managed": True})
+        for lot, serials in (("A", "123"), ("B", "789")):
+            self.must("erp", f"batches/{lot}/receive", {"material": "U", "quantity": "3", "unit": "EA", "serials": list(serials)})
+        self.make_l0_from("A")
+        self.must("qms", "batches/B/place-hold", {"hold": "H", "type": "quality", "reason": "test"})
+
+    def test_by_the_departure_of_another_lots_unit(self):
+        self.hold_unit_7()
+        line = {"batch": "A", "quantity": "1", "unit": "EA", "serials": ["7"]}
+        self.expect_scrapping_to_fail({"type": "depart", "to": "D", "report": "R", "lines": [line]})
+
+    def test_by_the_receipt_of_another_lots_unit(self):
+        self.hold_unit_7()
+        self.expect_scrapping_to_fail({"type": "unit", "to": "A", "serials": ["7"]})
+
+    def use_up_lot_a_and_hold_its_material(self):
+        self.must("erp", "materials/M/define", {"revision": "A", "base_unit": "EA"})
+        self.must("erp", "orders/N/create", {"material": "M", "quantity": "9", "unit": "EA"})
+        self.must("erp", "orders/N/release")
+        self.must("mes", "orders/N/report-production", {"report": "FIRST", "batch": "A", "quantity": "1", "unit": "EA"})
+        self.wait_for("batches/A", allocatable="1")
+        self.make_l0_from("A")
+        self.must("erp", "batches/A/post-movement", {"posting": "ALL", "movement": "551", "quantity": "1", "unit": "EA"})
+        self.must("qms", "supplier-containments/H/place-hold", {"material": "M", "type": "quality", "reason": "test"})
+        eventually("the plant knows the hold", lambda: self.state("suppliers/*").get("containments"))
+        self.assertFalse(self.state("batches/A").get("holds"))
+
+    def test_by_a_receipt_of_a_material_that_is_on_hold(self):
+        self.use_up_lot_a_and_hold_its_material()
+        self.expect_scrapping_to_fail({"type": "receive", "to": "A", "material": "M", "quantity": "1"})
+
+    def test_by_the_production_of_a_material_that_is_on_hold(self):
+        self.use_up_lot_a_and_hold_its_material()
+        made = {"type": "make", "to": "N", "report": "MORE", "batch": "A"}
+        self.assertEqual(self.codes(self.cluster.live, "mes", made, DistantDescendants.USE), ["", "batch.held"])
+
+    def test_by_the_use_of_another_lots_unit(self):
+        self.hold_unit_7()
+        self.must("erp", "orders/N/create", {"material": "P", "quantity": "9", "unit": "EA"})
+        self.must("erp", "orders/N/release")
+        self.codes(self.cluster.live, "mes", {"type": "use", "to": "N", "report": "R", "batch": "A", "serials": ["7"]},
+                   {"type": "confirm", "to": "O20", "confirmation": "C", "yield": "1"})
+        self.assertEqual(len(self.state("batches/L20").get("holds", [])), 1)
+
+
 class IngestCommand(unittest.TestCase):
     """Against a stub node, which answers the first file and lets the second wait."""
 
@@ -256,17 +365,17 @@ class IngestCommand(unittest.TestCase):
         self.assertIn("Stopped in file 2 of 3", notes)
 
 
-class OneNode(GroupCase):
-    def compare(self, path, records, join, actors):
+class ComparedCase(GroupCase):
+    def compare(self, path, records, join, actors, records_per_commit=2):
         """Returns the outcomes, which are the same in a plant that gets one record a request."""
         single = [outcome for one in records for outcome in self.push(self.reference, path, join([one]))]
         self.assertEqual(self.push(self.plant, path, join(records)), single)
         self.assert_same_states(self.reference, actors)
-        endpoint = path.removeprefix("endpoints/").removesuffix("/records")
+        endpoint = path.removeprefix("endpoints/").removesuffix("/records").partition("?")[0]
         self.assertEqual(self.ledger(self.plant, endpoint), self.ledger(self.reference, endpoint))
         events = self.cluster.get(f"/v1/events?plant={self.plant}&actor=endpoint_input/{endpoint}&limit=1000")["items"]
         entries = {event["id"].rpartition(".")[0] for event in events if event["type"] == "platform.input.record_settled.v1"}
-        self.assertIn(len(entries), range(1, len(records) // 2), "the records share commits")
+        self.assertIn(len(entries), range(1, int(len(records) / records_per_commit)), "the records share commits")
         return single
 
     def setUp(self):
@@ -274,6 +383,107 @@ class OneNode(GroupCase):
         self.reference = f"{self.plant}-single"
         self.cluster.commission(self.reference)
 
+    def commits(self):
+        """The keys of the settled records, by journal entry."""
+        events = self.cluster.get(f"/v1/events?plant={self.plant}&type=platform.input.record_settled&limit=1000")["items"]
+        return [[event["data"]["note"].split("; ")[1] for event in entry]
+                for _, entry in itertools.groupby(events, lambda event: event["id"].rpartition(".")[0])]
+
+
+class EpcisEvents(ComparedCase):
+    LOTS = [f"L{n}" for n in range(20)] + [f"IN{n}" for n in range(4)]
+
+    def setUp(self):
+        super().setUp()
+        for plant in (self.plant, self.reference):
+            self.cluster.must("erp", plant, "materials/M/define", {"revision": "A", "base_unit": "KGM"})
+            for lot in self.LOTS:
+                self.cluster.must("erp", plant, f"batches/{lot}/receive", {"material": "M", "quantity": "99", "unit": "KGM"})
+
+    def compare_events(self, events, records_per_commit):
+        outcomes = self.compare(OURS, events, epcis_file, [f"batches/{lot}" for lot in self.LOTS], records_per_commit)
+        self.assertLessEqual({"committed", "duplicate"}, {one[0] for one in outcomes})
+        for n in range(7):
+            shipments = [self.cluster.state(plant, f"shipments/D{n}") for plant in (self.plant, self.reference)]
+            self.assertEqual(*(columns(one["departures"], "batch", "quantity", "status") for one in shipments))
+
+    def test_events_in_any_order_end_as_one_at_a_time(self):
+        dice = random.Random(4)
+        self.compare_events(interleaved(epcis_events(dice, 20), dice), 1.1)
+
+    def test_events_in_the_order_of_their_times_end_as_one_at_a_time(self):
+        self.compare_events(sorted(itertools.chain(*epcis_events(random.Random(5), 20)), key=lambda one: one["eventTime"]), 2)
+
+    def transformations(self, *pairs):
+        return [event(1, "Transformation", action=None, inputQuantityList=[kg(source, 1)], outputQuantityList=[kg(lot, 1)],
+                      readPoint={"id": "urn:epc:id:sgln:5012345.00009.0"}) for source, lot in pairs]
+
+    def test_independent_transformations_share_a_commit(self):
+        self.push(self.plant, OURS, epcis_file(self.transformations(*((f"ORE{n}", f"L{n}") for n in range(20)))))
+        self.assertEqual([len(keys) for keys in self.commits()], [20])
+
+    def test_more_reads_than_are_remembered_miss_no_lot(self):
+        """The last two events are mapped together. Each asks about 700 unknown lots in several ways, and then about a known one."""
+        events = self.transformations(*((f"IN{n}", f"L{n}") for n in range(4)))
+        for n in (2, 3):
+            events[n]["inputQuantityList"][:0] = [kg(f"ORE{n}-{ore}", 1) for ore in range(700)]
+        self.push(self.plant, OURS, epcis_file(events))
+        self.assertEqual([self.state(f"batches/L{n}")["inputs"] for n in range(4)], [1] * 4)
+
+    def test_no_event_passes_a_supplier_lot_that_may_be_on_hold(self):
+        self.must("qms", "supplier-containments/H/place-hold", {"supplier_lot": "ORE0", "type": "quality", "reason": "test"})
+        eventually("the plant knows the hold", lambda: self.state("suppliers/*").get("containments"))
+        self.push(self.plant, OURS, epcis_file(self.transformations(("ORE0", "L0"), ("ORE1", "L1"))))
+        self.assertEqual([len(keys) for keys in self.commits()], [1, 1])
+        self.assertEqual([len(self.state(f"batches/L{n}").get("holds", [])) for n in (0, 1)], [1, 0])
+
+    def test_a_withdrawal_waits_for_the_output_whose_link_is_parked(self):
+        [made] = self.transformations(("L0", "LATE"))
+        self.assertEqual([one[0] for one in self.push(self.plant, OURS, epcis_file([made, made | ERROR]))], ["committed", "waiting"])
+        self.must("erp", "batches/LATE/receive", {"material": "M", "quantity": "1", "unit": "KGM"})
+        eventually("the withdrawal is applied", lambda: not self.ledger(self.plant, "documents")["waiting"])
+        self.assertNotIn("LATE", str(self.cluster.get(f"/v1/views/recall?plant={self.plant}&batch=L0")["batches"]))
+
+    def test_a_withdrawal_waits_with_its_event_for_a_late_input(self):
+        [made] = self.transformations(("LATE", "L0"))
+        made["readPoint"] = {"id": "urn:epc:id:sgln:4012345.00001.0"}
+        self.assertEqual([one[0] for one in self.push(self.plant, OURS, epcis_file([made, made | ERROR]))], ["waiting", "waiting"])
+        self.must("erp", "batches/LATE/receive", {"material": "M", "quantity": "1", "unit": "KGM"})
+        eventually("both are applied", lambda: not self.ledger(self.plant, "documents")["waiting"])
+        self.assertNotIn("L0", str(self.cluster.get(f"/v1/views/recall?plant={self.plant}&batch=LATE")["batches"]))
+
+    def test_a_withdrawal_waits_with_its_event_if_no_lot_has_arrived(self):
+        [made] = self.transformations(("LATE", "LATER"))
+        self.assertEqual([one[0] for one in self.push(self.plant, OURS, epcis_file([made, made | ERROR]))], ["waiting", "waiting"])
+        for lot in ("LATE", "LATER"):
+            self.must("erp", f"batches/{lot}/receive", {"material": "M", "quantity": "1", "unit": "KGM"})
+        eventually("both are applied", lambda: not self.ledger(self.plant, "documents")["waiting"])
+        recall = f"/v1/views/recall?plant={self.plant}&batch=LATE"
+        eventually("no link stays", lambda: "LATER" not in str(self.cluster.get(recall)["batches"]))
+
+    def test_a_withdrawal_that_overtakes_its_event_stops_it(self):
+        [made] = self.transformations(("IN0", "L0"))
+        outcomes = self.push(self.plant, OURS, epcis_file([made | ERROR, made]))
+        self.assertEqual([one[:2] for one in outcomes], [("committed", ""), ("rejected", "batch.posting_differs")])
+        self.assertEqual(self.state("batches/L0")["inputs"], 0)
+
+    def test_one_value_of_materials_may_name_several_products(self):
+        for n, value in enumerate(["4012345111118%3DM,2%3DB", "1%3DA,B,+4012345111118%3DM"]):
+            self.push(self.plant, f"{OURS}&materials={value}", epcis_file([shipping(4, kg(f"L{n}", 1))]))
+            self.expect(f"batches/L{n}", shipped="1")
+            self.push(self.plant, f"{OURS}&materials={value}", epcis_file([about(5, kg(f"L{n}", 1), disposition="recalled")]))
+            self.assertEqual(len(self.state(f"batches/L{n}").get("holds", [])), 1)
+
+    def test_only_departures_that_give_no_allocation_back_share_a_commit(self):
+        line = {"item": "1", "quantity": "3", "unit": "KGM"}
+        self.must("wms", "shipments/D0/plan", {"customer": "C", "items": [line | {"material": "M"}]})
+        self.must("wms", "shipments/D0/allocate", line | {"batch": "L9"})
+        advices = [[{"type": "desadv", "bizTransaction": f"urn:epcglobal:cbv:bt:4012345000016:D{n}"}] for n in range(4)]
+        self.push(self.plant, OURS, epcis_file([shipping(4, kg(f"L{n}", 3), bizTransactionList=one) for n, one in enumerate(advices)]))
+        self.assertEqual([len(keys) for keys in self.commits()], [1, 3])
+
+
+class OneNode(ComparedCase):
     def test_mapped_records_end_as_one_at_a_time(self):
         for plant in (self.plant, self.reference):
             self.add_mapped_endpoints(plant)
@@ -313,12 +523,6 @@ class OneNode(GroupCase):
 
     def send_mapped(self, system, *records):
         return self.push(self.plant, f"endpoints/{system}/records", [{"id": f"R{n}"} | one for n, one in enumerate(records)])
-
-    def commits(self):
-        """The keys of the settled records, by journal entry."""
-        events = self.cluster.get(f"/v1/events?plant={self.plant}&type=platform.input.record_settled&limit=1000")["items"]
-        return [[event["data"]["note"].split("; ")[1] for event in entry]
-                for _, entry in itertools.groupby(events, lambda event: event["id"].rpartition(".")[0])]
 
     def test_a_refused_blocked_receipt_holds_the_lot_that_the_record_before_it_received(self):
         self.add_mapped_endpoints(self.plant)
@@ -434,6 +638,15 @@ class ThreeNodes(GroupCase):
         eventually("nothing waits", lambda: not self.ledger(self.plant, "documents")["waiting"])
         self.assertEqual(self.ledger(self.plant, "documents")["rejected"], self.ledger(reference, "documents")["rejected"])
 
+    def test_a_file_at_a_follower_ends_as_its_documents_do_one_at_a_time(self):
+        reference, sent = f"{self.plant}-single", documents(random.Random(6), 10)
+        self.cluster.commission(reference)
+        expected = [self.push(reference, "documents", one)[0][0] for one in sent]
+        follower = next(node for node in self.cluster.nodes if node is not self.cluster.leader(self.plant))
+        got = follower.request("POST", f"/v1/plants/{self.plant}/documents", "".join(sent))
+        self.assertEqual([one["status"] for one in got.json["records"]], expected)
+        self.assert_same_states(reference, document_actors(10))
+
     def test_a_page_that_a_follower_takes_waits_for_its_hold_to_spread(self):
         self.make_chain()
         follower = next(node for node in self.cluster.nodes if node is not self.cluster.leader(self.plant))
@@ -455,13 +668,10 @@ class ThreeNodes(GroupCase):
             token += status == 200
             return 200, {"token": str(token), "items": [records.pop()] if records else []}
 
-        def head():
-            return self.cluster.get(f"/v1/events?plant={self.plant}&after=now")["next"]
-
         def stays_quiet():
-            before, polls = head(), len(source.requests)
+            before, polls = self.cluster.head(self.plant), len(source.requests)
             eventually("the source is polled ten times", lambda: len(source.requests) >= polls + 10)
-            return head() == before
+            return self.cluster.head(self.plant) == before
 
         with Stub(respond) as source:
             mapping = MAPPING | {"inbound": MAPPING["inbound"] | {"records": "/items", "poll": poll}}

@@ -2,7 +2,9 @@
 #include "nodes/services/endpoints/actor_links.hpp"
 
 #include "schemas/inventory/batch_generated.h"
+#include "schemas/logistics/shipment_generated.h"
 #include "schemas/masterdata/material_generated.h"
+#include "schemas/masterdata/supplier_generated.h"
 #include "schemas/production/order_generated.h"
 #include "schemas/text.hpp"
 
@@ -38,12 +40,42 @@ bool may_spread_hold(const millrace::batch::State& lot) {
   return false;
 }
 
+void add_held_sources(const millrace::supplier::State& source, actor_links& out) {
+  if (source.containments() == nullptr) return;
+  for (const auto* one : *source.containments()) {
+    const auto* numbers = one->supplier_lots();
+    if (flatbuffers::VectorLength(numbers) > 0) {
+      for (const auto* number : *numbers) out.held_sources.emplace_back(trim_blanks(number->str()));
+    } else if (one->hold() == nullptr) {
+      out.spreads_hold = true;
+    } else {
+      out.held_materials.push_back(flatbuffers::GetString(one->hold()->material()));
+    }
+  }
+}
+
+/// A departure gives such allocations back.
+bool has_allocations(const millrace::shipment::State& shipment) {
+  if (shipment.items() != nullptr)
+    for (const auto* item : *shipment.items())
+      if (flatbuffers::VectorLength(item->allocations()) > 0) return true;
+  return flatbuffers::VectorLength(shipment.revoked()) > 0;
+}
+
 actor_links links_in_state(std::string_view kind, const bytes& table) {
   actor_links out;
   if (kind == "batch") {
     const auto* lot = flatbuffers::GetRoot<millrace::batch::State>(table.data());
     out.material = flatbuffers::GetString(lot->material());
+    out.supplier = flatbuffers::GetString(lot->supplier());
     out.spreads_hold = may_spread_hold(*lot);
+  } else if (kind == "supplier") {
+    add_held_sources(*flatbuffers::GetRoot<millrace::supplier::State>(table.data()), out);
+  } else if (kind == "shipment") {
+    out.reaches_others =
+        has_allocations(*flatbuffers::GetRoot<millrace::shipment::State>(table.data()));
+  } else if (kind == "handling_unit") {
+    out.reaches_others = true;
   } else if (kind == "order") {
     const auto* plan = flatbuffers::GetRoot<millrace::order::State>(table.data());
     out.material = flatbuffers::GetString(plan->material());
@@ -75,24 +107,17 @@ void link_reader::prefetch(std::span<const actor_name> actors) {
   for (const auto& actor : actors)
     if (known_.try_emplace(actor).second && is_actor_id(actor.second))
       wanted.push_back({plant_, actor.first, actor.second});
-  if (wanted.empty()) return;
-  using views = std::vector<std::optional<result<actor_view>>>;
-  const auto found = engine_.call<views>([&](engine_api& api, auto cb) {
-    const auto all = std::make_shared<views>(wanted.size());
-    const auto missing = std::make_shared<std::atomic<std::size_t>>(wanted.size());
-    for (std::size_t i = 0; i < wanted.size(); ++i)
-      api.read(wanted[i], consistency::leader, [all, missing, cb, i](result<actor_view> view) {
-        (*all)[i] = std::move(view);
-        if (--*missing == 0) cb(std::move(*all));
+  const auto views =
+      engine_.call_all<actor_view>(wanted.size(), [&](engine_api& api, std::size_t i, auto cb) {
+        api.read(wanted[i], consistency::leader, cb);
       });
-  });
   for (std::size_t i = 0; i < wanted.size(); ++i) {
     auto& links = known_[{wanted[i].kind, wanted[i].id}];
-    const auto* view = found ? &*(*found)[i] : nullptr;
-    if (view != nullptr && *view && !(*view)->state.empty())
-      links = links_in_state(wanted[i].kind, (*view)->state);
+    const auto& view = views[i];
+    if (view && !view->state.empty())
+      links = links_in_state(wanted[i].kind, view->state);
     else
-      links.is_complete = view != nullptr && !*view && view->error().code == "actor.unknown";
+      links.is_complete = !view && view.error().code == "actor.unknown";
   }
 }
 

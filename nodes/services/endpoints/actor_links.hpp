@@ -1,5 +1,5 @@
 // What a command can reach without naming it: an order's components, work centers and outputs, a
-// lot's material, and a material's bill of materials and routing.
+// lot's material and supplier, and a material's bill of materials and routing.
 #pragma once
 
 #include <map>
@@ -16,9 +16,13 @@ struct actor_links {
   std::vector<std::string> work_centers = {};  // one for each operation, which may be empty
   std::vector<std::string> output_lots = {};
   bool has_more_outputs = false;  // than `output_lots` lists
-  bool spreads_hold = false;      // what is made from this lot may be held
+  bool spreads_hold = false;      // a lot's products, or all lots of a supplier, may be held
   bool backflushes = false;       // the order's reports take stock of its components
   bool is_complete = true;        // false if the actor, or a part of it, could not be read
+  std::string supplier = {};      // of a lot
+  std::vector<std::string> held_sources = {};    // the supplier lots that a supplier has on hold
+  std::vector<std::string> held_materials = {};  // by standing holds, which `any_supplier` keeps
+  bool reaches_others = false;  // a shipment or handling unit ties up stock of further lots
 };
 
 using actor_name = std::pair<std::string, std::string>;  // kind and id
@@ -31,7 +35,7 @@ class link_reader {
 
   /// Reads these actors at the same time.
   void prefetch(std::span<const actor_name> actors);
-  /// For an order, a batch or a material. One that does not exist has no links.
+  /// An actor that does not exist has no links.
   [[nodiscard]] const actor_links& of(const actor_name& actor);
 
  private:

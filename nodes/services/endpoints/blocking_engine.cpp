@@ -8,6 +8,7 @@
 #include "cluster/api/each_reply.hpp"
 #include "cluster/api/unreadable_item.hpp"
 #include "nodes/adapters/thread_progress.hpp"
+#include "nodes/services/endpoints/bulk_reader.hpp"
 #include "nodes/services/endpoints/further_sources.hpp"
 #include "nodes/services/endpoints/input_ledger.hpp"
 #include "schemas/json.hpp"
@@ -21,30 +22,64 @@ bool is_absent(const error& why) {
   return why.code == "actor.unknown" || why.code == "route.unknown";
 }
 
-class engine_plant_reader final : public connectors::plant_reader {
+result<json_value> parsed_table(const table_model& type, const bytes& table) {
+  std::string text;
+  table_to_json(schema_model::built_in(), type, table, text);
+  return json_value::parse(text);
+}
+
+plant_answer state_as_json(const table_model& type, const result<actor_view>& view) {
+  if (!view && is_absent(view.error())) return error{"actor.unknown", view.error().detail};
+  if (!view) return view.error();
+  return parsed_table(type, view->state);
+}
+
+/// Null if the question cannot have an answer.
+const table_model* answer_type(const plant_question& q) {
+  const auto* owner = schema_model::built_in().kind(q.kind);
+  if (owner == nullptr) return nullptr;
+  if (q.what == plant_question::asks::row) return q.key.empty() ? nullptr : owner->row(q.part);
+  return q.id.empty() || q.id.size() > id_bytes_max ? nullptr : &owner->state;
+}
+
+class engine_plant_reader final : public bulk_reader {
  public:
   engine_plant_reader(blocking_engine& source, std::string name)
       : engine_(source), plant_(std::move(name)), further_sources_(source, *this, plant_) {}
 
+  std::vector<plant_answer> ask_all(std::span<const plant_question> questions) override {
+    using asks = plant_question::asks;
+    std::vector<plant_answer> answers(questions.size(), json_value());
+    open_questions states, searches, sources, single_rows;
+    for (std::size_t i = 0; i < questions.size(); ++i) {
+      const auto& q = questions[i];
+      if (q.what == asks::search)
+        (is_about_further_sources(q.kind, q.part) ? sources : searches).emplace_back(q, answers[i]);
+      else if (answer_type(q) != nullptr)
+        (q.what == asks::row ? single_rows : states).emplace_back(q, answers[i]);
+      else if (q.what == asks::state)
+        answers[i] = error{"actor.unknown", "There is no such " + q.kind + '.'};
+    }
+    read_states(states);
+    search(searches);
+    search_sources(sources);
+    read_rows(single_rows);
+    return answers;
+  }
+
   result<json_value> state(std::string_view kind, std::string_view id) override {
-    const auto& model = schema_model::built_in();
-    const auto* type = model.kind(kind);
-    if (type == nullptr || id.empty() || id.size() > id_bytes_max)
-      return error{"actor.unknown", "There is no such " + std::string(kind) + '.'};
-    const auto view = engine_.read({plant_, std::string(kind), std::string(id)});
-    if (!view && is_absent(view.error())) return error{"actor.unknown", view.error().detail};
-    if (!view) return view.error();
-    std::string text;
-    table_to_json(model, type->state, view->state, text);
-    return json_value::parse(text);
+    return ask({plant_question::asks::state, std::string(kind), std::string(id)});
   }
 
   result<std::vector<std::string>> find(std::string_view kind, std::string_view field,
                                         std::string_view value) override {
-    if (kind == "batch" && field == connectors::further_supplier_lot)
+    if (is_about_further_sources(kind, field))
       return further_sources_.lots_with(std::string(value));
-    list_query query{
-        plant_, std::string(kind), {{std::string(field), std::string(value)}}, {}, 200};
+    list_query query{plant_,
+                     std::string(kind),
+                     {{std::string(field), std::string(value)}},
+                     {},
+                     found_ids_per_page};
     std::vector<std::string> ids;
     do {
       const auto page =
@@ -107,9 +142,7 @@ class engine_plant_reader final : public connectors::plant_reader {
       if (!page) return page.error();
       if (page->empty()) return out;
       for (const auto& one : *page) {
-        std::string text;
-        table_to_json(model, *type, one.row, text);
-        auto parsed = json_value::parse(text);
+        auto parsed = parsed_table(*type, one.row);
         if (!parsed) return parsed.error();
         out.push_back(*std::move(parsed));
       }
@@ -127,18 +160,7 @@ class engine_plant_reader final : public connectors::plant_reader {
 
   result<json_value> row(const std::string& kind, const std::string& id, const std::string& table,
                          const std::string& key) override {
-    const auto& model = schema_model::built_in();
-    const auto* owner = model.kind(kind);
-    const auto* type = owner != nullptr ? owner->row(table) : nullptr;
-    if (type == nullptr || key.empty()) return json_value();
-    auto before = key;
-    --before.back();
-    const auto page = engine_.rows({plant_, kind, id}, table, before + '\xff', 1);
-    if (!page && !is_absent(page.error())) return page.error();
-    if (!page || page->empty() || page->front().key != key) return json_value();
-    std::string text;
-    table_to_json(model, *type, page->front().row, text);
-    return json_value::parse(text);
+    return ask({plant_question::asks::row, kind, id, table, key});
   }
 
   result<bool> has_committed(const std::string& endpoint, const std::string& record_key) override {
@@ -148,6 +170,70 @@ class engine_plant_reader final : public connectors::plant_reader {
   }
 
  private:
+  using open_questions = std::vector<std::pair<const plant_question&, plant_answer&>>;
+  static constexpr std::uint32_t found_ids_per_page = 200;
+
+  static bool is_about_further_sources(std::string_view kind, std::string_view field) {
+    return kind == "batch" && field == connectors::further_supplier_lot;
+  }
+
+  plant_answer ask(const plant_question& q) { return std::move(ask_all({&q, 1}).front()); }
+
+  void read_states(const open_questions& open) {
+    const auto views =
+        engine_.call_all<actor_view>(open.size(), [&](engine_api& api, std::size_t i, auto cb) {
+          api.read({plant_, open[i].first.kind, open[i].first.id}, consistency::leader, cb);
+        });
+    for (std::size_t i = 0; i < open.size(); ++i)
+      open[i].second = state_as_json(*answer_type(open[i].first), views[i]);
+  }
+
+  void search(const open_questions& open) {
+    const auto pages =
+        engine_.call_all<list_page>(open.size(), [&](engine_api& api, std::size_t i, auto cb) {
+          const auto& q = open[i].first;
+          api.list({plant_, q.kind, {{q.part, q.id}}, {}, found_ids_per_page}, cb);
+        });
+    for (std::size_t i = 0; i < open.size(); ++i) {
+      const auto& [q, answer] = open[i];
+      if (!pages[i]) {
+        answer = pages[i].error();
+      } else if (!pages[i]->next.empty()) {
+        answer = as_answer(find(q.kind, q.part, q.id));
+      } else {
+        answer = json_value::make_array();
+        for (const auto& item : pages[i]->items) answer->push(item.where.id);
+      }
+    }
+  }
+
+  void search_sources(const open_questions& open) {
+    if (open.empty()) return;
+    std::vector<std::string> numbers;
+    numbers.reserve(open.size());
+    for (const auto& one : open) numbers.push_back(one.first.id);
+    const auto lots = further_sources_.lots_with_each(numbers);
+    for (std::size_t i = 0; i < open.size(); ++i)
+      open[i].second = lots ? as_answer((*lots)[i]) : plant_answer(lots.error());
+  }
+
+  void read_rows(const open_questions& open) {
+    const auto pages = engine_.call_all<std::vector<row_view>>(
+        open.size(), [&](engine_api& api, std::size_t i, auto cb) {
+          const auto& q = open[i].first;
+          auto before = q.key;
+          --before.back();
+          api.rows({plant_, q.kind, q.id}, q.part, before + '\xff', 1, cb);
+        });
+    for (std::size_t i = 0; i < open.size(); ++i) {
+      const auto& [q, answer] = open[i];
+      const auto& page = pages[i];
+      if (!page && !is_absent(page.error())) answer = page.error();
+      if (!page || page->empty() || page->front().key != q.key) continue;
+      answer = parsed_table(*answer_type(q), page->front().row);
+    }
+  }
+
   result<connectors::changed_actors> head() {
     const auto all =
         engine_.call<std::vector<plant_status>>([](engine_api& api, auto cb) { api.plants(cb); });

@@ -59,6 +59,29 @@ class blocking_engine {
     return std::move(**outcome);
   }
 
+  /// Calls `start` for each number below `count`, and then waits for all callbacks.
+  template <class T>
+  [[nodiscard]] std::vector<result<T>> call_all(
+      std::size_t count, const std::function<void(engine_api&, std::size_t, done<T>)>& start) {
+    struct gathering {
+      std::vector<result<T>> outcomes;
+      std::atomic<std::size_t> missing;
+    };
+    if (count == 0) return {};
+    const auto all = std::make_shared<gathering>();
+    all->outcomes.resize(count, error{});
+    all->missing = count;
+    const auto finished = wait([&](engine_api& api, const std::function<void()>& notify) {
+      for (std::size_t i = 0; i < count; ++i)
+        start(api, i, [all, notify, i](result<T> r) {
+          all->outcomes[i] = std::move(r);
+          if (--all->missing == 0) notify();
+        });
+    });
+    if (!finished) return std::vector<result<T>>(count, finished.error());
+    return std::move(all->outcomes);
+  }
+
   /// The reply, whatever its outcome.
   [[nodiscard]] result<reply> submit(request r);
   /// The replies in the order of the requests.

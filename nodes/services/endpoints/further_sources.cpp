@@ -13,14 +13,23 @@ constexpr auto supplier_lot_added = "inventory.batch.supplier_lot_added.v1";
 }  // namespace
 
 result<std::vector<std::string>> further_sources::lots_with(const std::string& number) {
+  auto all = lots_with_each({&number, 1});
+  if (!all) return std::move(all).error();
+  return std::move(all->front());
+}
+
+result<std::vector<std::vector<std::string>>> further_sources::lots_with_each(
+    std::span<const std::string> numbers) {
   const std::scoped_lock lock(mutex_);
   const auto current = catch_up();
   if (!current) return current.error();
   if (!*current)
     if (auto read = read_all(); !read) return std::move(read).error();
-  const auto found = lots_.find(number);
-  if (found == lots_.end()) return std::vector<std::string>();
-  return std::vector(found->second.begin(), found->second.end());
+  std::vector<std::vector<std::string>> out(numbers.size());
+  for (std::size_t i = 0; i < numbers.size(); ++i)
+    if (const auto found = lots_.find(numbers[i]); found != lots_.end())
+      out[i].assign(found->second.begin(), found->second.end());
+  return out;
 }
 
 result<void> further_sources::read_all() {

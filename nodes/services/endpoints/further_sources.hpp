@@ -19,6 +19,9 @@ class further_sources {
   /// Covers every command that was committed before the call. It may also name a lot whose first
   /// supplier lot is `number`.
   [[nodiscard]] result<std::vector<std::string>> lots_with(const std::string& number);
+  /// The same for each number, with one look at the events.
+  [[nodiscard]] result<std::vector<std::vector<std::string>>> lots_with_each(
+      std::span<const std::string> numbers);
 
  private:
   result<void> read_all();

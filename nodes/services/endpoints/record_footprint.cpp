@@ -4,8 +4,10 @@
 
 #include <algorithm>
 
+#include "actors/masterdata/supplier.hpp"
 #include "nodes/adapters/kit/translation.hpp"
 #include "nodes/services/endpoints/input_ledger.hpp"
+#include "schemas/text.hpp"
 
 namespace millrace::endpoints {
 namespace {
@@ -22,7 +24,7 @@ std::uint64_t object_hash(std::string_view type, std::string_view id) {
 
 /// Indexed fields that only a command's field of the same name sets.
 bool is_searchable(std::string_view field) {
-  return is_one_of(field, {"erp_id", "mes_id", "qms_id", "supplier_lot"});
+  return is_one_of(field, {"erp_id", "mes_id", "qms_id", "supplier_lot", epcis_object});
 }
 
 bool is_order_report(const input_command& c) {
@@ -40,15 +42,29 @@ bool moves_lot_stock(const input_command& c) {
          is_one_of(c.command, {"adjust-stock", "transfer-stock", "post-movement"});
 }
 
+bool reports_departure(const input_command& c) {
+  return c.kind == "shipment" && c.command == "report-departure";
+}
+
+bool adds_epcis_history(const input_command& c) {
+  return c.kind == "epcis_history" && c.command == "record";
+}
+
 /// True if the command reaches only what it names and what `actor_links` lists.
 bool has_known_reach(const input_command& c) {
   if (c.is_stop) return false;
+  if (adds_epcis_history(c)) return true;
+  // A unit may turn out to be of another lot, whose holds then spread.
+  const auto names_units = [](const json_value& line) { return line.has("serials"); };
+  if (const auto& lines = documents::items_of(c.body, "lines"); reports_departure(c))
+    return !lines.empty() && std::ranges::none_of(lines, names_units);
   if (c.kind == "material" || c.kind == "work_center") return c.command == "define";
   if (c.kind == "order")
     return c.command == "create" || is_order_report(c) || changes_order_plan(c);
   // A return is linked to the lots that its goods came from.
   return c.kind == "batch" && c.body.text("stock") != "returns" &&
-         (moves_lot_stock(c) || is_one_of(c.command, {"receive", "made-from", "set-reference"}));
+         (moves_lot_stock(c) ||
+          is_one_of(c.command, {"receive", "made-from", "set-reference", "add-supplier-lot"}));
 }
 
 /// Commands such as merge or allocate may depend on the completion of the one before.
@@ -77,10 +93,11 @@ class footprint_builder {
     out_.is_fence |= reads.is_unbounded;
     for (const auto& [kind, id] : reads.actors) {
       const bool is_master_data = is_one_of(kind, {"material", "work_center"});
-      out_.is_fence |= !is_master_data && !is_one_of(kind, {"order", "batch"});
+      out_.is_fence |=
+          !is_master_data && !is_one_of(kind, {"order", "batch", "shipment", "handling_unit"});
       // A mailbox orders commands but not mappings, so a read never shares a queue.
       read(kind, id, is_master_data ? object_claim::uses : object_claim::sole);
-      if (kind == "batch") out_.linked.push_back({{kind, id}});
+      if (kind == "batch" || kind == "handling_unit") out_.linked.push_back({{kind, id}});
     }
     for (const auto& [field, value] : reads.values) {
       out_.is_fence |= !is_searchable(field);
@@ -93,11 +110,19 @@ class footprint_builder {
 
   void add_linked(const record_footprint::linked_actor& one, link_reader& plant) {
     const auto& links = plant.of(one.actor);
-    out_.is_fence |= !links.is_complete;
+    out_.is_fence |= !links.is_complete || links.reaches_others;
+    if (one.actor.first == "supplier") {
+      out_.is_fence |= links.spreads_hold || std::ranges::count(links.held_sources, one.source) > 0;
+      return;  // only fences change its holds
+    }
+    if (!one.source.empty())
+      add_linked({.actor = {"supplier", links.supplier}, .source = one.source}, plant);
     read(one.actor.first, one.actor.second, out_.own_mode);
     use_material(links.material);
     // A hold spreads to descendants that no footprint lists.
     out_.is_fence |= one.is_input && links.spreads_hold;
+    // A unit's holds reach what has been made from the lot that gets it.
+    has_unlisted_outputs_ |= one.gets_units && !links.material.empty();
     if (one.actor.first != "order") return;
     claim("batch", links.planned_lot, out_.own_mode);
     if (one.produces_unnamed) claim("stock", links.material, out_.own_mode);
@@ -129,7 +154,14 @@ class footprint_builder {
     out_.is_fence |= lot.spreads_hold || !lot.is_complete;
   }
 
-  /// Call it last. Repetitions of one command to the order still run together.
+  /// A hold on a material reaches any lot of it that gets stock, by whatever command.
+  void fence_held_materials(const actor_links& standing) {
+    const auto& held = standing.held_materials;
+    out_.is_fence |= !standing.is_complete ||
+                     std::ranges::find_first_of(out_.materials, held) != out_.materials.end();
+  }
+
+  /// Call it last. Repetitions of one command to one actor still run together.
   void fence_unlisted_outputs() {
     if (!has_unlisted_outputs_ || out_.is_fence) return;
     out_.is_fence = true;
@@ -143,6 +175,7 @@ class footprint_builder {
   }
 
   void use_material(std::string_view id) {
+    if (!id.empty()) out_.materials.emplace_back(id);
     claim("material", id, object_claim::uses);
     claim("stock", id, object_claim::uses);
   }
@@ -158,14 +191,20 @@ class footprint_builder {
 
   void add_command(const input_command& c) {
     out_.is_fence |= !has_known_reach(c);
+    if (adds_epcis_history(c)) return add_statements(c);
     claim(c.kind, c.id, out_.own_mode);
+    if (reports_departure(c)) add_departure(c);
+    if (c.kind == "batch" && is_one_of(c.command, {"receive", "add-supplier-lot"})) add_source(c);
     const bool links_lots = is_order_report(c) || c.command == "made-from";
-    if (links_lots || moves_lot_stock(c))
+    if (links_lots || moves_lot_stock(c) || reports_departure(c))
       claim("plant", "holds", links_lots ? object_claim::links : object_claim::moves);
     const bool takes_lots = is_one_of(c.command, {"report-consumption", "made-from"});
     add_fields(c.body, {}, {takes_lots, false});
     out_.has_products |= c.command == "made-from";
-    if (c.kind == "batch" && !c.body.has("material")) out_.linked.push_back({{c.kind, c.id}});
+    if (c.kind == "batch" && (c.command == "receive" || moves_lot_stock(c)))
+      out_.linked.push_back({.actor = {c.kind, c.id}, .gets_units = c.body.has("serials")});
+    else if (c.kind == "batch" && !c.body.has("material"))
+      out_.linked.push_back({{c.kind, c.id}});
     if (c.kind != "order") return;
     // Without a lot, a report uses the material's anonymous one.
     const bool is_unnamed = c.command.starts_with("report-") && c.body.text("batch").empty();
@@ -180,6 +219,38 @@ class footprint_builder {
                            plans || c.body.text("final") == "true",
                            is_unnamed && c.command == "report-production",
                            takes_lots});
+  }
+
+  /// A later record may follow these statements to any lot, as it would follow a search.
+  void add_statements(const input_command& c) {
+    for (const auto& one : documents::items_of(c.body, "statements"))
+      for (const auto mode : {object_claim::indexes, out_.own_mode})
+        claim(epcis_object, one.text("object"), mode);
+  }
+
+  void add_departure(const input_command& c) {
+    out_.linked.push_back({{c.kind, c.id}});
+    for (const auto& line : documents::items_of(c.body, "lines"))
+      for (const auto* kind : {"batch", "handling_unit"})
+        if (line.has(kind)) out_.linked.push_back({{kind, line.text(kind)}});
+  }
+
+  /// A hold on the supplier or its lot reaches this lot, and what has been made from it.
+  void add_source(const input_command& c) {
+    const auto trimmed = [&](const char* name) {
+      return std::string(trim_blanks(c.body.text(name)));
+    };
+    const auto source = trimmed("supplier_lot"), supplier = trimmed("supplier");
+    if (!supplier.empty())
+      out_.linked.push_back({.actor = {"supplier", supplier}, .source = source});
+    if (source.empty()) return;
+    out_.linked.push_back(
+        {.actor = {"supplier", std::string(actors::any_supplier)}, .source = source});
+    if (c.command == "receive" || !supplier.empty()) return;
+    // The supplier is the lot's own, which an earlier record may yet give it.
+    out_.linked.push_back({.actor = {c.kind, c.id}, .source = source});
+    out_.has_products = true;
+    out_.input_lots.push_back(object_hash("batch", c.id));
   }
 
   struct field_place {
@@ -202,6 +273,7 @@ class footprint_builder {
       out_.input_lots.push_back(object_hash("batch", value.text()));
     } else if (name == "serials" || name == "output_serials") {
       claim("serial", value.text(), out_.own_mode);
+      out_.names_units |= name == "serials";
     } else if (is_one_of(name, {"order", "shipment", "batch_run"})) {
       claim(name, value.text(), out_.own_mode);
     } else if (name == "work_center") {
@@ -233,7 +305,11 @@ record_footprint footprint_of(const connectors::mapped_record* mapped, const obs
       const auto& only = commands.front();
       const auto family = object_hash(only.kind, only.command) | 1;
       out.own_mode = (family + std::hash<std::string>()(only.id)) | object_claim::queued_min;
-      if (!has_known_reach(only) && reads.empty()) out.family = family;
+      // As fences of one family, departures run together whatever their links are.
+      if ((!has_known_reach(only) || reports_departure(only)) && reads.empty()) {
+        out.family = family;
+        out.is_fence = true;
+      }
     }
     builder.claim("subject", mapped->subject, object_claim::sole);
     builder.claim("effect", mapped->likeness.effect, object_claim::sole);
@@ -249,15 +325,18 @@ record_footprint footprint_of(const connectors::mapped_record* mapped, const obs
 }
 
 void add_links(std::span<record_footprint* const> footprints, link_reader& plant) {
-  std::vector<actor_name> actors;
+  if (footprints.empty()) return;
+  const actor_name standing_holds{"supplier", actors::any_supplier};
+  std::vector linked{standing_holds};
   for (const auto* footprint : footprints)
-    for (const auto& one : footprint->linked) actors.push_back(one.actor);
-  plant.prefetch(actors);
+    for (const auto& one : footprint->linked) linked.push_back(one.actor);
+  plant.prefetch(linked);
   for (auto* footprint : footprints) {
     footprint_builder builder(*footprint);
     for (const auto& one : footprint->linked) builder.add_linked(one, plant);
     for (const auto& [id, location] : footprint->unnamed_inputs)
       builder.add_unnamed_input(id, location, plant);
+    builder.fence_held_materials(plant.of(standing_holds));
     builder.fence_unlisted_outputs();
     if (footprint->takes_components)
       for (const auto stock : footprint->components)

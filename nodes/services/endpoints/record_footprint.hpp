@@ -31,8 +31,10 @@ struct record_footprint {
     bool plans = false;        // it can reserve components or give them back
     bool finishes = false;     // it can change the order's output lots
     bool produces_unnamed = false;
-    bool consumes = false;  // the order gets an input
-    bool is_input = false;  // the lot becomes an input
+    bool consumes = false;    // the order gets an input
+    bool is_input = false;    // the lot becomes an input
+    std::string source = {};  // the supplier lot that the lot gets, or that the supplier may hold
+    bool gets_units = false;  // one may be of another lot, and bring its holds
   };
 
   std::vector<object_claim> claims = {};
@@ -43,6 +45,7 @@ struct record_footprint {
   std::vector<std::uint64_t> input_lots = {};
   /// The material and location of each consumption that names no lot.
   std::vector<std::pair<std::string, std::string>> unnamed_inputs = {};
+  std::vector<std::string> materials = {};  // that it names, or that its lots and orders are of
   std::vector<linked_actor> linked = {};
   std::vector<std::string> defined_materials = {};  // empty if the record does anything else
   std::uint64_t own_mode = object_claim::sole;
@@ -53,6 +56,7 @@ struct record_footprint {
   bool has_products = false;      // lots exist to which a hold on `input_lots` would spread
   bool has_commands = false;
   bool is_kept = false;  // rejected or waiting; kept records are retried in the order of arrival
+  bool names_units = false;  // one may be of another lot, whose holds then spread
 };
 
 /// `mapped` is null for a record that needs no mapping, such as a duplicate. `ledger_ids` are the

@@ -11,6 +11,7 @@
 #include "nodes/services/endpoints/recurring_holds.hpp"
 #include "nodes/services/endpoints/repeat_check.hpp"
 #include "nodes/services/endpoints/spreading_holds.hpp"
+#include "nodes/services/endpoints/trial_mapper.hpp"
 #include "nodes/services/messages/message_sources.hpp"
 
 namespace millrace::endpoints {
@@ -25,6 +26,7 @@ constexpr std::size_t group_records_max =
     250;  // a hold waits for the inputs that actors already have
 constexpr std::size_t unread_parts_max = 200, unread_name_bytes_max = 200;
 constexpr std::size_t named_stops_max = 10;
+constexpr std::size_t trial_records_max = 64;
 constexpr std::string_view repeat_warning = "This may repeat or correct an earlier record.";
 /// Starts the id of a status record that applies again. Other ids are hexadecimal.
 constexpr char restated_mark = 's';
@@ -137,15 +139,15 @@ struct record_processor::work {
   arrival how;
   std::optional<mapped_record> unsplit = {};  // the verdict on a whole message, instead of `map`
   std::size_t position = 0;                   // in its page or message
-  std::optional<mapped_record> early = {};    // from `map_early`
+  std::optional<mapped_record> early = {};    // from `map_early` or a trial
   endpoint_input::FoundT before = {};
   std::optional<mapped_record> mapped = {};  // none if the ledger decides the outcome
   std::string digest = {};                   // `committed_digest`, if it is mapped
   endpoint_input::SettleT settlement = {};
   record_report report = {};
-  bool has_reused_key = false;  // `id` is then derived from the key and the content
-  bool needs_person = false;    // a retry would apply it, so it must not be automatic
-  bool is_fence = false;        // by its commands, before its links are known
+  bool has_reused_key = false;   // `id` is then derived from the key and the content
+  bool needs_person = false;     // a retry would apply it, so it must not be automatic
+  bool may_spread_hold = false;  // by its commands, before its links are known
   bool is_settled = false;
 };
 
@@ -313,6 +315,9 @@ result<record_reports> record_processor::take_all(std::span<const input_record> 
   record_schedule schedule(records, options_.mode == run_mode::normal ? group_records_max : 1);
   std::size_t last_committed = 0;
   early_mappings early;
+  trial_mapper trials([&](std::size_t at) {
+    return map_or_reject(*input_, records[at], resolved_.context.settings);
+  });
   spreading_holds holds(shared_.engine, resolved_.context.plant);
   while (!schedule.is_finished()) {
     auto positions = schedule.due();
@@ -327,14 +332,15 @@ result<record_reports> record_processor::take_all(std::span<const input_record> 
       due.push_back({records[at], record_id(records[at]), how, {}, at});
     if (input_->maps_without_state()) map_early(due, early);
     std::unique_lock lock(shared_.record_mutex(resolved_.context.plant, resolved_.context.name));
-    auto group = next_group(schedule, std::move(due), early);
+    auto group = next_group(schedule, std::move(due), early, trials);
     if (!group) return group.error();
     const auto committed = commit(*group, runner);
     lock.unlock();
     for (auto& item : *group) {
+      trials.forget(item.position);
       if (item.mapped && changes_plant(item.mapped->commands)) early.clear();
       if (!item.is_settled) continue;
-      if (item.is_fence || group->size() == 1) holds.watch(item.report);
+      if (item.may_spread_hold || group->size() == 1) holds.watch(item.report);
       log(item.record, item.report);
       if (item.report.status == Status::committed)
         last_committed = std::max(last_committed, item.position);
@@ -369,21 +375,38 @@ void record_processor::map_early(std::span<const work> due, early_mappings& know
 
 result<std::vector<record_processor::work>> record_processor::next_group(record_schedule& schedule,
                                                                          std::vector<work> due,
-                                                                         early_mappings& early) {
+                                                                         early_mappings& early,
+                                                                         trial_mapper& trials) {
   if (const auto found = look_up(due); !found) return found.error();
   tracking_reader::session tracking(*reader_);
-  for (auto& item : due) {
+  std::map<std::size_t, trial_mapper::trial> tried;
+  // Each slice is as long as all before it. Little is wasted if a fence comes soon, and the first
+  // records read the master data that later ones share.
+  for (std::size_t i = 0, slice_end = 2; i < due.size(); ++i) {
+    auto& item = due[i];
+    if (i == slice_end && reader_->can_guess()) {
+      slice_end = std::min(i + std::min(i, trial_records_max), due.size());
+      std::vector<std::size_t> unknown;  // to the ledger, which may decide without a mapping
+      for (auto at = i; at < slice_end; ++at)
+        if (!due[at].before.record) unknown.push_back(due[at].position);
+      tried = trials.try_all(tracking, unknown);
+    }
     if (auto known = early.extract(item.position)) item.early = std::move(known.mapped());
+    if (auto known = tried.extract(item.position)) {
+      item.early = std::move(known.mapped().mapped);
+      tracking.resume(std::move(known.mapped().reads));
+    }
     std::vector ids{item.id};
     const auto prepared = prepare(item);
     if (!prepared && &item == &due.front()) return prepared.error();
     if (item.id != ids.front()) ids.push_back(item.id);
+    auto reads = tracking.take_reads();
+    if (reader_->can_guess()) trials.expect(item.position, std::move(reads.questions));
     // A later record that fails waits until it is the first, so that it holds up no earlier one.
-    auto footprint = prepared
-                         ? footprint_of(item.mapped ? &*item.mapped : nullptr,
-                                        tracking.take_reads(), ids, input_->maps_without_state())
-                         : record_footprint{.is_fence = true};
-    item.is_fence = footprint.is_fence;
+    auto footprint = prepared ? footprint_of(item.mapped ? &*item.mapped : nullptr, reads, ids,
+                                             input_->maps_without_state())
+                              : record_footprint{.is_fence = true};
+    item.may_spread_hold = footprint.is_fence || footprint.names_units;
     if (!schedule.plan(item.position, std::move(footprint))) break;
   }
   link_reader links(shared_.engine, resolved_.context.plant);

@@ -18,6 +18,7 @@ namespace millrace::endpoints {
 
 class record_schedule;
 class tracking_reader;
+class trial_mapper;
 
 /// A thread that unlocks and locks again cannot pass one that waits, so a pushed hold waits for one
 /// group of a long message, not for all of them.
@@ -106,7 +107,7 @@ class record_processor {
   void map_early(std::span<const work> due, early_mappings& known);
   /// Prepares the records that are due, and returns those that can run together.
   result<std::vector<work>> next_group(record_schedule& schedule, std::vector<work> due,
-                                       early_mappings& early);
+                                       early_mappings& early, trial_mapper& trials);
   result<record_report> take(work item, command_runner& runner);
   /// Sets `work::before`.
   result<void> look_up(std::span<work> items);

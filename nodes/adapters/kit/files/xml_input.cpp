@@ -9,6 +9,7 @@
 #include "nodes/adapters/kit/record_list.hpp"
 #include "nodes/adapters/kit/stops.hpp"
 #include "nodes/adapters/kit/unread_parts.hpp"
+#include "nodes/adapters/known_actors.hpp"
 #include "nodes/tables/decoder.hpp"
 #include "schemas/text.hpp"
 #include "schemas/time_zone.hpp"
@@ -49,7 +50,10 @@ class xml_input final : public drop_folder_input {
       : drop_folder_input(served),
         format_(format),
         notations_(std::move(notations)),
-        schema_(std::move(schema)) {}
+        schema_(std::move(schema)) {
+    if (auto* reader = dynamic_cast<connectors::remembering_reader*>(served.reader.get()))
+      reader->allow_guesses();
+  }
 
   result<std::vector<connectors::input_record>> split(
       const connectors::pushed_message& message) override {
