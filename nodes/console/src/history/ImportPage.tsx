@@ -81,7 +81,7 @@ function Import({ plant }: { plant: string }) {
   const [choices, setChoices] = useState<Choices[]>([]);
   const [{ preview, error, busy }, setState] = useState<{ preview?: Preview; error?: Error; busy?: boolean }>({});
   useEffect(() => {
-    if (!files.length) return;
+    if (!files.length) return setState({});
     let current = true;
     setState((before) => ({ preview: before.preview, busy: true }));
     upload(plant, files, choices).then(
@@ -98,7 +98,11 @@ function Import({ plant }: { plant: string }) {
     location.assign(href("/history", { plant }));
   }
   if (missing) return <Notice tone="warn" title={missing} />;
-  const change = (changed: Choices) => setChoices([changed, ...choices.filter(({ name }) => name !== changed.name)]);
+  function change(changed: Choices) {
+    // The effect runs only after the next paint. A second choice before that would start from the old preview.
+    setState({ preview, busy: true });
+    setChoices([changed, ...choices.filter(({ name }) => name !== changed.name)]);
+  }
   return (
     <>
       <FileChoice files={files} onChange={setFiles} />
