@@ -50,6 +50,8 @@ set_tests_properties(simulation_excerpt simulation_cluster_excerpt PROPERTIES LA
 # `./mill test` gives each core three slots, because most tests wait for other processes. These never wait.
 set_tests_properties(input_limits_test simulation simulation_cluster simulation_members simulation_failover simulation_mutants
   simulation_cluster_mutants plant_model_coverage_test PROPERTIES PROCESSORS 2)
+# On a starved machine, followers miss heartbeats and start elections. A node is then rightly unready, which this test forbids.
+set_tests_properties(event_feed_test PROPERTIES RUN_SERIAL TRUE)
 # The slowest of the quick suite start first. On its first run, Tryton needs a minute to create its database.
 set_tests_properties(input_limits_test tryton_demo_test_excerpt console_jobs_test console_pages_test console_quality_test
   monitoring_test_excerpt console_connect_test console_history_test console_start_test live_demo_test sap_users_test PROPERTIES COST 500)

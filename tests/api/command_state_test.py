@@ -4,6 +4,7 @@ import concurrent.futures
 import unittest
 
 from millrace_cluster import Cluster
+from stocked_plant import prefer
 
 ONE = {"material": "M", "quantity": "1", "unit": "EA"}
 
@@ -13,6 +14,7 @@ class CommandState(unittest.TestCase):
     def setUpClass(cls):
         cls.cluster = cls.enterClassContext(Cluster(nodes=3))
         cls.cluster.commission("hamburg")
+        prefer(cls.cluster, cls.cluster.leader("hamburg"))  # a command that is repeated at a new leader may have no state
         routing = [{"operation": "0010", "work_center": "W"}]
         cls.cluster.must("erp", "hamburg", "materials/M/define", {"revision": "A", "base_unit": "EA", "routing": routing})
 

@@ -245,12 +245,9 @@ class QuietInputContract(InputContract):
     def test_idle_input_writes_nothing(self):
         self.send_and_wait(self.name, 1)
 
-        def head():
-            return self.cluster.get(f"/v1/events?plant={self.plant}&after=now")["next"]
-
         def stays_quiet():
-            before = head()
+            before = self.cluster.head(self.plant)
             time.sleep(3)  # longer than two polls
-            return head() == before
+            return self.cluster.head(self.plant) == before
 
         eventually("the journal stops growing", stays_quiet)

@@ -62,6 +62,7 @@ class FeedSteps(PlantSteps):
             self.fail(self.cluster.get(self.path(name)))
 
     def journal(self, after="0"):
+        self.head()
         page = self.cluster.get(f"/v1/events?plant={self.plant}&limit=1000&after={after}")
         return page["items"] + ([] if page["at_head"] else self.journal(page["next"]))
 
@@ -69,7 +70,7 @@ class FeedSteps(PlantSteps):
         return [event for event in self.journal(after) if not event["subject"].startswith(PRIVATE)]
 
     def head(self):
-        return self.cluster.get(f"/v1/events?plant={self.plant}&after=now")["next"]
+        return self.cluster.head(self.plant)
 
     def added_at(self, name):
         """The position of the event that added the feed."""
@@ -154,6 +155,7 @@ class FaultContract(FeedSteps):
         self.addCleanup(self.refuse, False)
         self.work(self.name)
         worked = time.monotonic()
+        self.head()  # the lag is the age of an event in this node's replica
         eventually("the failure is reported", lambda: "error" in self.status())
         waited_ms, feed = (time.monotonic() - worked) * 1000, self.status()
         self.assertFalse(feed["caught_up"])

@@ -118,9 +118,11 @@ class WithStatus(Staging, OutputContract, QuietInputContract):
         with self.mes.working:
             self.must("qms", f"batches/{self.name}/place-hold", hold=self.name, type="quality", reason=reason)
             eventually("the delivery waits", lambda: "still has the status 'new'" in self.outbox().get("last_error", ""))
-            eventually("the MES rejects it", lambda: self.database.run(
+            # A new leader inserts a rejected row again, so the MES keeps rejecting it.
+            eventually("the MES's rejection is read", lambda: self.database.run(
                 "UPDATE mes_commands SET status = 'rejected', message = 'line busy' "
-                f"WHERE payload #>> '{{data,hold}}' = '{self.name}' RETURNING id"))
+                f"WHERE payload #>> '{{data,hold}}' = '{self.name}' RETURNING id")
+                and "line busy" in json.dumps(self.cluster.get(f"/v1/deadletters?plant={self.plant}")))
             letter = self.dead_letter("line busy")
             self.assertFalse(self.acknowledged(self.name))
         self.resolve(letter, "retry")

@@ -66,6 +66,7 @@ class EverydayCli(unittest.TestCase):
         self.cli("order release hamburg/1")
         report = "order report-consumption hamburg/1 report=R operation=0010 material=M batch=SHORT quantity=9 unit=EA"
         parked = self.document(report, 1)["exception"]["id"]
+        self.cluster.head("hamburg")
         for line in "exception list code=batch.short_stock", "order timeline hamburg/1", f"exception get {parked}":
             self.assertIn(parked, self.cli(line).stdout)
         self.assertIn("exception.unknown", self.cli(f"exception correct hamburg~batch~NONE~1 {parked} quantity=4", 1).stderr)

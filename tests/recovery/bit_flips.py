@@ -68,6 +68,7 @@ def run_seeds(seeds: range) -> list[str]:
                 wait_truncated(node, plant)  # first, because its commands would push the next key out of the window
             cluster.request("POST", f"/v1/plants/{plant}/batches/K/receive", LOT, "erp", {"Idempotency-Key": "k"})
         prefer(cluster, node)
+        cluster.head("hamburg", node)
         expected = everything(node)
         for seed in seeds:
             if seed % 4 == 0:

@@ -16,6 +16,7 @@ class ReplicaRepair(unittest.TestCase):
         stock(cls.cluster, "hamburg", 3)
         prefer(cls.cluster, cls.node)
         wait_truncated(cls.node, "lyon")
+        cls.cluster.head("hamburg", cls.node)
         cls.expected = cls.everything()
 
     @classmethod

@@ -30,6 +30,7 @@ PROGRAM = os.environ.get("MILLRACE_PROGRAM", str(ROOT / "build/release/millrace"
 # The same program, limited to the last released feature level, to level 3 and to level 1.
 PREVIOUS, LEVEL_3, LEVEL_1 = (str(pathlib.Path(PROGRAM).with_name(f"millrace_{name}")) for name in ("previous", "level_3", "level_1"))
 PATIENCE_S = 120.0
+RESPONSE_S = 600.0  # a busy machine needs minutes for a large upload
 T = TypeVar("T")
 _claims: list[socket.socket] = []
 
@@ -143,7 +144,7 @@ class Node:
     ) -> Response:
         """One attempt. A body that is neither text nor bytes is sent as JSON."""
         sent = {"Authorization": f"Bearer dev-{system}", "Content-Type": "application/json"} | (headers or {})
-        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.port, timeout=PATIENCE_S)) as connection:
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.port, timeout=RESPONSE_S)) as connection:
             try:
                 connection.request(method, path, encoded(body) or None, sent)
                 got = connection.getresponse()
@@ -286,6 +287,19 @@ class Cluster:
             return next((node for node in self.nodes if node.running and node.number in numbers), None)
 
         return eventually(f"{plant} has a leader", found)
+
+    def head(self, plant: str, reader: Node | None = None) -> str:
+        """The newest position that a running node has applied, once `reader` has reached it. The default is the node that `get` asks.
+
+        A node reads events from its own replica, and as a follower it learns of a commit only with the leader's next message.
+        """
+        def position(node: Node) -> list[int]:
+            got = node.request("GET", f"/v1/events?plant={plant}&after=now")
+            return [int(part) for part in got.json["next"].split(".")] if got.status == 200 else []
+
+        newest = eventually(f"a node has {plant}", lambda: max(position(node) for node in self.nodes if node.running))
+        eventually(f"the reader has reached {newest}", lambda: position(reader or self.live) >= newest)
+        return ".".join(map(str, newest))
 
 
 class Stub:
