@@ -7,14 +7,15 @@ from typing import Any
 
 from deployment import Setup
 from life_cycles import life_cycles
-from workloads import Figures, delivered, failover, holds, unbound
+from workloads import Figures, delivered, delivered_over_http, failover, holds, unbound
 
 Workload = Callable[[Setup], Figures]
 Line = tuple[str, str, dict[str, Any]]  # name, text, figures
 
 # By the value of --only: title, workload, cluster sizes.
 WORKLOADS: dict[str, tuple[str, Workload, list[int]]] = {
-    "delivered": ("delivered confirmations", delivered, [1, 3]),
+    "delivered": ("delivered confirmations", delivered_over_http, [1, 3]),
+    "native": ("delivered, native port", delivered, [1, 3]),
     "orders": ("order life cycles", life_cycles, [1, 3]),
     "speed": ("confirmations, no ERP", unbound, [1]),
     "holds": ("holds under load", holds, [1]),

@@ -22,6 +22,7 @@ class Setup:
     batch: int = 100
     nodes: int = 1
     settings: str = ""  # TOML for every node
+    via: str = "native"  # or "http", with one command in flight on each of 256 connections
 
 
 @dataclasses.dataclass
@@ -35,6 +36,8 @@ class Deployment:
         node = self.cluster.live
         client = re.findall(r'\[client_port\]\s+address = "(.*)"', node.config.read_text())[0]
         command = [self.setup.generator, "bench", workload, "--http", f"127.0.0.1:{node.port}", "--client", client, "--json"]
+        if self.setup.via == "http":
+            command += ["--via", "http", "--connections", "256"]
         done = subprocess.run([*command, *map(str, arguments)], capture_output=True, text=True, check=False)
         if not done.stdout or check and done.returncode != 0:
             raise RuntimeError(f"the load generator failed: {done.stderr}")
@@ -50,6 +53,9 @@ class Deployment:
         text = "\n".join(node.request("GET", "/metrics").body.decode() for node in self.cluster.nodes)
         return sum(map(int, re.findall(rf"^millrace_{name}(?:{{.*}})? (\d+)", text, re.M)))
 
+    def commands_received(self) -> int:
+        return self.metric("command_outcomes_total" if self.setup.via == "http" else "client_port_commands_total")
+
     def drain(self) -> None:
         """Waits until the outboxes are empty and the plants write no more entries."""
         def idle() -> bool:
@@ -64,13 +70,14 @@ class Deployment:
         return sum(int(ticks) for stat in stats for ticks in stat.rpartition(")")[2].split()[11:13]) / os.sysconf("SC_CLK_TCK")
 
     def stop(self) -> tuple[float, float]:
-        """CPU seconds of all nodes and bytes of one replica, after the final checkpoint. The write-ahead log is reused and not counted."""
+        """CPU seconds of all nodes and mean bytes of one, after the final checkpoint. The write-ahead log is reused and not counted."""
         processes = [node.process for node in self.cluster.nodes if node.process]
         for process in processes:
             process.terminate()
         for process in processes:
             os.waitid(os.P_PID, process.pid, os.WEXITED | os.WNOWAIT)  # keeps its counters in /proc
-        stored = sum(file.stat().st_size for node in self.cluster.nodes for file in node.data.glob("*/data.mdb"))
+        stored = sum(file.stat().st_size for node in self.cluster.nodes
+                     for pattern in ("*/data.mdb", "messages/*") for file in node.data.glob(pattern))
         return self.cpu_seconds(), stored / self.setup.nodes
 
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Documents and mapped webhook records a second, as ratios to a baseline binary in the same run.
+"""Documents, EPCIS events and mapped webhook records a second over HTTP, as ratios to a baseline binary in the same run.
 
-The documents are the mix of `./mill bench ingest`, in one file. The records are the confirmations of `./mill bench connectors`,
+The documents and events are those of `./mill bench ingest`, in one file. The records are the confirmations of `./mill bench connectors`,
 500 a request, without a failover. The reports take turns as confirmations, consumptions and outputs of the same 100 orders.
 In a cluster they go to the plant's leader, or to a follower that has to ask the leader.
 """
@@ -28,6 +28,20 @@ def documents(cluster: Cluster, count: int) -> float:
     seconds = ingest.one_file(cluster, ingest.documents(count))
     for n in range(0, count // 4, 25):
         eventually("the report is posted once", lambda: bool(cluster.state(PLANT, f"batches/STEEL{n}-1").get("consumed") == "12.5"))
+    return seconds
+
+
+def transformations(cluster: Cluster, count: int) -> float:
+    cluster.must("erp", PLANT, "materials/PUMP/define", {"revision": "A", "base_unit": "EA"})
+    seconds = ingest.epcis_events(cluster, [""] * count)
+    assert all(cluster.state(PLANT, f"batches/P{n}")["sources"] == "several" for n in range(100))
+    return seconds
+
+
+def departures(cluster: Cluster, count: int) -> float:
+    cluster.must("erp", PLANT, "materials/PUMP/define", {"revision": "A", "base_unit": "EA"})
+    seconds = ingest.epcis_shipping(cluster, [""] * count)
+    assert sum(int(cluster.state(PLANT, f"batches/P{n}")["shipped"]) for n in range(100)) == count
     return seconds
 
 
@@ -83,23 +97,25 @@ def main() -> None:
     parser.add_argument("--baseline", help="an older binary; the two take turns")
     parser.add_argument("--pairs", type=int, default=3)
     parser.add_argument("--documents", type=int, default=4_000, help="a multiple of 4")
+    parser.add_argument("--events", type=int, default=2_000, help="at least 200")
     parser.add_argument("--records", type=int, default=30_000, help="a multiple of 500")
     parser.add_argument("--reports", type=int, default=3_000, help="a multiple of 3")
     parser.add_argument("--only", default="", help='a pattern for lines such as "records to a follower"')
     options = parser.parse_args()
     programs = [str(options.build.resolve() / "millrace")] + ([options.baseline] if options.baseline else [])
-    workloads: list[tuple[Workload, int]] = [(documents, options.documents), (records, options.records), (reports, options.reports)]
+    workloads: list[tuple[Workload, int]] = [(documents, options.documents), (transformations, options.events),
+                                             (departures, options.events), (records, options.records), (reports, options.reports)]
     for workload, count in workloads:
         for target in TARGETS:
             name = f"{workload.__name__} to a {target}"
             if not re.search(options.only, name):
                 continue
             runs = [[rate(program, workload, count, target) for program in programs] for _ in range(options.pairs)]
-            line = f"{name:24} {statistics.median(run[0] for run in runs):7,.0f}/s"
+            line = f"{name:30} {statistics.median(run[0] for run in runs):7,.0f}/s"
             if options.baseline:
                 ratios = [new / old for new, old in runs]
                 line += (f"  baseline {statistics.median(run[1] for run in runs):7,.0f}/s"
-                         f"  ratio {statistics.median(ratios):.1f} ({min(ratios):.1f} to {max(ratios):.1f})")
+                         f"  ratio {statistics.median(ratios):.2f} ({min(ratios):.2f} to {max(ratios):.2f})")
             print(line, flush=True)
 
 

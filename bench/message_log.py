@@ -15,8 +15,9 @@ WITHOUT_LOG = "[limits]\nmessage_log_bytes = 0\n"
 
 
 def log_figures(site: Deployment, count: int) -> Figures:
-    page = site.cluster.get("/v1/messages?limit=1")
-    return {"log_bytes": page["logs"][0]["bytes"] / count, "log_dropped": site.metric("message_log_dropped_total")}
+    site.cluster.get("/v1/messages?limit=1")  # waits for the log's writer
+    stored = sum(file.stat().st_size for file in site.cluster.live.data.glob("messages/*"))
+    return {"log_bytes": stored / count, "log_dropped": site.metric("message_log_dropped_total")}
 
 
 def describe(name: str, key: str, unit: str, runs: dict[str, list[Figures]]) -> str:

@@ -59,10 +59,10 @@ def measure(setup: Setup, case: str, gather_ms: int) -> tuple[float, float]:
             eventually("the subscribers have started", lambda: caught_up(site))
         if case == "dead":
             subscribe(site, silent.getsockname()[1], ["all"], 0)
-        erp, sent, started = site.systems["erp"], site.metric("client_port_commands_total"), time.monotonic()
+        erp, sent, started = site.systems["erp"], site.commands_received(), time.monotonic()
         booked = len(erp.documents)
         site.load("commands", "--prepared", "--warm-up", 0, "--seconds", setup.seconds)
-        count = site.metric("client_port_commands_total") - sent
+        count = site.commands_received() - sent
         eventually("all have everything", lambda: len(erp.documents) - booked >= count and (case != "five" or caught_up(site)))
         return count / (max(erp.last_booking, living.last_booking - gather_ms / 1000) - started), hold_ms(site)
 

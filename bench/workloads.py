@@ -1,5 +1,6 @@
 """The workloads that a comparison repeats. Each starts new nodes, checks its result and returns its figures."""
 
+import dataclasses
 import functools
 import statistics
 import time
@@ -25,10 +26,10 @@ def delivered(setup: Setup, inspect: Callable[[Deployment, int], Figures] = lamb
     with deployed(setup, "erp") as site:
         site.prepare_orders()
         erp = site.systems["erp"]
-        booked, sent = len(erp.documents), site.metric("client_port_commands_total")
+        booked, sent = len(erp.documents), site.commands_received()
         cpu_before, started = site.cpu_seconds(), time.monotonic()
         site.load("commands", "--prepared", "--warm-up", 0, "--seconds", setup.seconds)
-        count = site.metric("client_port_commands_total") - sent
+        count = site.commands_received() - sent
         eventually("the ERP has every confirmation", lambda: len(erp.documents) - booked >= count)
         site.drain()
         assert len(erp.documents) - booked == count, f"{count} confirmations, but {len(erp.documents) - booked} bookings"
@@ -36,6 +37,10 @@ def delivered(setup: Setup, inspect: Callable[[Deployment, int], Figures] = lamb
         cpu, stored = site.stop()
         return {"rate": count / (erp.last_booking - started), "cpu_us": (cpu - cpu_before) / count * 1e6,
                 "disk_bytes": (stored - empty) / count} | more
+
+
+def delivered_over_http(setup: Setup) -> Figures:
+    return delivered(dataclasses.replace(setup, via="http"))
 
 
 def unbound(setup: Setup) -> Figures:
