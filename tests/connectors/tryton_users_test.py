@@ -57,7 +57,11 @@ class Steps:
         return eventually("the input catches up", current)
 
     def complete_recall(self, batch):
-        got = eventually("the recall is complete", lambda: (found := self.recall(batch))["complete"] and found)
+        try:
+            got = eventually("the recall is complete", lambda: (found := self.recall(batch))["complete"] and found)
+        except AssertionError as failure:
+            failure.add_note(str(self.recall(batch)["incomplete"]))
+            raise
         return [lot["batch"] for lot in got["batches"]], [(line["batch"], line["quantity"]) for line in got["shipments"]]
 
     def stock(self, batch):
@@ -442,6 +446,24 @@ class Edits(Steps, unittest.TestCase):
                 self.clerk.call("stock.move.cancel", rest)
                 self.assertEqual(self.clerk.press("production", production, "assign_try", "run", "done"), "done")
         self.assertEqual(sorted(self.gaps("HALF-2")), ["2 EA of SHAFT", "3 EA of SHAFT"])
+
+    def test_production_that_is_first_read_while_it_runs_needs_its_own_inputs(self):
+        """A pump's BOM has housings and oil, but this production uses neither."""
+        self.erp.add_product("KIT", "u")
+        kits = self.stocked("KITS", product="KIT")
+        self.stocked("UNUSED", product="OIL")
+        with self.between_two_polls():
+            production = self.clerk.create(
+                "production", quantity=4, warehouse=self.erp.locations["WH"], location=self.erp.locations["PROD"],
+                inputs=[["create", [self.erp.line("KIT", kits, 4, "STO", "PROD")]]],
+                outputs=[["create", [self.erp.line("PUMP", self.new_lot("KITS-P"), 4, "PROD", "STO")]]], **self.erp.products["PUMP"])
+            self.assertEqual(self.clerk.press("production", production, "wait", "assign_try", "run"), "running")
+        order = f"orders/{self.clerk.read('production', production, 'number')}"
+        self.plant.wait_for(order, life="released")
+        self.assertEqual([(one["material"], one["planned"]) for one in self.plant.state(order)["components"]], [("KIT", "4")])
+        self.clerk.press("production", production, "done")
+        self.plant.wait_for(order, life="technically_completed")
+        self.assertEqual((self.complete_recall("KITS")[0], self.gaps("UNUSED")), (["KITS", "KITS-P"], []))
 
     def test_other_lot_on_a_posting_of_millrace_is_kept(self):
         first, second = self.stocked("OWN-1"), self.stocked("OWN-2")

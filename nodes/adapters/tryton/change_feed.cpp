@@ -6,12 +6,14 @@
 
 #include "nodes/adapters/kit/erp_keys.hpp"
 #include "nodes/adapters/kit/erp_locations.hpp"
+#include "nodes/adapters/kit/plant_lot.hpp"
 #include "nodes/adapters/tryton/earlier_moves.hpp"
 #include "nodes/adapters/tryton/holds.hpp"
 #include "nodes/adapters/tryton/moves.hpp"
 #include "nodes/adapters/tryton/production_links.hpp"
 #include "nodes/adapters/tryton/records.hpp"
 #include "nodes/adapters/tryton/restores.hpp"
+#include "schemas/text.hpp"
 #include "schemas/time_zone.hpp"
 
 namespace millrace::connectors::erp::tryton {
@@ -158,7 +160,20 @@ void describe_moves(session& s, rows& moves) {
   }
 }
 
-/// Inputs are read until the first is posted. From then on they show what is left, not the plan.
+/// The open productions that the plant has no order for yet.
+json_value ids_without_order(session& s, const rows& productions) {
+  auto ids = list();
+  for (const auto& production : productions)
+    if (const auto number = production.text("number");
+        !documents::is_one_of(production.text("state"), {"done", "cancelled"}) &&
+        is_actor_id(number) &&
+        s.need(state_or_null(*s.endpoint().reader, "order", number)).is_null())
+      ids.push(id_of(production));
+  return ids;
+}
+
+/// An order follows the inputs until the first is posted, because postings change them. A new order
+/// always starts from them, or it would get the components of the product's BOM.
 rows changed_productions(session& s, const sweep_window& window) {
   auto productions =
       s.page("production",
@@ -171,9 +186,10 @@ rows changed_productions(session& s, const sweep_window& window) {
   // "not where" becomes NOT IN, which matches nothing if its subquery returns a NULL.
   const auto posted =
       list(is("state", "done"), list("production_input", "in", ids_of(productions)));
+  const auto has_plan = list("OR", list("inputs", "not where", posted),
+                             list("id", "in", ids_without_order(s, productions)));
   const auto plans =
-      s.all("production",
-            list(list("id", "in", ids_of(productions)), list("inputs", "not where", posted)),
+      s.all("production", list(list("id", "in", ids_of(productions)), has_plan),
             "id" + with_stamps("inputs.", {"state", "internal_quantity", "product.code",
                                            "product.default_uom.symbol"}));
   for (auto& production : productions) {
