@@ -418,8 +418,9 @@ class Edits(Steps, unittest.TestCase):
         first, second, _ = (self.stocked(name, product="HOUSING") for name in ("FIX-1", "FIX-2", "FIX-3"))
         production, order = self.erp.start_pumps(6, first, self.new_lot("FIX-P"))
         self.plant.wait_for(f"orders/{order}", life="released")
-        self.clerk.call("stock.move.write", self.move_of(first, to_location="PROD"), {"quantity": 3})
-        self.clerk.press("production", production, "assign_try", "run", "done")
+        with self.between_two_polls():  # otherwise the order may follow the new quantity
+            self.clerk.call("stock.move.write", self.move_of(first, to_location="PROD"), {"quantity": 3})
+            self.clerk.press("production", production, "assign_try", "run", "done")
         for lot, linked, unlinked in ((first, "FIX-1", "FIX-2"), (second, "FIX-2", "FIX-1"), (first, "FIX-1", "FIX-2")):
             self.clerk.call("stock.move.write", self.clerk.call("stock.move.search", [["production_input", "=", production]]), {"lot": lot})
             self.assertEqual(self.complete_recall(linked)[0], [linked, "FIX-P"])
@@ -427,6 +428,18 @@ class Edits(Steps, unittest.TestCase):
                              ([unlinked], ["3 EA of HOUSING"]))
         self.plant.send("qms", "batches/FIX-P/explain-difference", explanation="E", material="HOUSING", reason="three pumps have none",
                         signature={"meaning": "approval", "reason": "reviewed"})
+
+    def run_with_a_cancelled_input(self, product, made, component, lot, used):
+        production = self.clerk.create(
+            "production", quantity=made, warehouse=self.erp.locations["WH"], location=self.erp.locations["PROD"],
+            inputs=[["create", [self.erp.line(component, one, used, "STO", "PROD") for one in (lot, None)]]],
+            outputs=[["create", [self.erp.line(product, self.new_lot(f"{product}-{made}", product), made, "PROD", "STO")]]],
+            **self.erp.products[product])
+        self.clerk.press("production", production, "wait")
+        rest = self.clerk.call("stock.move.search", [["production_input", "=", production], ["lot", "=", None]])
+        self.clerk.call("stock.move.cancel", rest)
+        self.assertEqual(self.clerk.press("production", production, "assign_try", "run"), "running")
+        return production
 
     def test_unseen_production_with_one_input_done_and_an_equal_one_cancelled_is_judged_by_its_bom(self):
         """The cancelled move is either the rest of the plan, or the whole plan that the done move has replaced."""
@@ -436,15 +449,8 @@ class Edits(Steps, unittest.TestCase):
         shafts, _ = (self.stocked(name, 20, "SHAFT") for name in ("HALF-1", "HALF-2"))
         with self.between_two_polls():
             for product, made, used in (("ROTOR", 6, 3), ("ROTOR", 4, 4), ("NO-BOM", 2, 2)):
-                production = self.clerk.create(
-                    "production", quantity=made, warehouse=self.erp.locations["WH"], location=self.erp.locations["PROD"],
-                    inputs=[["create", [self.erp.line("SHAFT", lot, used, "STO", "PROD") for lot in (shafts, None)]]],
-                    outputs=[["create", [self.erp.line(product, self.new_lot(f"HALF-P{made}", product), made, "PROD", "STO")]]],
-                    **self.erp.products[product])
-                self.clerk.press("production", production, "wait")
-                rest = self.clerk.call("stock.move.search", [["production_input", "=", production], ["lot", "=", None]])
-                self.clerk.call("stock.move.cancel", rest)
-                self.assertEqual(self.clerk.press("production", production, "assign_try", "run", "done"), "done")
+                production = self.run_with_a_cancelled_input(product, made, "SHAFT", shafts, used)
+                self.assertEqual(self.clerk.press("production", production, "done"), "done")
         self.assertEqual(sorted(self.gaps("HALF-2")), ["2 EA of SHAFT", "3 EA of SHAFT"])
 
     def test_production_that_is_first_read_while_it_runs_needs_its_own_inputs(self):
@@ -464,6 +470,18 @@ class Edits(Steps, unittest.TestCase):
         self.clerk.press("production", production, "done")
         self.plant.wait_for(order, life="technically_completed")
         self.assertEqual((self.complete_recall("KITS")[0], self.gaps("UNUSED")), (["KITS", "KITS-P"], []))
+
+    def test_production_that_is_first_read_while_it_runs_with_a_cancelled_input_is_judged_by_its_bom(self):
+        for code in ("BLADE", "FAN"):
+            self.erp.add_product(code, "u")
+        self.erp.add_bom("FAN", {"BLADE": 1})
+        blades, _ = (self.stocked(name, 30, "BLADE") for name in ("BLADES-1", "BLADES-2"))
+        for made, used in ((4, 4), (6, 3)):
+            with self.between_two_polls():
+                production = self.run_with_a_cancelled_input("FAN", made, "BLADE", blades, used)
+            self.plant.wait_for(f"orders/{self.clerk.read('production', production, 'number')}", life="released")
+            self.clerk.press("production", production, "done")
+        self.assertEqual(self.gaps("BLADES-2"), ["3 EA of BLADE"])
 
     def test_other_lot_on_a_posting_of_millrace_is_kept(self):
         first, second = self.stocked("OWN-1"), self.stocked("OWN-2")

@@ -163,17 +163,21 @@ void describe_moves(session& s, rows& moves) {
 /// The open productions that the plant has no order for yet.
 json_value ids_without_order(session& s, const rows& productions) {
   auto ids = list();
-  for (const auto& production : productions)
-    if (const auto number = production.text("number");
-        !documents::is_one_of(production.text("state"), {"done", "cancelled"}) &&
-        is_actor_id(number) &&
-        s.need(state_or_null(*s.endpoint().reader, "order", number)).is_null())
-      ids.push(id_of(production));
+  for (const auto& production : productions) {
+    const auto number = production.text("number");
+    if (documents::is_one_of(production.text("state"), {"done", "cancelled"}) ||
+        !is_actor_id(number))
+      continue;
+    auto order = state_or_null(*s.endpoint().reader, "order", number);
+    // A quarantined order exists, and must not stop the other records.
+    if (!order && order.error().code == "actor.quarantined") continue;
+    if (s.need(std::move(order)).is_null()) ids.push(id_of(production));
+  }
   return ids;
 }
 
 /// An order follows the inputs until the first is posted, because postings change them. A new order
-/// always starts from them, or it would get the components of the product's BOM.
+/// needs them even then, or it would get the components of the product's BOM.
 rows changed_productions(session& s, const sweep_window& window) {
   auto productions =
       s.page("production",

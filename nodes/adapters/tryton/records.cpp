@@ -1,6 +1,8 @@
 // Describes Tryton's products, moves and productions to the kit, which chooses the commands.
 #include "nodes/adapters/tryton/records.hpp"
 
+#include <algorithm>
+
 #include "nodes/adapters/kit/erp_keys.hpp"
 #include "nodes/adapters/kit/erp_locations.hpp"
 #include "nodes/adapters/kit/erp_mapper.hpp"
@@ -278,8 +280,15 @@ class record_mapper : erp_mapper {
     auto plan = dict({{"quantity", amount(row_).to_string()}, {"unit", code_of(unit_of(row_))}});
     set_given(plan, "start", instant(iso_of(field(row_, "planned_start_date")), false));
     set_given(plan, "due", instant(iso_of(field(row_, "planned_date")), true));
+    const auto& inputs = field(row_, "inputs.").items();
+    const auto has_state = [&](std::string_view state) {
+      return std::ranges::any_of(inputs,
+                                 [&](const auto& move) { return move.text("state") == state; });
+    };
+    // Beside a done move, a cancelled one is either replaced or still needed. The BOM decides.
+    if (has_state("done") && has_state("cancelled")) return plan;
     std::vector<component_need> needs;
-    for (const auto& move : field(row_, "inputs.").items())
+    for (const auto& move : inputs)
       if (move.text("state") != "cancelled")
         needs.push_back({identifier(move, "product.code"),
                          code_of(field(move, "product.default_uom.")),
