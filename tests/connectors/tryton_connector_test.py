@@ -288,7 +288,9 @@ class Connector(unittest.TestCase):
 
         self.clerk.call("stock.lot.write", [first], {SHELF_LIFE: DATE})
         wait_until_stopped(first)
+        Connector.fault = lambda request, forward: None  # Tryton refuses the receipt once Millrace has stopped the new record
         second, = self.erp.receive(("PUMP", "RENEW", 5))
+        Connector.fault = None
         wait_until_stopped(second)
         self.assertRaises(Refused, self.erp.move, "PUMP", second, 5, "STO", "CUS")
         self.lift("RENEW", "RENEW")
