@@ -391,8 +391,10 @@ class Edits(Steps, unittest.TestCase):
     @contextlib.contextmanager
     def between_two_polls(self):
         self.cluster.live.stop()
-        yield
-        self.cluster.start()
+        try:
+            yield
+        finally:
+            self.cluster.start()
 
     def test_sale_of_a_relabelled_held_lot_before_the_next_poll_is_an_escape(self):
         """Part of the first lot is gone, so the receipt cannot be taken back. That must not keep the hold from following it."""
@@ -482,6 +484,16 @@ class Edits(Steps, unittest.TestCase):
             self.plant.wait_for(f"orders/{self.clerk.read('production', production, 'number')}", life="released")
             self.clerk.press("production", production, "done")
         self.assertEqual(self.gaps("BLADES-2"), ["3 EA of BLADE"])
+
+    def test_production_that_is_first_read_with_a_done_input_beside_its_plan_does_not_need_both(self):
+        housings = self.stocked("BESIDE", 20, "HOUSING")
+        with self.between_two_polls():
+            production, order = self.erp.plan_pumps(5)
+            line = self.erp.line("HOUSING", housings, 5, "STO", "PROD")
+            self.clerk.press("stock.move", self.clerk.create("stock.move", production_input=production, **line), "do")
+        self.plant.wait_for(f"orders/{order}", life="created")
+        self.assertEqual({one["material"]: one["planned"] for one in self.plant.state(f"orders/{order}")["components"]},
+                         {"HOUSING": "5", "OIL": "1.25"})
 
     def test_other_lot_on_a_posting_of_millrace_is_kept(self):
         first, second = self.stocked("OWN-1"), self.stocked("OWN-2")

@@ -281,12 +281,9 @@ class record_mapper : erp_mapper {
     set_given(plan, "start", instant(iso_of(field(row_, "planned_start_date")), false));
     set_given(plan, "due", instant(iso_of(field(row_, "planned_date")), true));
     const auto& inputs = field(row_, "inputs.").items();
-    const auto has_state = [&](std::string_view state) {
-      return std::ranges::any_of(inputs,
-                                 [&](const auto& move) { return move.text("state") == state; });
-    };
-    // Beside a done move, a cancelled one is either replaced or still needed. The BOM decides.
-    if (has_state("done") && has_state("cancelled")) return plan;
+    const auto is_done = [](const json_value& move) { return move.text("state") == "done"; };
+    // A done move may replace one that is not done, or add to it. Their sum is then no plan.
+    if (std::ranges::any_of(inputs, is_done) && !std::ranges::all_of(inputs, is_done)) return plan;
     std::vector<component_need> needs;
     for (const auto& move : inputs)
       if (move.text("state") != "cancelled")
