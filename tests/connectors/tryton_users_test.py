@@ -489,6 +489,8 @@ class Edits(Steps, unittest.TestCase):
         housings = self.stocked("BESIDE", 20, "HOUSING")
         with self.between_two_polls():
             production, order = self.erp.plan_pumps(5)
+            oil = self.clerk.call("stock.move.search", [["production_input", "=", production], ["product.code", "=", "OIL"]])
+            self.clerk.call("stock.move.write", oil, {"quantity": 2})  # so that the plan differs from the BOM
             line = self.erp.line("HOUSING", housings, 5, "STO", "PROD")
             self.clerk.press("stock.move", self.clerk.create("stock.move", production_input=production, **line), "do")
         self.plant.wait_for(f"orders/{order}", life="created")

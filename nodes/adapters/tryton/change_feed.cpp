@@ -177,7 +177,7 @@ json_value ids_without_order(session& s, const rows& productions) {
 }
 
 /// An order follows the inputs until the first is posted, because postings change them. A new order
-/// needs them even then, or it would get the components of the product's BOM.
+/// needs them even then: if all are done, they replace the product's BOM.
 rows changed_productions(session& s, const sweep_window& window) {
   auto productions =
       s.page("production",
