@@ -171,7 +171,10 @@ result<void> loop_core::take(inbound&& in, std::uint64_t now_ms) {
   const auto answered = answer != nullptr ? std::optional(*answer) : std::nullopt;
   if (answered && now_ms >= fresh_from_ms_)
     m.contact.on_response(in.from, answered->term, queued_from_ms_);
-  if (auto ok = m.core.receive({in.from, std::move(in.frame.what)}, in.who, now_ms); !ok) return ok;
+  if (auto ok = m.core.receive({in.from, std::move(in.frame.what)}, in.who, now_ms); !ok)
+    return error{ok.error().code, "group " + journal_.find(m.number)->name +
+                                      ", message from node " + std::to_string(in.from) + ": " +
+                                      ok.error().detail};
   return answered ? catch_up(m, in.from, *answered, now_ms) : result<void>();
 }
 

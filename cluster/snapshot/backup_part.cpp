@@ -256,6 +256,16 @@ result<group_number> copy_journal(const snapshot_head& head, chunk_reader chunks
   return resume(to, log, head, {head.of.index, head.of.term, head.chain}, generation);
 }
 
+/// Leaves the closed group that a move leaves. A node that once founded the plant and has no record
+/// of it would found it a second time when the plant moves back, and lead an empty copy.
+result<void> record_as_elsewhere(const std::string& plant, store& to, journal& log) {
+  write_batch batch;
+  const auto group = log.join(batch, plant, chain_generation);
+  if (!group) return group.error();
+  log.leave(batch, *group, {});
+  return to.commit(batch.writes());
+}
+
 }  // namespace
 
 result<membership> read_part(file_area& files, const std::string& name,
@@ -279,10 +289,12 @@ result<founded_part> found_from(const backup_part& part, file_area& files, const
     if (!members) return members.error();
     how.members = std::move(*members);
   }
-  if (!how.members.role_of(self)) return founded_part{how.members, false};
-
   journal log(journal_store);
   if (auto ok = log.load(); !ok) return ok.error();
+  if (!how.members.role_of(self)) {
+    if (auto ok = record_as_elsewhere(part.plant, journal_store, log); !ok) return ok.error();
+    return founded_part{how.members, false};
+  }
   const auto group =
       copy_journal(rows->head(), {files, name, rows->end()}, how.generation, journal_store, log);
   if (!group) return group.error();

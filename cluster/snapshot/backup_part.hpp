@@ -78,9 +78,9 @@ class backup_part_maker {
 
 /// Founds the part's plant anew in environments that do not know it: the state as it was, the
 /// journal up to the cut, and behind it the new generation. Without members in `how` the group
-/// keeps those that it had. A node that is not among them gets nothing. Errors: state.damaged,
-/// journal.damaged (the part is not whole), disk.failed, config.invalid (the generation is not a
-/// later one).
+/// keeps those that it had. A node that is not among them only records that the group exists.
+/// Errors: state.damaged, journal.damaged (the part is not whole), disk.failed, config.invalid (the
+/// generation is not a later one).
 struct founded_part {
   membership members;
   bool here = false;

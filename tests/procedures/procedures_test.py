@@ -20,7 +20,11 @@ class Procedures(unittest.TestCase):
         self.sequence.play("install regions=east,east,east,west journal=short")
         self.sequence.play("move plant=_system to=2,3,4")  # the first node is restored without it
         self.sequence.play("restore disks=lost")
+        log = self.sequence.site.machines[1].log
+        restored_at = log.stat().st_size
         self.sequence.play("move plant=hamburg to=1,2,3 standby=4 & move plant=enterprise to=1,2,3 standby=4 & move plant=_system to=1,2,4")
+        # Node 2 is a voter all along. Only a second group, founded by node 1, would have to add it.
+        self.assertNotIn(b"plant=_system moves: node 2 joins", log.read_bytes()[restored_at:])
         self.sequence.play("failover region=east site=returns")
         self.sequence.play("kill node=4")
 

@@ -84,7 +84,7 @@ BOOST_AUTO_TEST_CASE(a_plant_is_founded_anew_with_all_that_its_journal_had) {
   BOOST_TEST(record->detail()->string_view() == "restored");
 }
 
-BOOST_AUTO_TEST_CASE(all_members_found_it_alike_and_others_get_nothing) {
+BOOST_AUTO_TEST_CASE(all_members_found_it_alike_and_others_get_no_data) {
   backed_up b;
   auto how = anew(2);
   how.members = membership::of_voters(std::vector<node_number>{1, 2, 3});
@@ -106,9 +106,30 @@ BOOST_AUTO_TEST_CASE(all_members_found_it_alike_and_others_get_nothing) {
       found_from(b.part, *b.files, "part", other.state, other.journal_store, 4, how);
   BOOST_REQUIRE(founded);
   BOOST_TEST(!founded->here);
+  BOOST_TEST(rows_of(other.state, "hamburg").empty());
   journal log(other.journal_store);
   BOOST_REQUIRE(log.load());
-  BOOST_TEST(log.groups().empty());
+  BOOST_REQUIRE(log.find("hamburg") != nullptr);
+  BOOST_TEST(log.find("hamburg")->closed);
+  BOOST_TEST(log.find("hamburg")->last == 0u);
+}
+
+BOOST_AUTO_TEST_CASE(a_founder_that_was_restored_without_its_plant_joins_it_with_an_empty_log) {
+  backed_up b;
+  auto how = anew(2);
+  how.members = membership::of_voters(std::vector<node_number>{2, 3, 4});
+  empty_node to;
+  BOOST_REQUIRE(found_from(b.part, *b.files, "part", to.state, to.journal_store, 1, how));
+
+  process founder(to.journal_disk);
+  const auto group =
+      founder.core.open_group("hamburg", 0, std::make_shared<recorder>(), founder.now,
+                              membership::of_voters(std::vector<node_number>{1}));
+  BOOST_REQUIRE(group);
+  founder.now += 60'000;
+  (void)founder.turn();
+  BOOST_TEST((founder.core.status(*group)->role == group_role::follower));
+  BOOST_TEST(founder.core.status(*group)->last == 0u);
 }
 
 BOOST_AUTO_TEST_CASE(an_idle_plant_whose_journal_ends_with_its_checkpoint_is_one_too) {
