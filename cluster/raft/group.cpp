@@ -7,6 +7,7 @@
 #include <array>
 #include <cstddef>
 #include <iterator>
+#include <limits>
 #include <utility>
 
 #include "cluster/raft/group_engine.hpp"
@@ -24,6 +25,11 @@ std::optional<membership> latest_configuration(const group_image& image) {
   for (auto e = image.tail.rbegin(); e != image.tail.rend(); ++e)
     if (e->type == entry_type::change && e->payload) return membership::decode(*e->payload);
   return membership::decode(image.snapshot.configuration);
+}
+
+log_position end_of(const group_image& image) {
+  if (image.tail.empty()) return {image.snapshot.term, image.snapshot.index};
+  return {image.tail.back().term, image.tail.back().index};
 }
 
 result<void> validate(const group_image& image) {
@@ -60,6 +66,7 @@ std::optional<hard_state> group::before_start(const group_image& image) const {
   const auto last = latest_configuration(image);
   if (!engine_->options.on.sole_voter_term || !last || !last->sole_voter_is(engine_->options.self))
     return std::nullopt;
+  if (engine_->options.on.forgotten_log && end_of(image) < image.forgotten) return std::nullopt;
   return hard_state{image.hard.term + 1, engine_->options.self};
 }
 
@@ -92,7 +99,11 @@ result<void> group::engine::start_raft(const group_image& image) {
     metadata.configuration = to_raft(image.snapshot.configuration);
     event.start.metadata = &metadata;
   }
+  // libraft elects a sole voter as it starts. A log that is being refilled may name this node as
+  // the sole voter of long ago, so libraft starts under an id that is in no configuration.
+  if (abstains()) r.id = std::numeric_limits<raft_id>::max();
   auto ok = step(event, {}, "start");
+  r.id = options.self;
   if (ok) raft_free(entries);
   return ok;
 }

@@ -371,6 +371,37 @@ BOOST_AUTO_TEST_CASE(guard_12_who_gave_its_log_up_has_no_vote_before_it_has_it_a
   BOOST_TEST(elects_who_lacks_an_entry(false));
 }
 
+BOOST_AUTO_TEST_CASE(guard_12_a_former_sole_voter_that_restarts_while_it_catches_up_does_not_lead) {
+  const auto leads_a_second_group = [](bool on) {
+    guards g;
+    g.forgotten_log = on;
+    cluster c(0, g);
+    auto whole = disk::founded(membership::of_voters(std::vector<node_number>{1}));
+    c.add(1, whole);  // it has received the first entry again, which names it as the only voter
+    c[1].disk_.forgotten = {2, 3};
+    whole.add(2, "acknowledged");
+    const auto grown = membership::of_voters(std::vector<node_number>{1, 2, 3});
+    whole.log.push_back({3, 2, entry_type::change, std::make_shared<const bytes>(grown.encode())});
+    for (const node_number n : {2u, 3u}) c.add(n, whole);
+    c.start(1);
+    c.run(2000);
+    if (c[1].leads()) return true;
+
+    c.start(2);
+    c.start(3);
+    BOOST_REQUIRE(c.elect() != 0);
+    c.run(500);
+    BOOST_TEST(c[1].texts() == strings({"acknowledged"}));
+    c.crash(3);  // it has a vote again
+    c.run(2000);
+    BOOST_TEST(c.elect() != 0u);
+    BOOST_TEST(c.failures() == strings());
+    return false;
+  };
+  BOOST_TEST(!leads_a_second_group(true));
+  BOOST_TEST(leads_a_second_group(false));
+}
+
 BOOST_AUTO_TEST_CASE(guard_13_whoever_is_first_to_miss_its_leader_need_not_wait_for_the_last) {
   const auto votes_after = [](std::uint64_t silence_ms, bool on) {
     guards g;
