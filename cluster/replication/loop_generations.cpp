@@ -86,14 +86,15 @@ result<std::vector<log_end>> loop_core::ends() const {
     const auto stamp = last_stamp(**snapshot, g);
     if (!stamp) return stamp.error();
     const auto status = m->core.status();
-    // A standby does not look for another leader when its own falls silent: it cannot tell.
-    const bool led = status.leader != 0 && status.role != group_role::candidate &&
-                     m->core.members().is_voter(options_.group.self);
     // A node that was taken in again first receives the entries that name it as a member of old.
     const bool is_refilling = g.last < g.left.index;
+    auto members = is_refilling ? m->core.members().with(options_.group.self, std::nullopt)
+                                : m->core.members();
+    // Only a voter looks for another leader when its own falls silent. The others cannot tell.
+    const bool led = status.leader != 0 && status.role != group_role::candidate &&
+                     members.is_voter(options_.group.self);
     out.push_back({g.name, g.generation, g.last_term, g.last, status.committed, *stamp, led,
-                   is_refilling ? m->core.members().with(options_.group.self, std::nullopt)
-                                : m->core.members()});
+                   std::move(members)});
   }
   return out;
 }

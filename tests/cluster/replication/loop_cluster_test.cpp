@@ -309,6 +309,25 @@ BOOST_AUTO_TEST_CASE(a_group_moves_and_who_left_it_forgets_it_and_is_taken_in_ag
   BOOST_TEST((again->last == there->last && again->head == there->head));
 }
 
+BOOST_AUTO_TEST_CASE(a_node_that_is_refilling_its_log_does_not_report_a_lost_leader_as_alive) {
+  site s(3);
+  const auto returning = other_than(s.leader_of("hamburg"));
+  auto& m = s.machines.at(returning);
+  BOOST_REQUIRE(m.loop->put_aside(m.groups["hamburg"], {50, 100}));  // more than it will receive
+  s.kill(returning);
+  s.boot(returning);
+  s.run(3'000);
+  BOOST_REQUIRE(m.loop->find(m.groups["hamburg"])->members().is_voter(returning));
+
+  for (const node_number n : {1, 2, 3})
+    if (n != returning) s.kill(n);
+  s.run(3'000);
+  BOOST_REQUIRE(m.loop->status(m.groups["hamburg"])->leader != 0u);  // it never times out
+  const auto ends = m.loop->ends();
+  BOOST_REQUIRE(ends);
+  BOOST_TEST(!ends->front().led);
+}
+
 BOOST_AUTO_TEST_CASE(a_node_with_another_directory_has_no_vote) {
   site s(3);
   const auto leader = s.leader_of("hamburg");
