@@ -115,9 +115,15 @@ result<void> check_link(const restore_wish& wish, const recorded_cluster& record
   return {};
 }
 
+/// What the system group refers to, and the backup does not contain.
+struct not_in_backup {
+  bool secret_key = false;
+  std::vector<std::string> plants;
+};
+
 /// Checks the wish against the backup's system group, and fills in what that group decides.
 result<restore_wish> fit_to_system_group(restore_wish wish, const backup_contents& contents,
-                                         file_area& files, bool& has_secrets) {
+                                         file_area& files, not_in_backup& missing) {
   const auto system = std::ranges::find(contents.parts, system_plant, &backup_part::plant);
   if (system == contents.parts.end()) {
     if (!wish.needs_system_group) return wish;
@@ -132,12 +138,14 @@ result<restore_wish> fit_to_system_group(restore_wish wish, const backup_content
   const auto recorded = read_recorded_cluster(files, part_file_name(*system), wish.self);
   if (!recorded) return recorded.error();
   if (auto ok = check_link(wish, *recorded); !ok) return ok.error();
-  has_secrets = recorded->has_secrets;
+  missing.secret_key = recorded->has_secrets;
+  for (const auto& plant : recorded->plants)
+    if (std::ranges::count(contents.parts, plant, &backup_part::plant) == 0)
+      missing.plants.push_back(plant);
   if (wish.replaces_cluster) {
-    for (const auto& plant : recorded->plants)
-      if (std::ranges::count(contents.parts, plant, &backup_part::plant) == 0)
-        return error{"config.invalid",
-                     "The backup lacks plant " + plant + ". Use a backup of all plants"};
+    if (!missing.plants.empty())
+      return error{"config.invalid", "The backup lacks plant " + missing.plants.front() +
+                                         ". Use a backup of all plants"};
     const auto& members = recorded->system_members.members();
     wish.self = std::ranges::find(members, member_role::voter, &member::role)->node;
     wish.node = "node-" + std::to_string(wish.self);
@@ -151,8 +159,8 @@ result<std::vector<restored_plant>> found_all(const restore_wish& given, const f
   if (!files) return files.error();
   const auto contents = read_chain(given.file, given.key, files->get());
   if (!contents) return contents.error();
-  bool has_secrets = false;
-  const auto fitted = fit_to_system_group(given, *contents, **files, has_secrets);
+  not_in_backup missing;
+  const auto fitted = fit_to_system_group(given, *contents, **files, missing);
   if (!fitted) return fitted.error();
   const auto& wish = *fitted;
 
@@ -180,9 +188,11 @@ result<std::vector<restored_plant>> found_all(const restore_wish& given, const f
     if (!founded) return founded.error();
     if (auto ok = (*files)->remove(part_name); !ok) return ok.error();
     auto& one = out.emplace_back(restored_plant{part, {}, founded->here});
-    std::error_code unknown;
-    one.lacks_secret_key = has_secrets && part.plant == system_plant &&
-                           !fs::exists(wish.data / "secret-store.key", unknown);
+    if (std::error_code unknown; part.plant == system_plant) {
+      one.lacks_secret_key =
+          missing.secret_key && !fs::exists(wish.data / "secret-store.key", unknown);
+      one.omitted = missing.plants;
+    }
     for (const auto& m : founded->members.members())
       if (m.role == member_role::voter) one.voters.push_back(m.node);
     std::ranges::copy_if(one.voters, std::back_inserter(one.absent), [&](node_number voter) {

@@ -277,6 +277,9 @@ void print(const std::vector<backup::restored_plant>& plants, std::uint32_t gene
       warn_of(
           "the backup has secrets, and this node has no secret-store.key. Unless another node or "
           "your copy has it, you must set them again");
+    for (const auto& plant : p.omitted)
+      warn_of("the backup lacks plant " + plant +
+              ", which will be empty or have no leader. To keep it, use a backup of all plants");
     if (!p.absent.empty())
       warn_of("these voters of plant " + p.part.plant + " are not among this node's peers:" +
               listed_nodes(p.absent) + ". The plant needs a majority of its voters. After the " +

@@ -27,9 +27,9 @@ class Restores(unittest.TestCase):
         self.cluster.must("erp", "hamburg", "batches/LATE/receive", LOT)
         self.cluster.must("qms", "hamburg", "batches/LATE/place-hold", HOLD)
 
-    def back_up(self, name):
+    def back_up(self, name, *options):
         file = self.cluster.directory / name
-        eventually("a backup is taken", lambda: run("cluster", "backup", file, "--url", self.cluster.url).returncode == 0)
+        eventually("a backup is taken", lambda: run("cluster", "backup", file, "--url", self.cluster.url, *options).returncode == 0)
 
     def restore(self, name, *nodes):
         for node in nodes:
@@ -76,6 +76,17 @@ class Restores(unittest.TestCase):
         for node in self.cluster.nodes:
             node.start()
         self.only_the_third_is_refused("another backup")
+
+    def test_a_backup_of_some_plants_warns_of_the_others(self):
+        stock(self.cluster, "lyon", 1)
+        self.back_up("whole")
+        self.back_up("partial", "--plant", "hamburg")
+        rehearsal = ["--config", self.cluster.nodes[0].config, "--check", "--rehearse"]
+        whole, partial = (run("cluster", "restore", self.cluster.directory / name, *rehearsal) for name in ("whole", "partial"))
+        self.assertEqual((whole.returncode, partial.returncode), (0, 0))
+        self.assertNotIn("lacks plant", whole.stderr)
+        self.assertIn("warning: the backup lacks plant lyon", partial.stderr)
+        self.assertNotIn("lacks plant hamburg", partial.stderr)
 
     def test_other_machines_need_the_numbers_of_the_voters(self):
         others = Cluster(3)  # with other keys and addresses
