@@ -118,10 +118,10 @@ class group {
   /// term and the own vote of a sole voter). Pass the image with `hard` replaced by it. Empty when
   /// nothing.
   [[nodiscard]] std::optional<hard_state> before_start(const group_image& image) const;
-  /// Begins: a sole voter leads at once (but see `forgotten`), everybody else follows. What the
-  /// image holds up to status().delivered is the caller's to read from the journal;
-  /// take_committed() goes on after it. Time never decreases from call to call. Error:
-  /// journal.damaged (an image that is no log).
+  /// Begins: a sole voter leads at once, everybody else follows. What the image holds up to
+  /// status().delivered is the caller's to read from the journal; take_committed() goes on after
+  /// it. Time never decreases from call to call. Error: journal.damaged (an image that is no log).
+  /// A node whose log ends before `image.forgotten` follows, even as the sole voter.
   [[nodiscard]] result<void> start(const group_image& image, std::uint64_t now_ms);
 
   /// Appends proposals, or keeps them while leadership is handed over. Error: node.not_ready when

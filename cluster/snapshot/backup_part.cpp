@@ -256,8 +256,8 @@ result<group_number> copy_journal(const snapshot_head& head, chunk_reader chunks
   return resume(to, log, head, {head.of.index, head.of.term, head.chain}, generation);
 }
 
-/// Leaves the closed group that a move leaves. A node that once founded the plant and has no record
-/// of it would found it a second time when the plant moves back, and lead an empty copy.
+/// Writes a closed group, as after a move to other nodes. Without it, a node that once bootstrapped
+/// the plant would do so again when the plant moves back, and lead an empty copy.
 result<void> record_as_elsewhere(const std::string& plant, store& to, journal& log) {
   write_batch batch;
   const auto group = log.join(batch, plant, chain_generation);

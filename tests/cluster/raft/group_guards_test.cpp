@@ -386,13 +386,15 @@ BOOST_AUTO_TEST_CASE(guard_12_a_former_sole_voter_that_restarts_while_it_catches
     c.start(1);
     c.run(2000);
     if (c[1].leads()) return true;
+    BOOST_TEST(c[1].disk_.hard.voted_for == 0u);
 
     c.start(2);
     c.start(3);
-    BOOST_REQUIRE(c.elect() != 0);
+    const auto leader = c.elect();
+    BOOST_REQUIRE(leader != 0);
     c.run(500);
     BOOST_TEST(c[1].texts() == strings({"acknowledged"}));
-    c.crash(3);  // it has a vote again
+    c.crash(leader);  // the next election needs the vote of node 1
     c.run(2000);
     BOOST_TEST(c.elect() != 0u);
     BOOST_TEST(c.failures() == strings());
