@@ -21,7 +21,7 @@ class chooser {
     if (group_.members == wanted_.as_membership()) return {};
     if (group_.busy) return {regroup_do::wait, 0, "the last step is under way"};
     if (auto step = lose_dead()) return *step;
-    if (group_.members.voters() > wanted_.voters.size())
+    if (group_.members.voters() > voters_to_keep())
       if (auto step = lose_voter()) return *step;
     if (auto step = gain_voter()) return *step;
     if (auto step = settle_standbys()) return *step;
@@ -31,6 +31,12 @@ class chooser {
  private:
   [[nodiscard]] bool up(node_number node) const {
     return node == group_.self || group_.up.contains(node);
+  }
+  /// At least three while a wanted voter is missing, so that one may fail until it has the log.
+  [[nodiscard]] std::size_t voters_to_keep() const {
+    const auto votes = [this](node_number node) { return group_.members.is_voter(node); };
+    const std::size_t least = std::ranges::all_of(wanted_.voters, votes) ? 1 : 3;
+    return std::max(least, wanted_.voters.size());
   }
   /// Those that are up can commit with these members, also the change itself.
   [[nodiscard]] bool viable(const membership& next) const {

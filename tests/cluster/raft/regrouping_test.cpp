@@ -106,6 +106,14 @@ BOOST_AUTO_TEST_CASE(a_group_shrinks_and_grows) {
              "add 4, promote 4, add 5, promote 5, ");
 }
 
+BOOST_AUTO_TEST_CASE(a_group_shrinks_to_one_voter_only_after_that_node_has_the_log) {
+  BOOST_TEST(path({2, voters({2, 3, 4}), {1, 3, 4}}, {{1}, {}}) ==
+             "add 1, promote 1, remove 3, remove 4, hand to 1, remove 2, ");
+  BOOST_TEST(path({2, voters({2, 3, 4}), {3, 4}}, {{1}, {}}) == "wait: node 1 is down");
+  BOOST_TEST(path({2, voters({2, 3, 4, 5, 6}), {3, 4, 5, 6}}, {{1}, {}}) ==
+             "remove 3, remove 4, wait: node 1 is down");
+}
+
 BOOST_AUTO_TEST_CASE(a_sole_voter_gets_all_of_its_company_at_once) {
   group_view g{1, voters({1}), {1, 2, 3}, false};
   BOOST_TEST(path(g, {{1, 2, 3}, {}}) == "add 2, add 3, promote 3, promote 2, ");
