@@ -142,6 +142,11 @@ bool is_leaving(const json_value& cluster, const std::string& node) {
 void find_in_voters(const json_value& p, const json_value& cluster, std::vector<std::string>& out) {
   const auto name = p.text("plant");
   const auto& voters = carriers(p);
+  if (voters.empty()) {
+    out.push_back(name + ": this node does not know the voters, so it may not know all nodes " +
+                  "either. Run the doctor on another node");
+    return;
+  }
   std::vector<std::string> missing;
   for (const auto& v : voters)
     if (std::ranges::none_of(items(cluster, "nodes"),

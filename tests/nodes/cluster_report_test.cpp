@@ -101,6 +101,14 @@ BOOST_AUTO_TEST_CASE(findings_say_what_is_not_well) {
   BOOST_TEST(cli::cluster_findings(ill) == expected, boost::test_tools::per_element());
 }
 
+BOOST_AUTO_TEST_CASE(a_node_that_does_not_know_the_voters_says_so) {
+  const auto findings = cli::cluster_findings(parsed(
+      R"({"nodes":[{"node":1,"up":true}],
+          "plants":[{"plant":"_system","voters":[],"replicas":[{"node":1,"applied":0}]}]})"));
+  BOOST_REQUIRE(findings.size() == 1u);
+  BOOST_TEST(findings[0].starts_with("_system: this node does not know the voters"));
+}
+
 BOOST_AUTO_TEST_CASE(a_cluster_that_has_grown_needs_more_than_one_node_that_knows_it) {
   const auto alone = cli::cluster_findings(parsed(
       R"({"nodes":[{"node":1,"up":true},{"node":2,"up":true},{"node":3,"up":true}],
