@@ -38,10 +38,11 @@ struct restore_wish {
 struct restored_plant {
   backup_part part;
   std::vector<node_number> voters;
-  bool here = false;                      // this node belongs to it
-  std::vector<node_number> absent = {};   // voters that are neither this node nor among its peers
-  bool lacks_secret_key = false;          // it has secrets, and this node has no file of keys
-  std::vector<std::string> omitted = {};  // plants that this system group places, but not backed up
+  bool here = false;                     // this node belongs to it
+  std::vector<node_number> absent = {};  // voters that are neither this node nor among its peers
+  bool lacks_secret_key = false;         // it has secrets, and this node has no file of keys
+  /// For the system group: the plants that it places and the backup lacks.
+  std::vector<std::string> omitted = {};
 };
 
 /// Where `replace` leaves the previous data.

@@ -279,7 +279,8 @@ void print(const std::vector<backup::restored_plant>& plants, std::uint32_t gene
           "your copy has it, you must set them again");
     for (const auto& plant : p.omitted)
       warn_of("the backup lacks plant " + plant +
-              ", which will be empty or have no leader. To keep it, use a backup of all plants");
+              ", which will have no leader, or be empty and repeat old message ids. "
+              "Use a backup that has it");
     if (!p.absent.empty())
       warn_of("these voters of plant " + p.part.plant + " are not among this node's peers:" +
               listed_nodes(p.absent) + ". The plant needs a majority of its voters. After the " +
