@@ -32,7 +32,7 @@ class chooser {
   [[nodiscard]] bool up(node_number node) const {
     return node == group_.self || group_.up.contains(node);
   }
-  /// At least three while a wanted voter is missing, so that one may fail until it has the log.
+  /// Running voters stay down to three while a wanted one lacks the log, so that one may fail.
   [[nodiscard]] std::size_t voters_to_keep() const {
     const auto votes = [this](node_number node) { return group_.members.is_voter(node); };
     const std::size_t least = std::ranges::all_of(wanted_.voters, votes) ? 1 : 3;
