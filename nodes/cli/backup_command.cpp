@@ -313,6 +313,7 @@ int check(const options& o, const std::string& file, const std::optional<backup:
     if (!plants) return say(plants.error());
     print(*plants, proposed);
   }
+  std::fflush(stdout);  // the proposal is the last line, also if both streams share a pipe
   std::fprintf(stderr, "backup: whole; restore it on every node with --generation %s\n",
                generation.c_str());
   return exit_fine;

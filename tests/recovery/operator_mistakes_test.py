@@ -2,6 +2,7 @@
 
 import os
 import re
+import subprocess
 import unittest
 
 from access_tools import token_entry
@@ -87,6 +88,12 @@ class Restores(unittest.TestCase):
         self.assertNotIn("lacks plant", whole.stderr)
         self.assertIn("warning: the backup lacks plant lyon", partial.stderr)
         self.assertNotIn("lacks plant hamburg", partial.stderr)
+
+    def test_the_proposed_generation_is_the_last_line_of_both_streams(self):
+        node = self.cluster.nodes[0]
+        command = [node.program, "cluster", "restore", self.cluster.directory / "old", "--config", node.config, "--check", "--rehearse"]
+        both = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=True).stdout
+        self.assertRegex(both.splitlines()[-1], r"--generation \d+$")
 
     def test_other_machines_need_the_numbers_of_the_voters(self):
         others = Cluster(3)  # with other keys and addresses
