@@ -281,7 +281,8 @@ BOOST_AUTO_TEST_CASE(what_was_acknowledged_survives_a_crash_in_any_write) {
     write_batch batch;
     for (int life = 0; life < 6; ++life) {
       auto s = m.start(small);
-      BOOST_REQUIRE(s);
+      BOOST_REQUIRE_MESSAGE(
+          s, "seed " << seed << ", life " << life << ": " << (s ? "" : s.error().detail));
       const auto found = all_of(**(*s)->snapshot(), tables_used);
       BOOST_TEST_REQUIRE((found == acknowledged || found == tried), "seed " << seed);
       if (life > 0 && acknowledged != tried) ++(found == tried ? landed : lost);
