@@ -103,7 +103,7 @@ BOOST_AUTO_TEST_CASE(a_cluster_that_lost_everything_is_back_as_of_its_backup) {
     first_answers[before.back()] = got.at("/sequence");
   }
   const auto etag = c.send(1, "GET", lot).at("/sequence");
-  const auto cursor = c.send(1, "GET", "/v1/events?plant=hamburg&limit=1000").body.text("next");
+  const auto cursor = c.events(1, "hamburg", "limit=1000").body.text("next");
 
   load during(c, "D-");
   c.eventually("there is load", [&] { return during.count() > 20; });
@@ -118,7 +118,7 @@ BOOST_AUTO_TEST_CASE(a_cluster_that_lost_everything_is_back_as_of_its_backup) {
   c.eventually("load goes on", [&] { return during.count() > at_backup + 20; });
   const auto all = during.end();
   c.eventually("the ERP has it", [&] { return erp->effects(all.back()) == 1; });
-  const auto late = c.send(1, "GET", "/v1/events?plant=hamburg&limit=1000&after=" + cursor);
+  const auto late = c.events(1, "hamburg", "limit=1000&after=" + cursor);
   const auto late_cursor = late.body.text("next");
 
   for (std::size_t n = 1; n <= nodes; ++n) c.kill(n);

@@ -160,7 +160,7 @@ BOOST_AUTO_TEST_CASE(an_edge_works_on_alone_and_catches_up) {
   order.push_back("nobody, as it turns out");
   said = c.run(order);
   BOOST_REQUIRE_MESSAGE(said.first == 0, said.second);
-  const auto record = c.send(west, "GET", "/v1/events?plant=_system&after=0&limit=1000");
+  const auto record = c.events(west, "_system", "after=0&limit=1000");
   BOOST_TEST(record.text.find("nobody, as it turns out") != std::string::npos, record.text);
   c.eventually("it goes on elsewhere", [&] { return quantity(c, west) == "92"; });
   count(c, {"surplus-4"});  // it does not know yet

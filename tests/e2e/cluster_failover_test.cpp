@@ -175,7 +175,7 @@ BOOST_AUTO_TEST_CASE(what_a_lost_site_had_taken_alone_is_sealed_and_never_replay
   BOOST_TEST(quantity(c, 2) == "1003");
   const auto left = c.send(2, "GET", "/v1/plants/hamburg/conflicts");
   BOOST_TEST(left.body.find("items")->items().empty(), left.text);
-  const auto events = c.send(2, "GET", "/v1/events?plant=hamburg&limit=1000");
+  const auto events = c.events(2, "hamburg", "limit=1000");
   BOOST_TEST(events.text.find("platform.branch.conflict_resolved.v1") != std::string::npos);
 
   c.eventually("both have the same", [&] {

@@ -51,9 +51,8 @@ std::string level(const cluster& c, std::size_t n) {
 
 /// The starts of nodes that are on record, by the program's version.
 std::size_t starts(const cluster& c) {
-  const auto events = c.send(1, "GET",
-                             "/v1/events?plant=_system&after=0&limit=1000&type="
-                             "system.upgrade.program_started.v1");
+  const auto events =
+      c.events(1, "_system", "after=0&limit=1000&type=system.upgrade.program_started.v1");
   const auto* items = events.body.find("items");
   return items != nullptr ? items->items().size() : 0;
 }

@@ -4,13 +4,16 @@
 
 #include <boost/test/unit_test.hpp>
 
+#include <algorithm>
 #include <chrono>
+#include <cstdint>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <functional>
 #include <iterator>
 #include <set>
+#include <sstream>
 #include <string>
 #include <thread>
 #include <utility>
@@ -162,6 +165,21 @@ class cluster {
   [[nodiscard]] json_value plant_log(std::size_t n, const std::string& name) const {
     return among_plants(send(n, "GET", "/v1/cluster/logs"), name);
   }
+  /// A page of the plant's events from node `n` that omits nothing which any node has applied by
+  /// now. A node reads events from its own replica, which can lag behind an acknowledged command.
+  [[nodiscard]] answer events(std::size_t n, const std::string& name,
+                              const std::string& query) const {
+    const auto path = "/v1/events?plant=" + name + '&';
+    position newest;
+    for (std::size_t other = 1; other <= members_.size(); ++other)
+      newest = std::max(newest, end_of(send(other, "GET", path + "after=now")));
+    answer page;
+    eventually("node " + std::to_string(n) + " has the events of " + name, [&] {
+      page = send(n, "GET", path + query);
+      return page.at("/at_head") != "true" || end_of(page) >= newest;
+    });
+    return page;
+  }
   /// Moves a plant to other nodes, named as in "1,2,3", and waits until that is on record and all
   /// of them say so and have the same. Neither alone is enough: what /v1/cluster says can be of
   /// before.
@@ -201,6 +219,15 @@ class cluster {
   }
 
  private:
+  /// Generation and entry.
+  using position = std::pair<std::uint64_t, std::uint64_t>;
+  /// Where a page of events ends; zeros for any other response.
+  static position end_of(const answer& page) {
+    position out;
+    char dot = 0;
+    std::istringstream(page.body.text("next")) >> out.first >> dot >> out.second;
+    return out;
+  }
   static json_value among_plants(const answer& said, const std::string& name) {
     if (const auto* plants = said.body.find("plants"))
       for (const auto& p : plants->items())

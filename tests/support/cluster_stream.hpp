@@ -99,9 +99,7 @@ inline std::map<std::string, int> adjusted(const cluster& c, std::size_t n) {
   std::string after = "0";
   while (true) {
     const auto page =
-        c.send(n, "GET",
-               "/v1/events?plant=hamburg&limit=1000&type=inventory.batch.stock_adjusted.v1&after=" +
-                   after);
+        c.events(n, "hamburg", "limit=1000&type=inventory.batch.stock_adjusted.v1&after=" + after);
     BOOST_REQUIRE_MESSAGE(page.status == 200, page.text);
     for (const auto& e : page.body.find("items")->items()) ++out[e.find("data")->text("document")];
     const auto next = page.body.text("next");
