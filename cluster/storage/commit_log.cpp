@@ -90,10 +90,14 @@ void take_round(bytes_view file, std::uint64_t after, std::uint64_t salt,
   }
 }
 
-/// Whether a commit at or above `number` was begun, wherever in the file.
+/// Whether a commit at or above `number` was begun, wherever in the file. The search tries every
+/// position in megabytes of payload, where a 32-bit checksum alone would sometimes match by chance
+/// and make an intact log look damaged. So the commit's number must be plausible too.
 bool reaches(const bytes& file, std::uint64_t number, std::uint64_t salt) {
+  constexpr std::uint64_t ahead_max = 1 << 22;  // more records than both files can hold
   for (auto at = records_of(file); at.size() >= record_head_bytes; at = at.subspan(alignment)) {
-    if (read<std::uint64_t>(at.data() + 8) < number) continue;
+    const auto found = read<std::uint64_t>(at.data() + 8);
+    if (found < number || found - number > ahead_max) continue;
     if (head_at(at, salt)) return true;
   }
   return false;

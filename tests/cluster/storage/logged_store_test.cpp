@@ -331,6 +331,26 @@ BOOST_AUTO_TEST_CASE(a_broken_commit_with_later_ones_behind_it_is_damage_and_not
   BOOST_TEST(found > 50);
 }
 
+BOOST_AUTO_TEST_CASE(payload_that_matches_a_record_checksum_by_chance_is_not_a_later_commit) {
+  const auto opens_with_head_of = [](std::uint64_t number) {
+    const machine m;
+    auto s = m.start({});
+    put(**s, "k", "1");
+    const auto mark = read_mark(**memory_store(m.tree).snapshot());
+    BOOST_REQUIRE(mark && *mark);
+    write_batch rows;
+    rows.put(0, view("k"), view("2"));
+    // A key of eight bytes puts the value where a record could begin.
+    put(**s, "12345678", text(*encode_commit(rows.writes(), number, (*mark)->salt)));
+    m.kill(*s);
+    s = m.start({});
+    return s && get(**s, "k") == "1";
+  };
+  BOOST_TEST(opens_with_head_of(0x9e3779b97f4a7c15));  // as in compressed data
+  BOOST_TEST(opens_with_head_of(0x9e3779b9));          // as in a checksum followed by zeros
+  BOOST_TEST(!opens_with_head_of(4));                  // commit 3 would be missing
+}
+
 BOOST_AUTO_TEST_CASE(a_log_file_that_the_tree_needs_is_never_done_without) {
   const machine m, other;
   auto s = m.start({});
