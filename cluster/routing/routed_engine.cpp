@@ -3,10 +3,10 @@
 #include "cluster/routing/routed_engine.hpp"
 
 #include <algorithm>
-#include <random>
 
 #include <spdlog/spdlog.h>
 
+#include "cluster/base/entropy.hpp"
 #include "cluster/control/failover_keeper.hpp"
 #include "cluster/control/placement_keeper.hpp"
 
@@ -19,18 +19,13 @@ constexpr auto busy_tick = std::chrono::milliseconds(10);
 constexpr auto idle_tick = std::chrono::milliseconds(100);
 constexpr std::int64_t wake_us = 250'000;  // watchers of plants that are not here
 
-std::uint64_t new_session() {
-  std::random_device random;
-  return (std::uint64_t{random()} << 32 | random()) | 1u;
-}
-
 }  // namespace
 
 routed_engine::routed_engine(local_node& local, routed_options options)
     : local_(local),
       options_(std::move(options)),
       self_(local.self()),
-      exchange_(self_, new_session(), local_seams(), options_.limits, options_.model) {
+      exchange_(self_, random_u64() | 1u, local_seams(), options_.limits, options_.model) {
   failovers_ = std::make_unique<failover_keeper>(local_, *this);
   keeper_ = std::make_unique<placement_keeper>(
       local_,

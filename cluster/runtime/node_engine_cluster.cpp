@@ -1,10 +1,10 @@
 // A node among others: its link, who leads which plant, what is said of a group's members.
 #include <algorithm>
-#include <random>
 
 #include <spdlog/spdlog.h>
 
 #include "cluster/api/refused_member.hpp"
+#include "cluster/base/entropy.hpp"
 #include "cluster/journal/journal_rows.hpp"
 #include "cluster/runtime/node_engine.hpp"
 #include "cluster/runtime/node_engine_gather.hpp"
@@ -79,7 +79,7 @@ loop_options node_engine::loop_settings() const {
   out.cluster = options_.cluster;
   // A copy of the directory that was put back may be at the same start as the one that it replaces:
   // no two starts are called the same.
-  out.identity = {first_half(who.incarnation), who.boots << 32 | std::random_device()()};
+  out.identity = {first_half(who.incarnation), who.boots << 32 | random_u64() >> 32};
   out.group.self = options_.peers->self;
   out.group.seed = static_cast<std::uint32_t>(out.identity.incarnation + who.boots);
   return out;

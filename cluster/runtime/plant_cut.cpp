@@ -2,7 +2,8 @@
 #include "cluster/runtime/plant_cut.hpp"
 
 #include <algorithm>
-#include <random>
+
+#include "cluster/base/entropy.hpp"
 
 namespace millrace {
 
@@ -18,16 +19,11 @@ std::string missing(const std::vector<std::string>& plants,
   return {};
 }
 
-std::uint64_t new_token() {
-  std::random_device random;
-  return (std::uint64_t{random()} << 32 | random()) | 1;
-}
-
 }  // namespace
 
 void cut_through(const ask_leaders& ask, std::vector<std::string> plants,
                  done<std::vector<plant_status>> cb) {
-  const auto token = new_token();
+  const auto token = random_u64() | 1;
   ask(cut_round::hold, token,
       [ask, token, plants = std::move(plants), cb](const std::vector<plant_status>& holding) {
         if (const auto plant = missing(plants, holding); !plant.empty())

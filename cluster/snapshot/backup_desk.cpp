@@ -3,10 +3,10 @@
 
 #include <algorithm>
 #include <chrono>
-#include <random>
 
 #include <spdlog/spdlog.h>
 
+#include "cluster/base/entropy.hpp"
 #include "cluster/journal/journal.hpp"
 
 namespace millrace {
@@ -14,9 +14,8 @@ namespace millrace {
 namespace {
 
 std::string new_id() {
-  std::random_device random;
   bytes raw(8);
-  for (auto& b : raw) b = static_cast<std::uint8_t>(random());
+  for (auto& b : raw) b = static_cast<std::uint8_t>(random_u64());
   return to_hex(raw);
 }
 

@@ -6,7 +6,6 @@
 #include <charconv>
 #include <cstdio>
 #include <fstream>
-#include <random>
 #include <sstream>
 #include <vector>
 
@@ -14,6 +13,7 @@
 #include "cluster/api/level_gate.hpp"
 #include "cluster/base/crc32c.hpp"
 #include "cluster/base/durable_file.hpp"
+#include "cluster/base/entropy.hpp"
 #include "cluster/base/row.hpp"
 #include "cluster/journal/journal.hpp"
 #include "cluster/state/state_tables.hpp"
@@ -43,9 +43,8 @@ std::string hex32(std::uint32_t v) {
 }
 
 std::string make_incarnation() {
-  std::random_device random;
   std::string out;
-  for (int i = 0; i < 4; ++i) out += hex32(random());
+  for (int i = 0; i < 4; ++i) out += hex32(static_cast<std::uint32_t>(random_u64()));
   return out;
 }
 

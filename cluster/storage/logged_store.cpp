@@ -7,10 +7,10 @@
 #include <condition_variable>
 #include <mutex>
 #include <optional>
-#include <random>
 #include <thread>
 #include <utility>
 
+#include "cluster/base/entropy.hpp"
 #include "cluster/storage/commit_log.hpp"
 #include "cluster/storage/followed_store.hpp"
 #include "cluster/storage/layered_snapshot.hpp"
@@ -18,11 +18,6 @@
 namespace millrace {
 
 namespace {
-
-std::uint64_t make_salt() {
-  std::random_device random;
-  return static_cast<std::uint64_t>(random()) << 32 | random();
-}
 
 class logged_store final : public store {
  public:
@@ -128,7 +123,7 @@ result<void> logged_store::begin() {
     mark_.reset();
     if (auto ok = put({}); !ok) return ok;
   }
-  const log_mark fresh{make_salt(), last_, last_};
+  const log_mark fresh{random_u64(), last_, last_};
   for (std::size_t place = 0; place < files_.size(); ++place)
     if (auto ok = files_[place]->write(0, encode_log_head(fresh.salt, place)); !ok) return ok;
   mark_ = fresh;

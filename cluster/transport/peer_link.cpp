@@ -10,11 +10,11 @@
 #include <atomic>
 #include <cstring>
 #include <future>
-#include <random>
 #include <shared_mutex>
 #include <thread>
 
 #include "cluster/base/check.hpp"
+#include "cluster/base/entropy.hpp"
 #include "cluster/transport/host_names.hpp"
 #include "cluster/transport/peer_inlet.hpp"
 #include "cluster/transport/peer_presence.hpp"
@@ -53,9 +53,8 @@ class zmq_link final : public peer_link {
         wake_fd_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)),
         presence_(options_.limits.silence_us_max) {
     check(wake_fd_ >= 0);
-    std::random_device random;
     head_.cluster = cluster_fingerprint(options_.cluster);
-    head_.session = (std::uint64_t{random()} << 32) | random();
+    head_.session = random_u64();
   }
   ~zmq_link() override {
     stop();

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <random>
 
+#include "cluster/base/entropy.hpp"
 #include "cluster/base/uuid.hpp"
 
 namespace millrace::gateway {
@@ -19,8 +20,9 @@ bool is_correlation(std::string_view text) {
 
 std::string make_correlation() {
   thread_local std::mt19937_64 random{[] {
-    std::random_device device;
-    std::seed_seq seed{device(), device(), device(), device(), device(), device()};
+    std::array<std::uint64_t, 6> words{};  // a seed sequence takes 32 bits of each
+    std::ranges::generate(words, random_u64);
+    std::seed_seq seed(words.begin(), words.end());
     return std::mt19937_64(seed);
   }()};
   const auto ms =
