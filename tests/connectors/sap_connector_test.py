@@ -192,6 +192,24 @@ class Business(Connected, unittest.TestCase):
         self.resolve(letter, "retry")
         self.expect_stock({BLOCKED: 6})
 
+    def test_a_refused_block_is_repeated_only_if_the_stock_has_changed(self):
+        def move_first(forward):
+            self.clerk("311", 4, IssuingOrReceivingStorageLoc="0002")
+            return forward()
+
+        self.receive()
+        self.proxy.next_write.append(move_first)
+        self.hold()
+        self.assertEqual(self.sap.stock(self.name), {BLOCKED: 10})
+        open_from, self.sap.open_from = self.sap.open_from, datetime.datetime(2999, 1, 1)
+        self.addCleanup(setattr, self.sap, "open_from", open_from)
+        self.must("qms", f"{self.lot}/release-hold", hold=self.name, reason="ok")
+        letter = self.dead_letter("M7/053 Posting only possible")
+        self.sap.open_from = open_from
+        self.resolve(letter, "retry")
+        self.wait_for(f"holds/{self.name}", status="released")
+        self.expect_stock({FREE: 10})
+
     def test_overlapping_holds_leave_a_users_block(self):
         self.receive()
         self.clerk("311", 2, IssuingOrReceivingStorageLoc="0002")

@@ -128,6 +128,7 @@ decimal stock_block::held_part_of(odata_session& s, const json_value& issue) {
 }
 
 void stock_block::transfer(const place& at, decimal amount) {
+  if (!session_.ok()) return;
   const bool blocks = amount.is_positive();
   const auto* type =
       at.second == "unrestricted" ? (blocks ? "344" : "343") : (blocks ? "350" : "349");
@@ -136,9 +137,20 @@ void stock_block::transfer(const place& at, decimal amount) {
   item.set("QuantityInEntryUnit", (blocks ? amount : -amount).to_string()).set("EntryUnit", unit_);
   item.set("MaterialDocumentItemText", hold_text);
   document_ = post_document(session_, document_reference(item.dump() + document_), "04", {}, item);
+  if (!session_.ok() && session_.failure()->what == attempt_result::verdict::dead)
+    return defer_if_changed(blocks ? at : place(at.first, "blocked"));
   positions_[at].in_sap -= amount;
   positions_[at].blocked_by_us += amount;
   positions_[{at.first, "blocked"}].in_sap += amount;
+}
+
+void stock_block::defer_if_changed(const place& source) {
+  const auto refusal = *session_.failure();
+  session_.begin();
+  stock_block now(session_, lot_);
+  now.take_stock(session_.find("A_MatlStkInAcctMod", key_));
+  const bool changed = now.positions_[source].in_sap != positions_[source].in_sap;
+  session_.fail(changed ? attempt_deferred(refusal.detail) : refusal);
 }
 
 /// SAP moves the stock of an inspection lot only by its usage decision.
