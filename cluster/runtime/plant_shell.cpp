@@ -6,6 +6,8 @@
 #include <random>
 #include <utility>
 
+#include "cluster/base/entropy.hpp"
+
 namespace millrace {
 
 namespace {
@@ -41,7 +43,7 @@ void reject_all(std::vector<request>& batch, reply_sink* to, const error& why,
 }
 
 outbox::random random_source() {
-  auto engine = std::make_shared<std::mt19937_64>(std::random_device{}());
+  auto engine = std::make_shared<std::mt19937_64>(seeded_generator());
   return [engine] { return (*engine)(); };
 }
 

@@ -19,12 +19,7 @@ bool is_correlation(std::string_view text) {
 }
 
 std::string make_correlation() {
-  thread_local std::mt19937_64 random{[] {
-    std::array<std::uint64_t, 6> words{};  // a seed sequence takes 32 bits of each
-    std::ranges::generate(words, random_u64);
-    std::seed_seq seed(words.begin(), words.end());
-    return std::mt19937_64(seed);
-  }()};
+  thread_local std::mt19937_64 random = seeded_generator();
   const auto ms =
       static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::milliseconds>(
                                      std::chrono::system_clock::now().time_since_epoch())
