@@ -133,8 +133,15 @@ class OutputContract(Contract):
         self.prepare(self.name)
         self.deliver(self.name)
         self.assert_booked_once()
-        exchanges = self.logged("outcome=acknowledged")["exchanges"]
-        self.assertTrue(any(one.get("request") and one.get("status") for one in exchanges), exchanges)
+        self.logged("outcome=acknowledged")
+
+        def with_the_request():
+            """After a change of leader, the last attempt may only have read what an earlier one wrote."""
+            attempts = self.cluster.get(f"/v1/messages?endpoint={self.endpoint}&direction=out")["items"]
+            found = [one for attempt in attempts for one in self.cluster.get(f"/v1/messages/{attempt['id']}").get("exchanges", [])]
+            return found if any(one.get("request") and one.get("status") for one in found) else None
+
+        exchanges = eventually("the request is logged with its status", with_the_request)
         for name, secret in self.env.items():
             if name.startswith("MILLRACE_SECRET_") and len(secret) >= 6:
                 self.assertNotIn(secret, str(exchanges))

@@ -137,6 +137,7 @@ await run({
     await user.follow("Endpoints");
     await user.follow("mes");
     await user.press("Start from a template");
+    await user.sees("POST /hold_place"); // the lists come from the sample, which loads separately
     await user.press("Add a rule");
     await user.dialog.getByLabel("Command").selectOption("Order: report-consumption");
     await user.press("Next", user.dialog);

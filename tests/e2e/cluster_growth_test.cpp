@@ -60,10 +60,11 @@ BOOST_AUTO_TEST_CASE(a_plant_grows_from_one_node_to_three_and_no_request_fails) 
   const auto ordered = c.run({"plant", "move", "hamburg", "--to", "1,2,3", "--reason",
                               "a second and a third hall", "--url", c.url(2)});
   BOOST_TEST(ordered.first == 0, ordered.second);
-  c.eventually("three nodes carry it", [&] { return carriers(c, 2) == 3; });
+  c.eventually("three nodes carry it", [&] { return rests_on(c, 2, "hamburg", {"1", "2", "3"}); });
   const auto until = sending.acknowledged() + 50;
   c.eventually("clients go on", [&] { return sending.acknowledged() > until; });
   sending.end();
+  c.eventually("no replica lags", [&] { return carriers(c, 2) == 3; });
   for (const auto& w : sending.wrong()) BOOST_TEST(false, w);
   BOOST_TEST(sending.repeats() == 0u, sending.first_repeat());
   BOOST_TEST_MESSAGE(sending.acknowledged() << " commands, longest time without an acknowledgement "

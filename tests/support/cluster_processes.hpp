@@ -165,8 +165,8 @@ class cluster {
   [[nodiscard]] json_value plant_log(std::size_t n, const std::string& name) const {
     return among_plants(send(n, "GET", "/v1/cluster/logs"), name);
   }
-  /// A page of the plant's events from node `n` that omits nothing which any node has applied by
-  /// now. A node reads events from its own replica, which can lag behind an acknowledged command.
+  /// A page of the plant's events from node `n`, which must not end before what any node has
+  /// applied by now. A node reads events from its own replica, and that can lag.
   [[nodiscard]] answer events(std::size_t n, const std::string& name,
                               const std::string& query) const {
     const auto path = "/v1/events?plant=" + name + '&';
@@ -176,7 +176,7 @@ class cluster {
     answer page;
     eventually("node " + std::to_string(n) + " has the events of " + name, [&] {
       page = send(n, "GET", path + query);
-      return page.at("/at_head") != "true" || end_of(page) >= newest;
+      return page.status == 200 && (page.at("/at_head") == "false" || end_of(page) >= newest);
     });
     return page;
   }
