@@ -94,7 +94,7 @@ void take_round(bytes_view file, std::uint64_t after, std::uint64_t salt,
 /// position in megabytes of payload, where a 32-bit checksum alone would sometimes match by chance
 /// and make an intact log look damaged. So the commit's number must be plausible too.
 bool reaches(const bytes& file, std::uint64_t number, std::uint64_t salt) {
-  constexpr std::uint64_t ahead_max = 1 << 22;  // more records than both files can hold
+  constexpr std::uint64_t ahead_max = 1 << 22;  // more records than two files of 32 MB can hold
   for (auto at = records_of(file); at.size() >= record_head_bytes; at = at.subspan(alignment)) {
     const auto found = read<std::uint64_t>(at.data() + 8);
     if (found < number || found - number > ahead_max) continue;

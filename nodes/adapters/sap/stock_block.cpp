@@ -145,12 +145,12 @@ void stock_block::transfer(const place& at, decimal amount) {
 }
 
 void stock_block::defer_if_changed(const place& source) {
-  const auto refusal = *session_.failure();
+  const auto rejection = *session_.failure();
   session_.begin();
   stock_block now(session_, lot_);
   now.take_stock(session_.find("A_MatlStkInAcctMod", key_));
   const bool changed = now.positions_[source].in_sap != positions_[source].in_sap;
-  session_.fail(changed ? attempt_deferred(refusal.detail) : refusal);
+  session_.fail(changed ? attempt_deferred(rejection.detail) : rejection);
 }
 
 /// SAP moves the stock of an inspection lot only by its usage decision.

@@ -58,7 +58,7 @@ class stock_block {
   [[nodiscard]] bool blocks_more_than_wanted() const;
   /// Blocks a positive amount and frees a negative one.
   void transfer(const place& at, decimal amount);
-  /// A user or a deposed leader can move stock between our read and our posting. SAP's refusal is
+  /// A user or a deposed leader can move stock between our read and our posting. SAP's rejection is
   /// final only if `source` still has the quantity from which the posting was computed.
   void defer_if_changed(const place& source);
   bool under_inspection();
