@@ -133,11 +133,11 @@ class OutputContract(Contract):
         self.prepare(self.name)
         self.deliver(self.name)
         self.assert_booked_once()
-        self.logged("outcome=acknowledged")
+        delivery = urllib.parse.quote(self.logged("outcome=acknowledged")["delivery"])
 
         def with_the_request():
             """After a change of leader, the last attempt may only have read what an earlier one wrote."""
-            attempts = self.cluster.get(f"/v1/messages?endpoint={self.endpoint}&direction=out")["items"]
+            attempts = self.cluster.get(f"/v1/messages?endpoint={self.endpoint}&delivery={delivery}")["items"]
             found = [one for attempt in attempts for one in self.cluster.get(f"/v1/messages/{attempt['id']}").get("exchanges", [])]
             return found if any(one.get("request") and one.get("status") for one in found) else None
 
