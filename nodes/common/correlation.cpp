@@ -3,7 +3,6 @@
 #include "nodes/common/correlation.hpp"
 
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <cstdint>
 #include <random>

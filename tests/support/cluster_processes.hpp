@@ -165,8 +165,8 @@ class cluster {
   [[nodiscard]] json_value plant_log(std::size_t n, const std::string& name) const {
     return among_plants(send(n, "GET", "/v1/cluster/logs"), name);
   }
-  /// A page of the plant's events from node `n`, which must not end before what any node has
-  /// applied by now. A node reads events from its own replica, and that can lag.
+  /// A page of the plant's events from node `n`. Its replica can lag, so this waits until the page
+  /// reaches what any node has applied by now, or until further pages follow.
   [[nodiscard]] answer events(std::size_t n, const std::string& name,
                               const std::string& query) const {
     const auto path = "/v1/events?plant=" + name + '&';
