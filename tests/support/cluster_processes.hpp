@@ -6,20 +6,19 @@
 
 #include <algorithm>
 #include <chrono>
-#include <cstdint>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <functional>
 #include <iterator>
 #include <set>
-#include <sstream>
 #include <string>
 #include <thread>
 #include <utility>
 #include <vector>
 
 #include "nodes/common/json_value.hpp"
+#include "nodes/common/position_text.hpp"
 #include "nodes/demo/dev_cluster.hpp"
 #include "nodes/demo/process.hpp"
 #include "nodes/http/http_client.hpp"
@@ -170,7 +169,7 @@ class cluster {
   [[nodiscard]] answer events(std::size_t n, const std::string& name,
                               const std::string& query) const {
     const auto path = "/v1/events?plant=" + name + '&';
-    position newest;
+    gateway::position newest;
     for (std::size_t other = 1; other <= members_.size(); ++other)
       newest = std::max(newest, end_of(send(other, "GET", path + "after=now")));
     answer page;
@@ -219,14 +218,10 @@ class cluster {
   }
 
  private:
-  /// Generation and entry.
-  using position = std::pair<std::uint64_t, std::uint64_t>;
-  /// Where a page of events ends; zeros for any other response.
-  static position end_of(const answer& page) {
-    position out;
-    char dot = 0;
-    std::istringstream(page.body.text("next")) >> out.first >> dot >> out.second;
-    return out;
+  /// The entry at which a page of events ends; the journal's start for any other response.
+  static gateway::position end_of(const answer& page) {
+    const auto end = gateway::read_position(page.body.text("next")).value_or(gateway::position());
+    return {end.generation, end.index};
   }
   static json_value among_plants(const answer& said, const std::string& name) {
     if (const auto* plants = said.body.find("plants"))
