@@ -32,7 +32,8 @@ class chooser {
   [[nodiscard]] bool up(node_number node) const {
     return node == group_.self || group_.up.contains(node);
   }
-  /// Running voters stay down to three while a wanted one lacks the log, so that one may fail.
+  /// Until every wanted node votes, the group does not shrink below three running voters, so that
+  /// one of them may fail.
   [[nodiscard]] std::size_t voters_to_keep() const {
     const auto votes = [this](node_number node) { return group_.members.is_voter(node); };
     const std::size_t least = std::ranges::all_of(wanted_.voters, votes) ? 1 : 3;

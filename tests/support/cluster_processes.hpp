@@ -218,7 +218,8 @@ class cluster {
   }
 
  private:
-  /// The entry at which a page of events ends; the journal's start for any other response.
+  /// The entry at which a page of events ends; the journal's start for any other response. The
+  /// ordinal is dropped because `after=now` returns the highest possible one.
   static gateway::position end_of(const answer& page) {
     const auto end = gateway::read_position(page.body.text("next")).value_or(gateway::position());
     return {end.generation, end.index};
