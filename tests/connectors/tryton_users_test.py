@@ -497,6 +497,26 @@ class Edits(Steps, unittest.TestCase):
         self.assertEqual({one["material"]: one["planned"] for one in self.plant.state(f"orders/{order}")["components"]},
                          {"HOUSING": "5", "OIL": "1.25"})
 
+    def test_input_that_is_read_as_a_draft_stays_in_the_plan_when_the_first_input_is_cancelled(self):
+        """Tryton has planned both, and nothing shows that one replaced the other."""
+        for code in ("SEAL", "VALVE"):
+            self.erp.add_product(code, "u")
+        self.erp.add_bom("VALVE", {"SEAL": 1})
+        seals, _ = (self.stocked(name, 10, "SEAL") for name in ("SEALS-1", "SEALS-2"))
+        production = self.clerk.create(
+            "production", quantity=5, warehouse=self.erp.locations["WH"], location=self.erp.locations["PROD"],
+            outputs=[["create", [self.erp.line("VALVE", self.new_lot("VALVES", "VALVE"), 5, "PROD", "STO")]]], **self.erp.products["VALVE"])
+        first = self.clerk.create("stock.move", production_input=production, **self.erp.line("SEAL", None, 5, "STO", "PROD"))
+        self.clerk.press("production", production, "wait")
+        order = f"orders/{self.clerk.read('production', production, 'number')}"
+        self.plant.wait_for(order, life="released")
+        added = self.clerk.create("stock.move", production_input=production, **self.erp.line("SEAL", seals, 2, "STO", "PROD"))
+        eventually("the order plans both", lambda: [one["planned"] for one in self.plant.state(order)["components"]] == ["7"])
+        self.clerk.press("stock.move", added, "do")
+        self.clerk.press("stock.move", first, "cancel")
+        self.assertEqual(self.clerk.press("production", production, "assign_try", "run", "done"), "done")
+        self.assertEqual(self.gaps("SEALS-2"), ["5 EA of SEAL"])
+
     def test_other_lot_on_a_posting_of_millrace_is_kept(self):
         first, second = self.stocked("OWN-1"), self.stocked("OWN-2")
         self.plant.send("wms", "batches/OWN-1/post-movement", posting="S", movement="551", quantity="1", unit="EA")

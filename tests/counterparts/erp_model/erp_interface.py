@@ -5,6 +5,7 @@ A lot is always named by its first number, which is also its id in Millrace. Lot
 """
 
 import abc
+import contextlib
 import dataclasses
 import datetime
 import enum
@@ -63,6 +64,10 @@ class Erp(abc.ABC):
     @abc.abstractmethod
     def is_write(self, request: Request) -> bool:
         """Whether a request of the connector can change data. The responses to these are the ones that get lost."""
+
+    def serving(self, request: Request) -> contextlib.AbstractContextManager[object]:
+        """Entered for each request of the connector. A user's action that needs several calls can delay a request with it."""
+        return contextlib.nullcontext()
 
     @abc.abstractmethod
     def close(self) -> None:

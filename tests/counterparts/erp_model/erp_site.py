@@ -22,7 +22,8 @@ class Site:
         self.intercept: Callable[[Request, Callable[[], Reply]], Reply] = faults
 
     def forward(self, request: Request) -> Reply:
-        with contextlib.closing(http.client.HTTPConnection(urllib.parse.urlsplit(self.erp.url).netloc, timeout=PATIENCE_S)) as connection:
+        address = urllib.parse.urlsplit(self.erp.url).netloc
+        with self.erp.serving(request), contextlib.closing(http.client.HTTPConnection(address, timeout=PATIENCE_S)) as connection:
             try:
                 connection.request(request.method, request.path, request.body or None, request.headers)
                 got = connection.getresponse()

@@ -3,6 +3,7 @@
 import contextlib
 import datetime
 import pathlib
+import threading
 from collections.abc import Callable, Collection
 from typing import Any
 
@@ -38,12 +39,16 @@ class TrytonErp(Erp):
         self.lots: dict[str, tuple[str, int]] = {}  # first number -> product and id
         self.orders: dict[str, tuple[str, int]] = {}  # number -> product and id
         self.shipments: dict[str, str] = {}  # reference -> customer
+        self.plans = threading.Lock()  # held while a production's plan is read, or has an input that is about to be posted
 
     def settings(self) -> dict[str, str]:
         return {"database": tryton_server.DATABASE, "username": "millrace", "password": "tryton", "overlap_s": "10"}
 
     def is_write(self, request: Request) -> bool:
         return writes(request)
+
+    def serving(self, request: Request) -> contextlib.AbstractContextManager[object]:
+        return self.plans if request.json["method"] == "model.production.search_read" else contextlib.nullcontext()
 
     def close(self) -> None:
         self.server.close()
@@ -155,7 +160,9 @@ class TrytonErp(Erp):
         self.reach("production", self.orders[order][1], "cancelled", "cancel")
 
     def consume(self, order: str, lot: str, quantity: int) -> None:
-        self.book(production_input=self.orders[order][1], **self.line(lot, quantity, Place.STOCK, Place.PRODUCTION))
+        """Tryton needs a draft input first. A poll that saw it would raise the order's plan, which is no part of this action."""
+        with self.plans:
+            self.book(production_input=self.orders[order][1], **self.line(lot, quantity, Place.STOCK, Place.PRODUCTION))
 
     def finish(self, order: str, lot: str, quantity: int) -> None:
         product, production = self.orders[order]
