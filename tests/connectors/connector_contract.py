@@ -181,6 +181,14 @@ class OutputContract(Contract):
         eventually("the breaker opens", lambda: self.outbox().get("breaker") == "open")
         self.assertFalse(self.acknowledged(self.name))
         self.proxy.unauthorized = False
+
+        def has_recovered():
+            """A pause after refused logons can last 15 minutes. If the error announces one, follow its advice."""
+            if "logons pause" in self.outbox().get("last_error", ""):
+                self.endpoint_test(node=self.cluster.leader(self.plant))
+            return self.acknowledged(self.name)
+
+        eventually("the endpoint works again", has_recovered)
         self.assert_booked_once()
 
     def test_leader_killed_in_mid_delivery(self):
@@ -191,8 +199,9 @@ class OutputContract(Contract):
         self.kill_leader()
         self.assert_booked_once()
 
-    def endpoint_test(self, *options):
-        return run("endpoint", "test", self.endpoint, "--plant", self.plant, "--url", self.cluster.url, "--token", "dev-ops", *options)
+    def endpoint_test(self, *options, node=None):
+        url = (node or self.cluster).url
+        return run("endpoint", "test", self.endpoint, "--plant", self.plant, "--url", url, "--token", "dev-ops", *options)
 
     def test_endpoint_test_writes_nothing(self):
         before = self.proxy and self.proxy.writes
