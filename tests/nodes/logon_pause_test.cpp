@@ -30,11 +30,13 @@ void refuse_logons(const logon_pause& logons, int times) {
 
 BOOST_AUTO_TEST_CASE(the_first_pause_ends_by_itself) {
   const auto logons = logons_of("once");
+  const auto start = std::chrono::steady_clock::now();
+  const auto elapsed = [&] { return std::chrono::steady_clock::now() - start; };
   refuse_logons(logons, 1);
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(60);
-  while (!logons.check() && std::chrono::steady_clock::now() < deadline)
+  while (!logons.check() && elapsed() < std::chrono::seconds(60))
     std::this_thread::sleep_for(std::chrono::milliseconds(50));
   BOOST_TEST(static_cast<bool>(logons.check()));
+  BOOST_TEST((elapsed() >= std::chrono::seconds(2)));
 }
 
 BOOST_AUTO_TEST_CASE(a_long_pause_stops_every_connection_with_those_credentials_until_it_is_ended) {

@@ -48,7 +48,9 @@ class TrytonErp(Erp):
         return writes(request)
 
     def serving(self, request: Request) -> contextlib.AbstractContextManager[object]:
-        return self.plans if request.json["method"] == "model.production.search_read" else contextlib.nullcontext()
+        if request.json["method"] == "model.production.search_read" and b"inputs." in request.body:
+            return self.plans
+        return contextlib.nullcontext()
 
     def close(self) -> None:
         self.server.close()
