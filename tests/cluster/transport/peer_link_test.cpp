@@ -395,12 +395,15 @@ BOOST_AUTO_TEST_CASE(of_two_processes_with_one_number_the_second_is_refused_and_
   node a(t.options(1));
   auto first = std::make_unique<node>(t.options(2));
   BOOST_REQUIRE(a.in.is_up(2) && reached(*first, 1));
+  // Refused beacons count too. A raw socket sends none, so here the count shows the envelope.
+  raw r(&t.keys[1], t.keys[0].public_key);
+  r.socket.connect(a.link->consensus_address());
+  r.send(frame_of("second"));
+  BOOST_REQUIRE(eventually([&] { return a.peer(2).doubled == 1; }));
   auto copy = t.options(2);
   copy.consensus = copy.bulk = "tcp://127.0.0.1:0";
   node second(copy);
-  BOOST_REQUIRE(reached(second, 1));
-  second.link->send(1, text("second"), false);
-  BOOST_TEST(eventually([&] { return a.peer(2).doubled > 0; }));
+  BOOST_TEST(eventually([&] { return a.peer(2).doubled > 1; }));
   first->link->send(1, text("first"), false);
   BOOST_REQUIRE(a.in.has("first"));
   BOOST_TEST(a.in.items().size() == 1u);
