@@ -171,7 +171,8 @@ class asio_server final : public server {
     std::promise<void> closed;
     asio::post(lanes_[0]->home.io, [&] {
       take_last();
-      closed.set_value();
+      // An accept can have completed already. Its handler is queued, and must run first.
+      asio::post(lanes_[0]->home.io, [&] { closed.set_value(); });
     });
     closed.get_future().wait();
     for (auto& l : lanes_) asio::post(l->home.io, [raw = l.get(), by] { raw->begin_stop(by); });
@@ -200,6 +201,7 @@ class asio_server final : public server {
     auto& target = *lanes_[next_++ % lanes_.size()];
     acceptor_->async_accept(
         target.home.io, [this, &target](boost::system::error_code ec, tcp::socket socket) {
+          if (!ec) admit(std::move(socket), target);
           if (ec == asio::error::operation_aborted || !acceptor_->is_open()) return;
           if (ec) {  // out of descriptors, most likely: wait instead of spinning
             retry_->expires_after(sweep_every);
@@ -207,7 +209,6 @@ class asio_server final : public server {
               if (!stopped) accept();
             });
           }
-          admit(std::move(socket), target);
           accept();
         });
   }

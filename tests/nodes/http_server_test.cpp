@@ -4,9 +4,11 @@
 #define BOOST_TEST_MODULE http_server
 #include <boost/test/unit_test.hpp>
 
+#include <array>
 #include <atomic>
 #include <condition_variable>
 #include <mutex>
+#include <semaphore>
 #include <thread>
 
 #include "nodes/http/server.hpp"
@@ -30,6 +32,10 @@ class echo final : public http::handler {
       held.push_back(std::move(e));
       arrived.notify_all();
       return;
+    }
+    if (target == "/stall") {
+      stalled.release();
+      resumed.acquire();
     }
     if (target == "/thread") {
       others.emplace_back([e] { e->answer(text("threaded")); });
@@ -56,6 +62,7 @@ class echo final : public http::handler {
     for (auto& t : others) t.join();
   }
   std::atomic<int> handled{0};
+  std::counting_semaphore<> stalled{0}, resumed{0};  // "/stall" blocks the server's thread
   std::mutex mutex;
   std::condition_variable arrived;
   std::vector<std::shared_ptr<http::exchange>> held;
@@ -414,6 +421,30 @@ BOOST_AUTO_TEST_CASE(who_connects_while_it_stops_is_answered_or_refused) {
   r.server->stop();
   for (auto& c : clients) c.join();
   BOOST_TEST(lost == 0);
+}
+
+BOOST_AUTO_TEST_CASE(a_busy_server_that_stops_answers_every_connection_in_its_backlog) {
+  running r;
+  const auto get = [](const std::string& path) {
+    return "GET " + path + " HTTP/1.1\r\n" + host + "\r\n";
+  };
+  raw_client first(r.port()), second(r.port());
+  second.send(get("/"));
+  BOOST_REQUIRE(status_of(second.response()) == 200);
+  first.send(get("/stall"));
+  r.handler->stalled.acquire();
+  // One turn of the server finds the second request, and behind it the new connections.
+  second.send(get("/stall"));
+  std::array waiting{raw_client(r.port()), raw_client(r.port()), raw_client(r.port())};
+  for (auto& c : waiting) c.send(get("/"));
+  r.handler->resumed.release();
+  r.handler->stalled.acquire();
+  std::thread stopping([&] { r.server->stop(); });
+  // Time for the stop to queue the closing of the listener. The test must pass after any pause.
+  std::this_thread::sleep_for(std::chrono::seconds(1));
+  r.handler->resumed.release();
+  for (auto& c : waiting) BOOST_TEST(status_of(c.response()) == 200);
+  stopping.join();
 }
 
 BOOST_AUTO_TEST_CASE(an_exchange_may_outlive_the_server) {
