@@ -268,13 +268,20 @@ BOOST_AUTO_TEST_CASE(slow_clients_meet_deadlines) {
   http::limits bounds;
   bounds.header_ms_max = 200;
   bounds.body_ms_max = 200;
-  bounds.idle_ms_max = 200;
   running r(bounds);
   BOOST_TEST(names(said(r, "GET / HT"), "request.timeout"));
   BOOST_TEST(ask(r, "POST / HTTP/1.1\r\n" + host + "Content-Length: 5\r\n\r\nab") == 408);
+  BOOST_TEST(r.server->figures().timed_out == 2);
+}
+
+BOOST_AUTO_TEST_CASE(idle_connections_are_closed) {
+  http::limits bounds;
+  bounds.header_ms_max = 200;
+  bounds.idle_ms_max = 200;
+  running r(bounds);
   raw_client idle(r.port());
   BOOST_TEST(idle.rest().empty());
-  BOOST_TEST(r.server->figures().timed_out == 2);
+  BOOST_TEST(r.server->figures().timed_out == 0);
   // empty lines before a request are allowed, but they do not hold the connection
   raw_client blank(r.port());
   const auto patience = std::chrono::steady_clock::now() + std::chrono::seconds(20);
@@ -355,9 +362,12 @@ BOOST_AUTO_TEST_CASE(a_stream_whose_reader_does_not_read_is_bounded) {
   raw_client c(r.port());
   c.send("GET /stream HTTP/1.1\r\n" + host + "\r\n");
   BOOST_REQUIRE(!c.until("first").empty());
+  // The server checks the bound when a piece arrives during a write, so it needs turns in between.
   const std::string piece(1024 * 1024, 'x');
-  for (int i = 0; i < 200 && !r.handler->stream->closed(); ++i) r.handler->stream->write(piece);
-  c.rest();
+  for (int i = 0; i < 200 && !r.handler->stream->closed(); ++i) {
+    r.handler->stream->write(piece);
+    BOOST_REQUIRE(ask(r, "GET / HTTP/1.1\r\n" + host + "\r\n") == 200);
+  }
   BOOST_TEST(r.handler->stream->closed());
 }
 
