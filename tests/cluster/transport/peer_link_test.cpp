@@ -349,7 +349,8 @@ BOOST_AUTO_TEST_CASE(connections_without_curve_are_refused) {
     }
     r.watch(handshake_failed | ZMQ_EVENT_HANDSHAKE_SUCCEEDED);
     r.socket.connect(a.link->consensus_address());
-    r.send(frame_of("open"));
+    // Once the handshake has failed, the socket has no connection and a send would block for ever.
+    (void)r.socket.send(zmq::buffer(frame_of("open")), zmq::send_flags::dontwait);
     BOOST_TEST((r.event() & handshake_failed) != 0);
   }
   node b(t.options(2));
