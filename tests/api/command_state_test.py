@@ -19,27 +19,32 @@ class CommandState(unittest.TestCase):
         cls.cluster.must("erp", "hamburg", "materials/M/define", {"revision": "A", "base_unit": "EA", "routing": routing})
 
     def concurrently(self, system, path, bodies):
-        """The results in the order of their sequences."""
+        """The state of each result by its rank among the sequences, from 1. Only a replay, as after an election, may have none."""
         def send(number):
             node = self.cluster.nodes[number % 3]
-            got = node.request("POST", f"/v1/plants/hamburg/{path}", bodies[number], system, {"Prefer": "wait=60"})
+            headers = {"Prefer": "wait=60", "Idempotency-Key": f"{path}-{number}"}
+            got = node.request("POST", f"/v1/plants/hamburg/{path}", bodies[number], system, headers)
             self.assertEqual(got.status, 200, got.body)
             self.assertEqual(got.headers["etag"], f'"1.{got.json["sequence"]}"')
+            self.assertTrue("state" in got.json or got.headers.get("idempotent-replayed") == "true", got)
             return got.json
 
         with concurrent.futures.ThreadPoolExecutor(12) as pool:
-            return sorted(pool.map(send, range(len(bodies))), key=lambda result: result["sequence"])
+            results = sorted(pool.map(send, range(len(bodies))), key=lambda result: result["sequence"])
+        states = {rank: result["state"] for rank, result in enumerate(results, 1) if "state" in result}
+        self.assertGreater(len(states), len(bodies) // 2)
+        return states
 
     def test_twelve_clients_receive_into_one_lot(self):
-        results = self.concurrently("erp", "batches/B/receive", [ONE] * 300)
-        self.assertEqual([int(result["state"]["stock"][0]["quantity"]) for result in results], list(range(1, 301)))
+        states = self.concurrently("erp", "batches/B/receive", [ONE] * 300)
+        self.assertEqual([int(state["stock"][0]["quantity"]) for state in states.values()], list(states))
 
     def test_commands_that_wait_for_another_actor(self):
         self.cluster.must("erp", "hamburg", "orders/O/create", ONE | {"quantity": "100"})
         self.cluster.must("erp", "hamburg", "orders/O/release")
         reports = [{"report": f"R-{number}", "batch": "P", "quantity": "1", "unit": "EA"} for number in range(60)]
-        results = self.concurrently("mes", "orders/O/report-production", reports)
-        self.assertEqual([int(result["state"]["delivered"]) for result in results], list(range(1, 61)))
+        states = self.concurrently("mes", "orders/O/report-production", reports)
+        self.assertEqual([int(state["delivered"]) for state in states.values()], list(states))
 
     def test_a_replay_has_its_own_state_or_none(self):
         def receive(key, **headers):

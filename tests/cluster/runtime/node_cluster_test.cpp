@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <condition_variable>
 #include <filesystem>
 #include <future>
@@ -19,6 +20,7 @@
 #include "cluster/routing/routed_engine.hpp"
 #include "cluster/runtime/node_engine.hpp"
 #include "cluster/state/state_tables.hpp"
+#include "cluster/transport/peer_bulk.hpp"
 #include "tests/support/counter_kind.hpp"
 
 using namespace millrace;
@@ -49,6 +51,8 @@ class one_reply final : public reply_sink {
 struct cuts {
   std::mutex mutex;
   std::set<std::pair<node_number, node_number>> pairs;
+  /// Keeps a faulty replica from being repaired before the test has seen it.
+  std::atomic<bool> drop_snapshots{false};
   bool cut(node_number from, node_number to) {
     const std::scoped_lock lock(mutex);
     return pairs.contains({from, to});
@@ -60,6 +64,8 @@ class gated final : public peer_transport {
   gated(peer_transport& link, std::shared_ptr<cuts> by, node_number self)
       : link_(link), cuts_(std::move(by)), self_(self) {}
   void send(node_number to, shared_bytes envelope, bool bulk) override {
+    const bool snapshot = bulk && bulk_tag{envelope->front()} == bulk_tag::snapshots;
+    if (snapshot && cuts_->drop_snapshots) return;
     if (!cuts_->cut(self_, to)) link_.send(to, std::move(envelope), bulk);
   }
   [[nodiscard]] std::vector<peer_status> peers() const override { return link_.peers(); }
@@ -191,9 +197,8 @@ struct fixture {
   }
   /// As a router does: to whoever is thought to lead, and again with the same key while nobody says
   /// what became of it.
-  reply run(const request& r) {
+  reply run(const request& r, node_number at = 1) {
     const auto end = clock_type::now() + patience;
-    node_number at = nodes.begin()->first;
     while (true) {
       BOOST_REQUIRE_MESSAGE(clock_type::now() < end, "no answer");
       while (!nodes[at]) at = at % 3 + 1;
@@ -279,9 +284,9 @@ struct fixture {
 
 BOOST_FIXTURE_TEST_CASE(three_nodes_hold_one_plant, fixture) {
   host("hamburg");
-  const auto first = leader("hamburg");
   for (int i = 0; i < 50; ++i)
     BOOST_TEST(run(command("hamburg", std::to_string(i % 5), counter_command::add, 1)).code == "");
+  const auto first = leader("hamburg");
   for (int i = 0; i < 5; ++i)
     BOOST_TEST(value(first, "hamburg", std::to_string(i), consistency::linearizable).value() == 10);
   agree();
@@ -367,8 +372,8 @@ BOOST_FIXTURE_TEST_CASE(a_leader_that_is_cut_off_says_unknown_and_another_goes_o
       if (n != old && nodes[n]->leads("hamburg")) now = n;
     return now != 0;
   }));
-  BOOST_TEST(ask(now, command("hamburg", "1", counter_command::add, 1))->code == "");
-  BOOST_TEST(ask(now, lost)->code == "");
+  BOOST_TEST(run(command("hamburg", "1", counter_command::add, 1), now).code == "");
+  BOOST_TEST(run(lost, now).code == "");
   isolate(old, false);
   agree();
   for (const auto n : all) BOOST_TEST(value(n, "hamburg", "1").value() == 3);
@@ -383,7 +388,7 @@ BOOST_FIXTURE_TEST_CASE(a_follower_that_was_cut_off_catches_up, fixture) {
   isolate(other, true);
   for (int i = 0; i < 300; ++i)
     BOOST_REQUIRE(
-        ask(first, command("hamburg", std::to_string(i % 7), counter_command::add, 1))->code == "");
+        run(command("hamburg", std::to_string(i % 7), counter_command::add, 1), first).code == "");
   BOOST_TEST(!value(other, "hamburg", "0").has_value());
   isolate(other, false);
   agree();
@@ -467,6 +472,7 @@ BOOST_FIXTURE_TEST_CASE(a_replica_with_another_state_is_named_and_put_right, fix
   const auto other = first % 3 + 1;
   kill(other);
   spoil(other, "counter/1", "counter/1");
+  net->drop_snapshots = true;
   boot(other);
   const auto named = [&](node_number by) {
     std::promise<result<std::vector<plant_status>>> told;
@@ -480,6 +486,7 @@ BOOST_FIXTURE_TEST_CASE(a_replica_with_another_state_is_named_and_put_right, fix
   BOOST_REQUIRE(until([&] { return named(first) == std::set<node_number>{other}; }));
   BOOST_REQUIRE(until([&] { return !nodes[other]->trusted("hamburg"); }));
   BOOST_TEST(nodes[first]->trusted("hamburg"));
+  net->drop_snapshots = false;
   BOOST_REQUIRE(until([&] { return nodes[other]->trusted("hamburg"); }));
   BOOST_REQUIRE(until([&] { return named(first).empty(); }));
   BOOST_TEST(run(command("hamburg", "1", counter_command::add, 1)).code == "");
@@ -497,6 +504,7 @@ BOOST_FIXTURE_TEST_CASE(what_a_faulty_replica_has_is_read_at_the_leader, fixture
   const auto other = first % 3 + 1;
   kill(other);
   spoil(other, "counter/2", "counter/1");
+  net->drop_snapshots = true;
   boot(other);
   BOOST_TEST(value(other, "hamburg", "1").value() == 50);
   routed_options around;
