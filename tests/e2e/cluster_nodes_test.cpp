@@ -18,10 +18,9 @@ BOOST_AUTO_TEST_CASE(a_killed_leader_loses_nothing_that_was_acknowledged) {
   constexpr std::size_t each = 150;
   c.must(2, "/v1/plants/hamburg/commission", "ops",
          R"({"region":"eu","time_zone":"Europe/Berlin"})");
-  for (std::size_t n = 1; n <= nodes; ++n) {
-    const auto seen = c.send(n, "GET", "/v1/plants/hamburg");
-    BOOST_TEST(seen.status == 200, "node " << n << ": " << seen.text);
-  }
+  for (std::size_t n = 1; n <= nodes; ++n)
+    c.eventually("node " + std::to_string(n) + " shows the plant",
+                 [&] { return c.send(n, "GET", "/v1/plants/hamburg").status == 200; });
   c.must(1, "/v1/plants/hamburg/materials/HOUSING/define", "erp",
          R"({"revision":"A","base_unit":"EA"})");
   c.must(3, std::string(lot) + "/receive", "erp",

@@ -227,6 +227,7 @@ class Regions(Warnings):
             node.config.write_text(node.config.read_text().replace('region = "local"', f'region = "{region}"', 1))
         with cluster:
             east = [cluster.nodes[0], cluster.join("east"), cluster.join("east")]
+            eventually("node 1 knows all nodes", lambda: sum(node["up"] for node in cluster.get("/v1/cluster")["nodes"]) == 5)
             for plant in ("hamburg", "enterprise"):
                 cluster.must("ops", plant, "commission", {"region": "east", "time_zone": "UTC"})
                 self.assertEqual(placement(cluster, plant)["voters"], [1, 4, 5])

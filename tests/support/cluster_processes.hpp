@@ -132,9 +132,14 @@ class cluster {
     auto parsed = json_value::parse(got->body, 64);
     return {got->status, parsed ? *parsed : json_value(), got->body};
   }
+  /// A node can hear of a new plant after another node has acknowledged it, so this waits for that.
   answer must(std::size_t n, const std::string& path, const std::string& system,
               const std::string& body) {
-    auto out = send(n, "POST", path, system, body);
+    answer out;
+    eventually("node " + std::to_string(n) + " knows the plant of " + path, [&] {
+      out = send(n, "POST", path, system, body);
+      return out.at("/code") != "plant.unknown";
+    });
     BOOST_REQUIRE_MESSAGE(out.status == 200, "node " << n << ' ' << path << " -> " << out.status
                                                      << ' ' << out.text << '\n'
                                                      << log(n));
