@@ -151,7 +151,7 @@ class Topics(PlantSteps, OutputContract, QuietInputContract, unittest.TestCase):
         lot, order = (f"acme/lyon/status/{kind}/{self.name}" for kind in ("lots", "orders"))
         eventually("the lot is retained", lambda: self.broker.retained(lot).get("allocatable") == "10")
         self.deliver(self.name)
-        eventually("the hold is retained", lambda: self.broker.retained(lot)["held"])
+        eventually("the hold is retained", lambda: self.broker.retained(lot).get("held"))
         self.broker.kill()
         (self.broker.directory / "mosquitto.db").unlink()
         self.broker.start()

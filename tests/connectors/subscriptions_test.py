@@ -234,7 +234,7 @@ class Mqtt(Subscription, SubscriptionContract, unittest.TestCase):
         topic = f"acme/{name}/lots/{self.name}"
         eventually("the lot is retained", lambda: self.broker.retained(topic).get("allocatable") == "10")
         self.must("qms", f"batches/{self.name}/place-hold", hold=self.name, type="quality", reason="test")
-        eventually("it is held", lambda: self.broker.retained(topic)["held"])
+        eventually("it is held", lambda: self.broker.retained(topic).get("held"))
         self.must("qms", f"batches/{self.name}/release-hold", hold=self.name, reason="test")
         self.wait_for(f"holds/{self.name}", status="released")
         self.must("erp", f"batches/{self.name}/post-movement", posting="S", movement="551", quantity="10", unit="EA")
