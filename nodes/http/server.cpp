@@ -175,7 +175,8 @@ class asio_server final : public server {
       asio::post(lanes_[0]->home.io, [&] { closed.set_value(); });
     });
     closed.get_future().wait();
-    for (auto& l : lanes_) asio::post(l->home.io, [raw = l.get(), by] { raw->begin_stop(by); });
+    // Sessions start from the worker's queue, so the stop must queue behind them.
+    for (auto& l : lanes_) l->home.enqueue([raw = l.get(), by] { raw->begin_stop(by); });
     for (auto& l : lanes_) {
       if (l->thread.joinable()) l->thread.join();
       l->home.close();
@@ -206,7 +207,7 @@ class asio_server final : public server {
           if (ec) {  // out of descriptors, most likely: wait instead of spinning
             retry_->expires_after(sweep_every);
             return retry_->async_wait([this](boost::system::error_code stopped) {
-              if (!stopped) accept();
+              if (!stopped && acceptor_ && acceptor_->is_open()) accept();
             });
           }
           accept();
