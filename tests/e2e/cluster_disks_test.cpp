@@ -70,12 +70,28 @@ void adjust(cluster& c, const std::string& document) {
 }
 
 /// All of its replicas have everything.
-bool level(const cluster& c) {
-  const auto p = c.plant(1, "hamburg");
+bool level(const json_value& p) {
   const auto* replicas = p.find("replicas");
   return replicas != nullptr && replicas->items().size() == nodes &&
          std::ranges::all_of(replicas->items(),
                              [](const auto& r) { return r.find("lag")->integer() == 0; });
+}
+bool level(const cluster& c) { return level(c.plant(1, "hamburg")); }
+
+/// Node `n` leads both groups until every replica has acknowledged its entries.
+void lead_once(cluster& c, std::size_t n) {
+  const auto tell_others = [&](const std::string& what, const std::string& body) {
+    for (std::size_t other = 1; other <= nodes; ++other)
+      if (other != n)
+        c.must(n, "/v1/cluster/nodes/" + std::to_string(other) + '/' + what, "ops", body);
+  };
+  tell_others("drain", R"({"reason":"a test"})");
+  for (const std::string name : {"_system", "hamburg"})
+    c.eventually("node " + std::to_string(n) + " leads " + name, [&] {
+      const auto p = c.plant(n, name);
+      return p.text("leader") == std::to_string(n) && level(p);
+    });
+  tell_others("resume", "{}");
 }
 
 }  // namespace
@@ -90,7 +106,9 @@ BOOST_AUTO_TEST_CASE(an_older_copy_is_refused_until_the_newest_is_back) {
   c.start(3);
   c.wait_ready(3);
   for (const auto* document : {"A-1", "A-2", "A-3"}) adjust(c, document);
-  c.eventually("node 3 has all", [&] { return level(c); });
+  // Only a leader learns what node 3 has acknowledged, and either node can lead when it returns.
+  lead_once(c, 2);
+  lead_once(c, 1);
   BOOST_TEST(c.stop(3) == 0);
   copy(data, newest);
   copy(older, data);
