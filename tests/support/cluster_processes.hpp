@@ -132,7 +132,7 @@ class cluster {
     auto parsed = json_value::parse(got->body, 64);
     return {got->status, parsed ? *parsed : json_value(), got->body};
   }
-  /// A node can hear of a new plant after another node has acknowledged it, so this waits for that.
+  /// Repeats the request while node `n` does not yet know a plant that another has acknowledged.
   answer must(std::size_t n, const std::string& path, const std::string& system,
               const std::string& body) {
     answer out;
@@ -192,7 +192,12 @@ class cluster {
     std::vector<std::string> order{"plant", "move", name,       "--to",  voters,
                                    "--url", url(n), "--reason", "a test"};
     if (!standby.empty()) order.insert(order.end(), {"--standby", standby});
-    const auto said = run(order);
+    std::pair<int, std::string> said;
+    // A new cluster can be ready just before it has recorded the system group's placement.
+    eventually(name + " has a placement", [&] {
+      said = run(order);
+      return said.second.find("actor.unknown") == std::string::npos;
+    });
     BOOST_REQUIRE_MESSAGE(said.first == 0, said.second);
     eventually(name + " has moved", [&] {
       const auto placed = plant(n, name);

@@ -512,6 +512,8 @@ BOOST_FIXTURE_TEST_CASE(what_a_faulty_replica_has_is_read_at_the_leader, fixture
   around.new_key = [] { return std::string("no command is sent"); };
   routed_engine there(*nodes[first], around), here(*nodes[other], around);
   BOOST_REQUIRE(until([&] { return !nodes[other]->trusted("hamburg"); }));
+  lead_from("hamburg", first);
+  BOOST_REQUIRE(until([&] { return nodes[other]->leader_of("hamburg") == first; }));
   std::promise<result<actor_view>> seen;
   here.read({"hamburg", "counter", "1"}, consistency::local,
             [&](result<actor_view> r) { seen.set_value(std::move(r)); });
