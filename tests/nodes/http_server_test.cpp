@@ -450,7 +450,7 @@ BOOST_AUTO_TEST_CASE(a_busy_server_that_stops_answers_every_connection_in_its_ba
   r.handler->resumed.release();
   r.handler->stalled.acquire();
   std::thread stopping([&] { r.server->stop(); });
-  // The stop queues the closing of the listener. If it is late, the test passes without the race.
+  // Gives the stop time to queue the listener's closing. A later stop passes without the race.
   std::this_thread::sleep_for(std::chrono::seconds(1));
   r.handler->resumed.release();
   for (auto& c : waiting) BOOST_TEST(status_of(c.response()) == 200);
