@@ -78,7 +78,7 @@ bool level(const json_value& p) {
 }
 bool level(const cluster& c) { return level(c.plant(1, "hamburg")); }
 
-/// Node `n` leads both groups until every replica has acknowledged its entries.
+/// Makes node `n` lead both groups, commits an entry in each, and waits until no replica lags.
 void lead_once(cluster& c, std::size_t n) {
   const auto tell_others = [&](const std::string& what, const std::string& body) {
     for (std::size_t other = 1; other <= nodes; ++other)
@@ -87,11 +87,12 @@ void lead_once(cluster& c, std::size_t n) {
   };
   tell_others("drain", R"({"reason":"a test"})");
   for (const std::string name : {"_system", "hamburg"})
-    c.eventually("node " + std::to_string(n) + " leads " + name, [&] {
-      const auto p = c.plant(n, name);
-      return p.text("leader") == std::to_string(n) && level(p);
-    });
-  tell_others("resume", "{}");
+    c.eventually("node " + std::to_string(n) + " leads " + name,
+                 [&] { return c.plant(n, name).text("leader") == std::to_string(n); });
+  adjust(c, "L-" + std::to_string(n));
+  tell_others("resume", "{}");  // these are entries of the system group
+  for (const std::string name : {"_system", "hamburg"})
+    c.eventually("no replica of " + name + " lags", [&] { return level(c.plant(n, name)); });
 }
 
 }  // namespace

@@ -196,7 +196,7 @@ class cluster {
     // A new cluster can be ready just before it has recorded the system group's placement.
     eventually(name + " has a placement", [&] {
       said = run(order);
-      return said.second.find("actor.unknown") == std::string::npos;
+      return name != "_system" || said.second.find("actor.unknown") == std::string::npos;
     });
     BOOST_REQUIRE_MESSAGE(said.first == 0, said.second);
     eventually(name + " has moved", [&] {
