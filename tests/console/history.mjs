@@ -40,7 +40,7 @@ await run({
     await user.signIn();
     await user.open("/lots/bakery/B-1");
     await user.sees("BUN, Sesame bun");
-    assert.match(await fact(page, "Made").innerText(), /4 Nov/);
+    await user.sees(/4 Nov/, fact(page, "Made")); // The page shows UTC until it has the plant's time zone.
     assert.match(await fact(page, "Expires").innerText(), /24 Nov/);
     await user.inspect("history-lot");
     await user.follow("Shipments");

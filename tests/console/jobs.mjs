@@ -75,7 +75,11 @@ async function recall(user, page) {
   await api("endpoints/lyon/mes/pause", { until: new Date(Date.now() + 3_600_000), reason: "Maintenance" });
   await user.press("Place hold");
   await user.inspect("hold-form");
-  if (world.kill) process.kill(world.pids[(await hamburg()).leader], "SIGKILL");
+  if (world.kill) {
+    // After an election, hamburg can briefly have no leader, or be led by the console's own node.
+    const leader = await eventually(() => hamburg().then(({ leader }) => leader !== 1 && leader));
+    process.kill(world.pids[leader], "SIGKILL");
+  }
   await user.submit("Hold 6 lots", { Reason: "Porous castings", "Hold ID": "H-17" });
   for (const customer of ["Nordwasser GmbH", "Eaux du Rhône, SA"])
     await user.sees(customer, user.card("Affected customers"));

@@ -23,7 +23,7 @@ await run({
     for (const source of ["**/v1/slas?*", "**/v1/cluster/doctor", "**/v1/views/holds?*"]) {
       await page.route(source, (route) => route.fulfill({ status: 500, json: { detail: "Broken" } }));
       if (!source.includes("slas")) await page.reload();
-      await user.sees("Broken", user.card("lyon"));
+      for (const plant of ["enterprise", "hamburg", "lyon"]) await user.sees("Broken", user.card(plant));
       assert.equal(await page.getByText(/In step|Nothing needs attention/).count(), 0);
       await page.unroute(source);
     }

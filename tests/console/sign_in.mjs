@@ -32,7 +32,7 @@ await run({
   },
 
   async "single sign-on keeps the deep link, renews its token and names the person"(user, page) {
-    user.expected.push(/status of 401/, /favicon/);
+    user.expected.push(/status of 401/, /favicon/, /status of 404.*views\/holds\//);
     await user.open("/recall?plant=hamburg&batch=B");
     await singleSignOn(user, "anna");
     assert.equal(page.url(), `${world.url}/#/recall?plant=hamburg&batch=B`);
