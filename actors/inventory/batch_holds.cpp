@@ -478,9 +478,13 @@ made continue_hold(step& s, const lot::ContinueHoldT& c) {
     extend.elsewhere = w.elsewhere;
     extend.ends = !w.more && !(open && has_more_to_follow(s, *open));
   }
-  if (open) {
+  // A wave's descendants report only to its own home, so no other home may wait for them.
+  const bool one_home = reaches && c.escapes_after == 0 && s.any_size;
+  if (open && !one_home) {
     tell_extend(s, *open, std::move(extend));
   } else {
+    extend.foreign = one_home && !from.plant.empty();
+    if (extend.foreign) extend.homes = {from.plant};
     extend.work = take_tokens(s);
     s.d.tell<process::schema>(c.hold, extend, Lane::hold);
   }

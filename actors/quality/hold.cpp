@@ -180,6 +180,19 @@ made start(step& s, const process::StartT& c) {
   return settle(s);
 }
 
+/// Every home that has had a part of the lot's report waits for its end, even if the lot no longer
+/// names that home because its origin was released.
+void end_report_at_other_homes(step& s, const process::ExtendT& c) {
+  const auto lot = find_lot(s.lots, {}, c.batch);
+  if (!lot) return;
+  process::ExtendT end;
+  end.batch = c.batch;
+  end.ends = true;
+  for (const auto& home : lot->homes)
+    if (std::ranges::count(c.homes, home) == 0)
+      s.d.tell<process::schema>(s.ctx.id(), end, Lane::hold, home);
+}
+
 made extend(step& s, const process::ExtendT& c) {
   if (c.query != 0) {
     report_to_containment(s.d, s.ctx, s.before, s.next, c.query);
@@ -200,6 +213,7 @@ made extend(step& s, const process::ExtendT& c) {
   told.homes.clear();
   told.work.clear();
   for (const auto& home : c.homes) s.d.tell<process::schema>(s.ctx.id(), told, Lane::hold, home);
+  if (c.ends && plant.empty() && s.any_size) end_report_at_other_homes(s, c);
   return settle(s);
 }
 

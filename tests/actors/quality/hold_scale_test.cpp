@@ -491,6 +491,7 @@ BOOST_AUTO_TEST_CASE(no_interleaving_lets_held_stock_move_and_every_descendant_f
         rc::gen::construct<move>(rc::gen::inRange(0, 9), rc::gen::inRange(0, lots_of_story),
                                  rc::gen::inRange(0, lots_of_story)));
     two_plants f;
+    if (seed % 2 == 0) f.rules["work.page_size"] = "2";
     for (int n = 0; n < lots_of_story; ++n) f.receive(numbered(n), "10");
     watch_moves(f);
     f.any_order(seed);
@@ -604,6 +605,48 @@ BOOST_AUTO_TEST_CASE(a_released_origin_stops_circling_while_another_keeps_the_ho
     f.release({"kyoto", "A"}, "H-1");
     BOOST_CHECK(f.process("kyoto", "H-1").status == Status::released);
   }
+}
+
+BOOST_AUTO_TEST_CASE(an_origin_that_is_released_while_it_spreads_leaves_nothing_to_wait_for) {
+  // The shared lot reports in parts, because it has many outputs or stock on its way.
+  for (const bool in_transit : {false, true})
+    for (unsigned seed = 0; seed < 24; ++seed) {
+      two_plants f;
+      f.rules["work.page_size"] = "2";
+      const lot_at released{"hamburg", "A"}, kept{"hamburg", "B"}, shared{"kyoto", "X"};
+      for (const auto& one : {released, kept, shared}) f.receive(one);
+      f.link(released, shared);
+      for (int n = 0; n < (in_transit ? 0 : 12); ++n) {
+        const lot_at output{"kyoto", "P-" + std::to_string(n)};
+        f.receive(output);
+        f.link(shared, output);
+      }
+      f.here = "kyoto";
+      f.cut = {{"kyoto", "lyon"}};
+      if (in_transit)
+        f.post("batches/X/transfer-plant", System::erp,
+               R"({"posting":"T","plant":"lyon","quantity":"1","unit":"EA"})");
+      f.any_order(seed);
+      // Clients have no order among each other, so each command follows the one before it here.
+      std::set<std::string> seen;
+      f.seen_step = [&](const std::string&, const std::string& actor, const decided&) {
+        if (!seen.insert(actor).second) return;
+        const auto here = std::exchange(f.here, "hamburg");
+        if (actor == "batch/X") f.place(released, "H-1");
+        if (actor == "batch/A")
+          f.send("batches/A/release-hold", System::qms, R"({"hold":"H-1","reason":"fine"})");
+        f.here = here;
+      };
+      for (const auto& one : {shared, kept}) f.place(one, "H-1");
+      f.run();
+      f.cut.clear();
+      f.run();
+      BOOST_REQUIRE(f.lot(released).holds.empty());
+      BOOST_CHECK(f.process("hamburg", "H-1").status == Status::enforced);
+      BOOST_CHECK(f.process("kyoto", "H-1").status == Status::enforced);
+      for (const auto& one : {kept, shared}) f.release(one, "H-1");
+      BOOST_CHECK(f.process("hamburg", "H-1").status == Status::released);
+    }
 }
 
 BOOST_AUTO_TEST_CASE(holds_beyond_the_state_cross_new_links_and_are_released) {
