@@ -12,7 +12,7 @@ export const world = JSON.parse(process.argv[2]);
 const PATIENCE_MS = Number(process.env.CONSOLE_PATIENCE_MS ?? 120_000);
 const DESKTOP = { width: 1360, height: 860 };
 const TABLET = { width: 820, height: 1100 };
-// The headless shell has the same engine but no browser windows, which saves a third of the processor time.
+// The headless shell has the same engine as the full browser and needs less processor time.
 const FIND_BROWSER = "command -v chromium-headless-shell || command -v chromium";
 
 export const launch = () =>
