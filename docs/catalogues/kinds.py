@@ -82,12 +82,17 @@ def command_name(command: Json) -> str:
 
 def command_section(command: Json, fields: FieldTables) -> str:
     request = referenced_name(command["requestBody"]["content"]["application/json"]["schema"])
+    description = fields.schemas[request].get("description", "").strip()
+    if not description:
+        raise SystemExit(
+            f"The command {command['operationId']} has no description. Add a /// comment above its table in schemas/, and build again."
+        )
     owners = "any system" if command["x-owner"] == "any" else code_list(command["x-owner"].split(", "))
     marks = {"x-fact": "It is a fact.", "x-creates": "It can create the actor.", "x-signed": "It is signed."}
     marks["deprecated"] = "It is deprecated."
     return blocks(
         f"### {command_name(command)}",
-        sentence(fields.schemas[request].get("description", "")),
+        sentence(description),
         " ".join([f"Sent by {owners}.", *(text for mark, text in marks.items() if command.get(mark))]),
         fields.of(request),
     )
