@@ -31,7 +31,9 @@ inline constexpr std::string_view any_supplier = "*";
 /// True when the containment is a hold on a supplier lot that stops a receipt from this source.
 [[nodiscard]] bool holds_receipt(const millrace::supplier::ContainmentT& containment,
                                  std::string_view from_supplier, std::string_view supplier_lot);
-/// True when the containment is a hold on a material or a location, and the lot has such stock.
+/// True when the containment is a hold on a material or a location that covers the lot. Only a
+/// location depends on present stock: a used-up lot of the material still has products and
+/// customers.
 [[nodiscard]] bool holds_stock(const millrace::supplier::ContainmentT& containment,
                                const millrace::batch::StateT& batch);
 

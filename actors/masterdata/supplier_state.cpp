@@ -257,9 +257,9 @@ bool holds_stock(const millrace::supplier::ContainmentT& containment,
   const auto* scope = containment.hold.get();
   return scope && !containment.lifting && containment.supplier_lots.empty() &&
          (scope->material.empty() || scope->material == batch.material) &&
-         std::ranges::any_of(batch.stock, [&](const auto& line) {
-           return scope->location.empty() || line.location == scope->location;
-         });
+         (scope->location.empty() || std::ranges::any_of(batch.stock, [&](const auto& line) {
+            return line.location == scope->location;
+          }));
 }
 
 }  // namespace millrace::actors

@@ -504,11 +504,11 @@ class NotMadeYet(Case):
 
 
 class StandingHolds(Case):
-    def place(self, plant=None, **scope):
+    def place(self, plant=None, status="enforced", **scope):
         self.process = f"supplier-containments/H-{self.s.plant}"
         self.home = plant or self.s.plant
         cluster.must("qms", self.home, f"{self.process}/place-hold", {"reason": "test"} | scope)
-        becomes(lambda: cluster.state(self.home, self.process)["status"], "enforced")
+        becomes(lambda: cluster.state(self.home, self.process)["status"], status)
 
     def release(self):
         cluster.must("qms", self.home, f"{self.process}/release-hold", {"reason": "test"})
@@ -538,6 +538,32 @@ class StandingHolds(Case):
         self.assertEqual(self.allocatable("ABN"), [0, 10, 0])
         self.release()
         becomes(lambda: self.allocatable("ABN"), [10, 10, 10])
+
+    def customers(self):
+        return sorted(one["customer"] for one in cluster.get(f"/v1/views/holds/H-{self.s.plant}")["escaped"])
+
+    def test_a_material_is_held_in_the_products_of_its_used_up_lots(self):
+        for number, used in (1, 100), (2, 50):
+            self.s.receive(f"N{number}", 100)
+            self.s.release(used, line("C"), order=f"O{number}")
+            self.s.consume("R", f"N{number}", used, order=f"O{number}")
+            self.s.produce(f"B{number}", used, order=f"O{number}")
+            self.s.settles(f"O{number}")
+        self.assertEqual(self.s.ship("B1", 40, "K1"), "ok")
+        self.place(material="C", status="enforced_with_escapes")
+        self.assertEqual([self.s.ship(lot, 1) for lot in ("B1", "B2", "N2")], ["batch.held"] * 3)
+        self.assertEqual(self.customers(), ["K1"])
+        self.release()
+        becomes(lambda: self.allocatable(["B1", "B2", "N2"]), [60, 50, 50])
+        self.assertEqual(self.s.holds("N1"), [])
+
+    def test_a_sold_out_lot_is_held_by_its_material_and_not_by_its_former_location(self):
+        self.s.receive("A", 10, location="COLD")
+        self.assertEqual(self.s.ship("A", 10, "K1"), "ok")
+        self.s.send("qms", "supplier-containments/COLD/place-hold", {"material": "C", "location": "COLD", "reason": "test"})
+        becomes(lambda: self.s.state("supplier-containments/COLD")["status"], "enforced")
+        self.place(material="C", status="enforced_with_escapes")
+        self.assertEqual((self.s.holds("A"), self.customers()), ([f"H-{self.s.plant}"], ["K1"]))
 
     def test_a_scope_that_would_hold_nothing_is_rejected(self):
         for scope in {}, {"material": "TYPO"}, {"material": "C", "supplier_lot": "L"}:

@@ -124,6 +124,24 @@ class Gaps(Case):
 
 
 class LivePlant(Case):
+    def hold_seed(self, status):
+        self.cluster.must("qms", self.plant, f"supplier-containments/{self.plant}/place-hold", {"material": "SEED", "reason": "Glass"})
+        eventually("the search ends", lambda: self.cluster.state(self.plant, f"supplier-containments/{self.plant}")["status"] == status)
+
+    def held_customers(self):
+        return sorted(one["customer"] for one in self.cluster.get(f"/v1/views/holds/{self.plant}")["escaped"])
+
+    def test_used_up_lots_are_held_with_their_material(self):
+        self.load(BAKERY)
+        self.hold_seed("enforced_with_escapes")
+        self.assertEqual(self.held_customers(), ["Corner Market", "Hotel"])
+
+    def test_later_imports_are_held_with_their_material(self):
+        self.cluster.must("erp", self.plant, "materials/SEED/define", {"revision": "A", "base_unit": "KGM"})
+        self.hold_seed("enforced")
+        self.load(BAKERY)
+        eventually("the hold lists the customers", lambda: self.held_customers() == ["Corner Market", "Hotel"])
+
     def open_with(self, quantity):
         self.cluster.must("erp", self.plant, "batches/DOUGH-1/receive", {
             "material": "DOUGH", "quantity": quantity, "unit": "KGM", "supplier": "ACME", "supplier_lot": "L-17", "opening_stock": True})

@@ -36,12 +36,14 @@ void heed_standing_holds(step& s) {
   };
   const bool may_have_moved = s.next.stock.size() > 1 || s.before.stock.size() > 1 ||
                               (!s.next.stock.empty() && has_grown(s.next.stock.front().location));
-  if (!may_have_moved || !in_force(s.ctx, feature::quality_portions)) return;
+  // A lot from imported history can be used up when it first appears.
+  const bool is_new = s.before.material != s.next.material;
+  if (!(is_new || may_have_moved) || !in_force(s.ctx, feature::quality_portions)) return;
   const auto* keeper = s.ctx.look_up<supplier>(any_supplier);
   if (keeper == nullptr) return;
   millrace::supplier::CheckLotT check;
   for (const auto& one : keeper->containments) {
-    if (!holds_stock(one, s.next) || !has_grown(one.hold->location)) continue;
+    if (!holds_stock(one, s.next) || !(is_new || has_grown(one.hold->location))) continue;
     const auto* open = find_hold(s, one.containment);
     if (open && is_active(*open) && (!is_part(*open) || !open->location.empty())) continue;
     lot::HoldEntryT entry;

@@ -4,6 +4,7 @@
 
 #include "actors/inventory/facts/facts.hpp"
 #include "actors/inventory/held/held_stock.hpp"
+#include "actors/inventory/held/standing_holds.hpp"
 #include "actors/inventory/history/past.hpp"
 #include "actors/inventory/made_from.hpp"
 #include "actors/inventory/picture/stock_picture.hpp"
@@ -169,6 +170,7 @@ made record_past(step& s, const lot::RecordPastT& c) {
   const auto put = event.put;
   s.emit(std::move(event));
   hold_relocated_stock(s, put);
+  heed_standing_holds(s);  // first, so that the added departures become its escapes
   for (const auto& row : withdrawn)
     if (row.what == lot::PastKind::link)
       unlink_outputs(s, made_from_order(row.output), row.key, "the history was corrected", true);

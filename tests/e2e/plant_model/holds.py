@@ -130,7 +130,9 @@ async def hold_area(h, c):
     await h.must("qms", plant, f"supplier-containments/{name}/place-hold", {"material": area.material, "location": area.location})
     await h.reaches(plant, f"supplier-containments/{name}", lambda state: state["status"].startswith(("contained", "enforced")), 3)
     hold = h.suspicion.open(name, f"hold on a {'material' if material else 'location'}", area=area)
-    h.suspicion.cover_area(hold, [piece for lot in h.floor.stocked() for piece in lot.pieces], whole=bool(material))
+    for lot in filter(area.may_have, h.floor.lots.values()) if material else ():  # a used-up lot is as bad as the others
+        h.suspicion.cover(hold, lot, Scope(whole=True))
+    h.suspicion.cover_area(hold, [piece for lot in h.floor.stocked() for piece in lot.pieces])
 
 
 @action(routine=0, rough=1)

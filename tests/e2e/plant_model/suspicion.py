@@ -88,10 +88,10 @@ class Suspicion:
         used = {piece for piece in self.floor.pieces if piece.fate == "consumed" and piece.lot is lot}
         self.cover(hold, lot, Scope(pieces=chosen | used, unnamed=chosen))
 
-    def cover_area(self, hold, pieces, whole=False):
+    def cover_area(self, hold, pieces):
         for piece in [piece for piece in pieces if hold.area.has(piece)]:
             if piece.lot not in hold.scopes:
-                self.cover(hold, piece.lot, Scope(whole=whole, location=hold.area.location))
+                self.cover(hold, piece.lot, Scope(location=hold.area.location))
             hold.scopes[piece.lot].pieces.add(piece)
 
     def release(self, hold, lot=None):
