@@ -78,7 +78,9 @@ shared_bytes entry_pipeline::next_entry(timestamp now, timestamp applied_stamp,
     ready_.pop_front();
   }
   if (builder_.empty() && (reads_.empty() || !flights_.empty())) return nullptr;
-  proposed_stamp_ = std::max({proposed_stamp_, applied_stamp, now});
+  proposed_stamp_ =
+      std::max({proposed_stamp_, applied_stamp,
+                timestamp::from_micros(now.micros() + port.clock_correction_us(applied_stamp))});
   f.payload = builder_.finish(proposed_stamp_);
   f.reads = std::exchange(reads_, {});
   flights_.push_back(std::move(f));

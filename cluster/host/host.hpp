@@ -34,6 +34,7 @@
 #include "cluster/host/checkpointer.hpp"
 #include "cluster/host/deferred_inputs.hpp"
 #include "cluster/host/entry_pipeline.hpp"
+#include "cluster/host/plant_clock.hpp"
 #include "cluster/host/waiter_table.hpp"
 #include "schemas/errors.hpp"
 
@@ -178,7 +179,16 @@ class plant_host : private plant_tables::listener {
   [[nodiscard]] std::uint32_t generation() const { return tables_.founded().last().generation; }
   /// Never before what has been decided: the clock may stand back after a restart.
   [[nodiscard]] timestamp decision_time(timestamp now) const {
-    return std::max(now, tables_.stamp());
+    return std::max(clock_.read(now, port_->clock_correction_us(tables_.stamp())), tables_.stamp());
+  }
+  /// The node's time, or that of most nodes if its own clock is wrong.
+  [[nodiscard]] timestamp real_time(timestamp now) const {
+    return timestamp::from_micros(now.micros() + port_->clock_correction_us(tables_.stamp()));
+  }
+  /// The node's time at which the real time will have caught up with decision_time().
+  [[nodiscard]] timestamp ahead_until(timestamp now) const {
+    const auto ahead_us = decision_time(now).micros() - real_time(now).micros();
+    return timestamp::from_micros(now.micros() + plant_clock::slowdown * ahead_us);
   }
   [[nodiscard]] bool leading() const { return leading_; }
   /// It has proposed what is not committed yet: that brings a turn soon.
@@ -347,6 +357,7 @@ class plant_host : private plant_tables::listener {
   outbox::random random_;
 
   plant_tables tables_;
+  plant_clock clock_;
   resident_actors actors_;
   checkpointer checkpoints_;
 

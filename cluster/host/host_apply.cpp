@@ -13,6 +13,7 @@ namespace millrace {
 void plant_host::on_committed(std::span<const log_entry> entries, const group_status& status,
                               timestamp now) {
   told_ = now;
+  tables_.deliveries().set_time(now);
   see_members(status);
   for (const auto& e : entries) {
     if (e.index <= tables_.applied()) continue;

@@ -189,7 +189,8 @@ void plant_host::host_record(engine::RecordT r, std::function<void(result<void>)
 // ---- timers ----
 
 void plant_host::fire_timers(timestamp now) {
-  for (auto& t : tables_.timers().take_due(now, dispatch_turn_max)) {
+  for (auto& t : tables_.timers().take_due(decision_time(now), dispatch_turn_max)) {
+    clock_.reach(t.due, now);
     const auto* k = kinds_->find(split_local(t.actor).first);
     if (k == nullptr) continue;
     stimulus s;
@@ -328,6 +329,12 @@ void plant_host::pause_endpoint(System system, window_order window, std::string 
   if (!leading_) {
     cb(not_leader());
     return;
+  }
+  // A window without an end ends at its entry's stamp, for which deliveries would then wait.
+  if (!window.until.given() && decision_time(now) > real_time(now)) {
+    window.until = real_time(now);
+    if (window.drain_per_s == 0)
+      window.drain_per_s = tables_.deliveries().view(system, now).drain_per_s;
   }
   engine::RecordT r;
   r.source = engine::Source::host;

@@ -209,7 +209,7 @@ bool plant_host::answer_from_window(const request& r, hash128 id, std::uint64_t 
     known = tables_.window().find(id, hit);
   }
   if (!known) {
-    if (!tables_.window().expired(r.key, now)) return false;
+    if (!tables_.window().expired(r.key, real_time(now))) return false;
     refuse_request(
         r, sink, "command.expired",
         "The idempotency key is older than the deduplication window, so this request was not "

@@ -64,6 +64,7 @@ void plant_host::begin_leading(timestamp now) {
   oversized_retried_ = false;
   tables_.streams().restart();
   tables_.timers().hand_back_all();
+  tables_.deliveries().set_time(now);
   tables_.deliveries().restart();
   early_count_ = 0;
   for (auto& e : std::exchange(early_, {}))

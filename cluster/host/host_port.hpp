@@ -95,6 +95,9 @@ class host_port {
   [[nodiscard]] virtual delivery_limits endpoint_settings(System) const { return {}; }
   /// Whether the cluster's feature level has reached it.
   [[nodiscard]] virtual bool allows(feature) const { return true; }
+  /// What must be added to the node's time to get that of most nodes; 0 if they agree. The argument
+  /// is a time that the plant has reached.
+  [[nodiscard]] virtual std::int64_t clock_correction_us(timestamp) const { return 0; }
 };
 
 struct host_options {

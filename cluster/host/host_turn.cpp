@@ -33,6 +33,7 @@ std::unique_ptr<stimulus> plant_host::copy_of(const stimulus& s) {
 
 void plant_host::end_turn(timestamp now) {
   told_ = now;
+  clock_.reach(tables_.stamp(), now);
   actors_.set_time(now);
   actors_.retry_broken(now, !checkpoints_.running());
   if (leading_ && !silent(now)) {
@@ -96,7 +97,7 @@ void plant_host::offer_touched(timestamp now) {
 
 void plant_host::build_entries(timestamp now) {
   std::vector<part> oversized;
-  while (auto entry = pipeline_.next_entry(now, tables_.stamp(), *port_, oversized)) {
+  while (auto entry = pipeline_.next_entry(now, decision_time(now), *port_, oversized)) {
     ++counters_.entries;
     port_->propose(std::move(entry), term_);
   }
@@ -175,7 +176,8 @@ timestamp plant_host::next_wake(timestamp now) const {
     if (t.given() && (!wake.given() || t < wake)) wake = t;
   };
   if (leading_ && !silent(now)) {
-    sooner(tables_.timers().next_due());
+    if (const auto due = tables_.timers().next_due(); due.given())
+      sooner(clock_.when(due, port_->clock_correction_us(tables_.stamp())));
     if (!oversized_retried_ && !tables_.exceptions().empty()) sooner(now.plus_ms(1'000));
     sooner(tables_.deliveries().next_wake(now));
     if (!deferred_.empty()) sooner(deferred_.retry_at());

@@ -22,6 +22,7 @@ std::optional<std::int64_t> step_aside_delay_us(unfit_reason reason) {
     case unfit_reason::no_lease:  // after a start, the first lease takes a moment
       return 2'000'000;
     case unfit_reason::disk_low:
+    case unfit_reason::clock_differs:
     case unfit_reason::actors_failing:
     case unfit_reason::damaged:
     case unfit_reason::disk_reserve:
@@ -39,6 +40,7 @@ unfit_rank unfitness::rank() const {
     case unfit_reason::none:
       return 0;
     case unfit_reason::disk_low:
+    case unfit_reason::clock_differs:  // mild, because the plant gets the majority's time
       return 1;
     case unfit_reason::secret_missing:
       return static_cast<unfit_rank>(std::min<std::size_t>(1 + secrets.size(), interrupted - 1));
@@ -74,6 +76,8 @@ std::string unfitness::code() const {
       return "disk_reserve";
     case unfit_reason::quarantined:
       return "quarantined";
+    case unfit_reason::clock_differs:
+      return "clock_differs";
   }
   return {};
 }
@@ -104,6 +108,8 @@ std::string unfitness::detail() const {
     case unfit_reason::quarantined:
       return "The replica is quarantined. Remove the cause, then run `millrace cluster "
              "resume-plant`.";
+    case unfit_reason::clock_differs:
+      return "The node's clock differs from the other nodes'. Correct it, then restart the node.";
   }
   return {};
 }

@@ -25,7 +25,8 @@ enum class unfit_reason : std::uint8_t {
   no_lease,
   damaged,
   disk_reserve,
-  quarantined
+  quarantined,
+  clock_differs
 };
 
 /// 0 is fit. A replica of rank `cannot_lead` would reject every command.

@@ -215,12 +215,15 @@ void loop_core::adapt_timeouts() {
   const auto& measured = status_.round_trips_ms;
   const bool has_slow_link = std::ranges::any_of(
       measured, [](const auto& one) { return one.second >= round_trip_step_ms; });
-  if (!std::exchange(had_slow_link_, has_slow_link) && !has_slow_link) return;
+  if (!std::exchange(had_slow_link_, has_slow_link) && !has_slow_link &&
+      options_.leader_grace_ms == 0)
+    return;
   for (auto& [number, m] : members_) {
     std::uint32_t longest_ms = 0;
     for (const auto& [peer, ms] : measured)
       if (m->core.members().is_voter(peer)) longest_ms = std::max(longest_ms, ms);
-    m->core.set_round_trip(longest_ms - longest_ms % round_trip_step_ms);
+    const auto grace_ms = m->core.status().leader != 0 ? options_.leader_grace_ms : 0;
+    m->core.set_round_trip(longest_ms - longest_ms % round_trip_step_ms + grace_ms);
   }
 }
 

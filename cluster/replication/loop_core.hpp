@@ -29,6 +29,8 @@
 
 namespace millrace {
 
+class clock_vote;
+
 struct loop_options {
   group_options group;           // of every group of this node
   std::string cluster;           // envelopes of another one are refused
@@ -48,6 +50,9 @@ struct loop_options {
                                            // snapshot, though the journal has the entries; 0: never
   term_number term_jump_max = 10'000'000;  // a message's term above one's own: a month of elections
   journal_index index_jump_max = journal_index{1} << 40;
+  clock_vote* clocks = nullptr;  // null: clocks are not compared
+  /// Added to the election timeout of a group that has a leader, so a first election is no slower.
+  std::uint32_t leader_grace_ms = 0;
 };
 
 struct loop_status {
@@ -66,6 +71,11 @@ struct loop_status {
   bool below_reserve = false;
   std::uint64_t free_bytes = 0;
   std::map<node_number, std::uint32_t> round_trips_ms = {};  // to peers that share a group
+  // Set by node_engine::loop_statistics:
+  std::int64_t clock_ahead_us = 0;    // of the majority's; 0 if they agree
+  std::int64_t clock_stepped_us = 0;  // node_clock::stepped_us
+  bool clock_disputed = false;
+  std::map<std::string, std::int64_t> plants_ahead_us = {};  // of the real time; those led here
 };
 
 /// The members that a group is to have.

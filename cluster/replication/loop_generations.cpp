@@ -6,6 +6,7 @@
 #include "cluster/journal/entry.hpp"
 #include "cluster/journal/founding.hpp"
 #include "cluster/journal/journal_rows.hpp"
+#include "cluster/replication/clock_vote.hpp"
 #include "cluster/replication/loop_member.hpp"
 
 namespace millrace {
@@ -49,6 +50,8 @@ result<generation_seed> loop_core::found_anew(group_number group, const founding
   const auto stamp = last_stamp(**snapshot, *g);
   if (!stamp) return stamp.error();
   const journal_anchor last{g->last, g->last_term, g->head};
+  if (now.given() && options_.clocks != nullptr)
+    now = timestamp::from_micros(now.micros() + options_.clocks->correction_us(*stamp));
   generation_seed seed{how.generation, {last, founding_entries(how, last, std::max(now, *stamp))}};
   if (auto ok = take_generation(g->name, seed, now_ms); !ok) return ok.error();
   return seed;

@@ -7,6 +7,7 @@
 #include "cluster/base/check.hpp"
 #include "cluster/base/restore_mark.hpp"
 #include "cluster/journal/journal_rows.hpp"
+#include "cluster/replication/clock_vote.hpp"
 #include "cluster/replication/loop_member.hpp"
 
 namespace millrace {
@@ -61,6 +62,7 @@ void loop_core::receive(node_number from, bytes_view envelope) {
     return;
   }
   inbox_times_.emplace_back(from, e->times);
+  if (options_.clocks != nullptr) options_.clocks->on_envelope(from, e->times);
   for (peer_frame& f : e->frames) {
     inbox_bytes_ += wire_size(f.what);  // as it is in memory, uncompressed
     inbox_.push_back({from, e->identity, std::move(f)});
@@ -289,6 +291,7 @@ void loop_core::send(node_number peer, std::vector<peer_frame> frames) {
   e.sequence = ++sequences_[peer];
   e.frames = std::move(frames);
   e.times = round_trips_.times_for(peer, step_ms_);
+  if (options_.clocks != nullptr) e.times.wall_us = options_.clocks->own_time().micros();
   if (options_.levels != nullptr) {
     e.level = options_.levels->in_force();
     e.reaches = this_program().highest;

@@ -12,6 +12,7 @@
 
 #include "cluster/api/placement.hpp"
 #include "cluster/base/check.hpp"
+#include "cluster/replication/clock_vote.hpp"
 #include "cluster/runtime/plant_shell.hpp"
 #include "cluster/runtime/replica_repair.hpp"
 #include "cluster/state/stored_kinds.hpp"
@@ -75,6 +76,7 @@ result<void> node_engine::open() {
   if (!options_.peers && !levels_->learn(this_program().highest))  // it agrees with itself
     return error{"disk.failed", "the feature level cannot be kept"};
   io_ = std::make_unique<state_io>(*state_, std::max(1u, options_.cold_readers));
+  clocks_ = std::make_unique<clock_vote>(clock_);
   if (auto linked = start_link(); !linked) return linked;
   loop_ = std::make_unique<replication_loop>(*journal_, clock_, loop_settings(),
                                              around_ ? around_.get() : link_.get());
@@ -154,6 +156,7 @@ result<node_engine::shell_ptr> node_engine::open_plant(const std::string& plant,
     node_services services{*actors_, *loop_, *io_,           *journal_, clock_,
                            kinds_,   out_,   options_.rules, *mail_,    marks_.get()};
     services.levels = levels_.get();
+    services.clocks = clocks_.get();
     services.supervisor = supervisor_.get();
     services.step_aside = [this](const std::string& name) { step_aside(name); };
     services.turns = &turns_;

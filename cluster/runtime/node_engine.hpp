@@ -266,6 +266,7 @@ class node_engine final : public local_node, public entry_source {
   sink* out_;
   data_directory directory_;
   node_clock clock_;
+  std::unique_ptr<clock_vote> clocks_;
   std::unique_ptr<level_gate> levels_;
   std::unique_ptr<inflight_marks> marks_;
   right_of_way turns_;

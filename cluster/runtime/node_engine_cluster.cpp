@@ -74,6 +74,7 @@ result<void> node_engine::start_link() {
 loop_options node_engine::loop_settings() const {
   auto out = options_.loop;
   out.levels = levels_.get();
+  out.clocks = clocks_.get();
   if (!options_.peers) return out;
   const auto& who = directory_.identity();
   out.cluster = options_.cluster;

@@ -5,6 +5,7 @@
 
 #include "cluster/api/bindings.hpp"
 #include "cluster/api/placement.hpp"
+#include "cluster/replication/clock_vote.hpp"
 #include "cluster/runtime/node_engine.hpp"
 #include "cluster/runtime/plant_shell.hpp"
 #include "cluster/runtime/replica_repair.hpp"
@@ -40,6 +41,7 @@ unfitness node_engine::examine(plant_shell& shell, const loop_status& loop) cons
   if (link_ && plant != system_plant)
     if (auto names = secrets_missing_at(shell, self()); !names.empty())
       return {unfit_reason::secret_missing, std::move(names)};
+  if (clocks_->is_suspect()) return {unfit_reason::clock_differs};
   // The margin lets a leader go before it rejects anything, and keeps it away while free space
   // hovers around the reserve.
   const auto reserve = options_.loop.reserve_bytes;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "cluster/api/bindings.hpp"
+#include "cluster/replication/clock_vote.hpp"
 #include "cluster/runtime/node_engine.hpp"
 #include "cluster/runtime/node_engine_gather.hpp"
 #include "cluster/runtime/plant_shell.hpp"
@@ -252,7 +253,18 @@ void node_engine::statistics(done<std::vector<std::pair<std::string, host_status
 }
 
 void node_engine::loop_statistics(std::function<void(loop_status)> cb) {
-  loop_->call([cb = std::move(cb)](loop_core& core) { cb(core.status()); });
+  loop_->call([this, cb = std::move(cb)](loop_core& core) {
+    auto status = core.status();
+    status.clock_ahead_us = -clocks_->correction_us();
+    status.clock_stepped_us = clock_.stepped_us();
+    status.clock_disputed = clocks_->is_disputed();
+    // A new leader's clock may be behind the last one's by the tolerance in both directions.
+    for (const auto& shell : all())
+      if (const auto us = shell->time_ahead_us();
+          shell->leading() && us > 2 * clock_vote::tolerance_us)
+        status.plants_ahead_us[shell->plant()] = us;
+    cb(std::move(status));
+  });
 }
 
 }  // namespace millrace

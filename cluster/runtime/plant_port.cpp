@@ -7,6 +7,7 @@
 #include "cluster/base/check.hpp"
 #include "cluster/journal/entry.hpp"
 #include "cluster/journal/journal_reader.hpp"
+#include "cluster/replication/clock_vote.hpp"
 #include "cluster/runtime/plant_shell.hpp"
 
 namespace millrace {
@@ -40,6 +41,10 @@ void plant_shell::offer(slot_number slot, std::vector<stimulus> inputs, timestam
 
 void plant_shell::publish(const std::string& local, std::shared_ptr<const reference_state> state) {
   world_.publish(local, std::move(state));
+}
+
+std::int64_t plant_shell::clock_correction_us(timestamp reached) const {
+  return services_.clocks != nullptr ? services_.clocks->correction_us(reached) : 0;
 }
 
 void plant_shell::propose(shared_bytes entry, term_number term) {
@@ -77,7 +82,7 @@ void plant_shell::retain(journal_index checkpoint_index) {
 /// without one (a change of the group) counts as young.
 journal_index plant_shell::first_young(stored_journal& entries, journal_index first,
                                        journal_index end) {
-  const auto young = timestamp::from_micros(now().micros() - options_.retain_us);
+  const auto young = timestamp::from_micros(core().real_time(now()).micros() - options_.retain_us);
   const auto oldest = first;
   while (first < end) {
     const auto middle = first + (end - first) / 2;

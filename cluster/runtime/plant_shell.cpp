@@ -154,6 +154,7 @@ bool plant_shell::turn(bool timer) {
   if (!inbox_.empty() || answered) wake();
   if (!available()) advance_restart();
   silent_from_.store(core().silent_from().micros(), std::memory_order_release);
+  ahead_until_us_.store(core().ahead_until(now()).micros(), std::memory_order_relaxed);
   leading_.store(core().leading(), std::memory_order_release);
   resident_bytes_.store(core().resident_bytes(), std::memory_order_relaxed);
   if (!leading_wanted_.empty() && (led() || quarantined()))

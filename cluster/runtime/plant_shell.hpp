@@ -58,6 +58,7 @@ struct node_services {
   node_supervisor* supervisor = nullptr;     // null: the plant gets one of its own
   /// The plant keeps failing here: another voter should lead it.
   std::function<void(const std::string& plant)> step_aside = {};
+  const clock_vote* clocks = nullptr;  // null: `time` is taken to be right
 };
 
 /// A group's journal whose number is known only once the group is open.
@@ -195,6 +196,10 @@ class plant_shell final : public group_listener,
   [[nodiscard]] bool silent() const {
     return now().micros() >= silent_from_.load(std::memory_order_acquire);
   }
+  /// How far the plant's time is ahead of the real time. Any thread.
+  [[nodiscard]] std::int64_t time_ahead_us() const {
+    return std::max<std::int64_t>(ahead_until_us_ - now().micros(), 0) / plant_clock::slowdown;
+  }
   [[nodiscard]] node_number leader() const override {
     return leader_.load(std::memory_order_acquire);
   }
@@ -253,6 +258,7 @@ class plant_shell final : public group_listener,
   void publish(const std::string& local, std::shared_ptr<const reference_state> state) override;
   void unpublish(const std::string& local) override { world_.evict(local); }
   [[nodiscard]] bool allows(feature what) const override { return world_.has_feature(what); }
+  [[nodiscard]] std::int64_t clock_correction_us(timestamp reached) const override;
   void propose(shared_bytes entry, term_number term) override;
   void checkpointed(journal_index index) override;
   void retain(journal_index checkpoint_index);
@@ -295,7 +301,8 @@ class plant_shell final : public group_listener,
   std::atomic<bool> available_{true}, quarantined_{false}, has_successor_{true};
   std::atomic<bool> gates_readiness_{true};
   std::atomic<bool> stopped_{false}, ended_{false}, leading_{false};
-  std::atomic<node_number> leader_{0};  // as the log says
+  std::atomic<node_number> leader_{0};           // as the log says
+  std::atomic<std::int64_t> ahead_until_us_{0};  // when the real time catches up with the plant
   std::atomic<std::int64_t> silent_from_{std::numeric_limits<std::int64_t>::max()};
   std::atomic<std::int64_t> backoff_until_us_{0};
   std::atomic<std::uint64_t> confirmed_until_ms_{0};

@@ -82,6 +82,7 @@ void outbox::enqueue(std::uint64_t number, System system, std::string_view key, 
     queue_of_.emplace(std::move(name), queue);
   }
   i.queue = queue;
+  i.due_from = std::min(i.filed_at, now_);
   e.bytes += i.size;
   if (i.state == phase::dead) {
     ++e.dead;
@@ -98,13 +99,13 @@ void outbox::enqueue(std::uint64_t number, System system, std::string_view key, 
     wake(q.front);  // it may have to give way
   } else {
     q.front = q.back = number;
-    if (placed.state == phase::waiting) make_ready(e, number, placed, placed.filed_at);
+    if (placed.state == phase::waiting) make_ready(e, number, placed, placed.due_from);
   }
 }
 
 outbox::ready_set& outbox::ready_of(endpoint& e, const item& i) {
   if (i.lane == Lane::hold) return e.ready_holds;
-  return e.gate.has_waited(std::max(i.filed_at, i.retried_at)) ? e.ready_waited : e.ready;
+  return e.gate.has_waited(std::max(i.due_from, i.retried_at)) ? e.ready_waited : e.ready;
 }
 
 void outbox::unready(endpoint& e, std::uint64_t number, const item& i) {
@@ -160,7 +161,7 @@ void outbox::remove(endpoint& e, std::uint64_t number) {
   if (next == 0) return;
   auto& front = e.items.find(next)->second;
   if (front.state == phase::waiting && front.next_attempt == timestamp())
-    make_ready(e, next, front, front.filed_at);
+    make_ready(e, next, front, front.due_from);
 }
 
 bool outbox::end(std::uint64_t number, engine::DeliveryEnd how, std::string_view,
@@ -230,9 +231,9 @@ bool outbox::end(std::uint64_t number, engine::DeliveryEnd how, std::string_view
   dirty_.insert(number);
   i.attempts = i.answered = 0;
   i.in_doubt = may_be_booked(i.last_error);
-  i.retried_at = at_time;
+  i.retried_at = std::min(at_time, now_);
   bookings_.set_refused(i.booking, false);
-  make_ready(e, number, i, at_time);
+  make_ready(e, number, i, i.retried_at);
   hash_.add(hash_of(number, i));
   return true;
 }
@@ -370,7 +371,7 @@ void outbox::fail(endpoint& e, std::uint64_t number, const attempt_result& r, ti
   // Where nothing passes it is the endpoint that is ill, and that makes no dead letters.
   if (r.answered && i.others_pass) ++i.answered;
   // Time in which no leader ran says nothing about the endpoint.
-  const auto since = std::max({i.filed_at, i.retried_at, e.gate.window_end(), took_over_});
+  const auto since = std::max({i.due_from, i.retried_at, e.gate.window_end(), took_over_});
   // With both flags (404) it is the message's fault as soon as it recurs while others pass.
   const bool singled_out = r.endpoint_failure && r.answered && i.others_pass && i.answered > 1;
   if (singled_out || i.answered >= limits_.attempts_max ||
@@ -471,6 +472,8 @@ void outbox::restart() {
     e.last_success = e.last_failure = {};
     e.last_error.clear();
     for (const auto& [ready, what] : ready_sets(e)) ready->clear();
+    // Rows are loaded before the time is known.
+    for (auto& [number, i] : e.items) i.due_from = std::min(i.due_from, now_);
   }
   for (const auto& q : queues_) {
     if (q.front == 0) continue;
@@ -479,7 +482,7 @@ void outbox::restart() {
     if (i.state == phase::dead) continue;
     i.attempts = i.answered = 0;
     i.in_doubt = true;  // the previous leader may have sent it
-    make_ready(e, q.front, i, i.filed_at);
+    make_ready(e, q.front, i, i.due_from);
   }
 }
 

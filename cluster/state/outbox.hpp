@@ -118,6 +118,9 @@ class outbox {
   /// to be filed.
   [[nodiscard]] bool replace(const filing& f, const fetch& load);
 
+  /// The node's time. A delivery is due at once even if its entry's stamp lies ahead of it.
+  void set_time(timestamp now) { now_ = now; }
+
   // ---- the leader's ----
   /// Reads each endpoint's limits again when they are a second old.
   void configure(timestamp now, const std::function<delivery_limits(System)>& limits_of);
@@ -213,6 +216,7 @@ class outbox {
     std::uint32_t place = 0;
     journal_index index = 0;
     std::uint64_t booking = 0;  // 0 = none
+    timestamp due_from;         // filed_at, or when this node first saw it if that was earlier
     timestamp filed_at, retried_at, last_attempt,
         next_attempt;                    // next_attempt: not given while others go first
     timestamp unknown_at;                // when the last attempt with an unknown outcome ended
@@ -307,6 +311,7 @@ class outbox {
   outbox_limits limits_;
   random random_;
   timestamp took_over_;  // the first poll since restart()
+  timestamp now_ = timestamp::from_micros(timestamp::last_us);
   std::uint64_t next_ = 1;
   std::uint64_t unsaved_from_ = 1;  // deliveries from this number on have no row yet
   std::size_t size_ = 0;

@@ -61,7 +61,7 @@ void outbox::wake(std::uint64_t number) {
   if (held_back_.erase(number) == 0) return;
   yielding_.erase(number);
   const auto p = find(number);
-  make_ready(*p.where, number, *p.what, p.what->filed_at);
+  make_ready(*p.where, number, *p.what, p.what->due_from);
 }
 
 void outbox::wake_yielding() {

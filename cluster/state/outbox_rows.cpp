@@ -269,7 +269,7 @@ endpoint_view outbox::view(System system, timestamp now) const {
   v.last_error = e->last_error;
   for (const auto& [number, i] : e->items) {
     if (i.state == phase::dead) continue;
-    v.oldest = i.filed_at;
+    v.oldest = i.due_from;
     break;
   }
   return v;

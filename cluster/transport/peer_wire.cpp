@@ -197,7 +197,7 @@ shared_bytes encode_envelope(const peer_envelope& from) {
   b.Finish(wire::CreateEnvelope(b, b.CreateString(from.cluster), from.sender,
                                 from.identity.incarnation, from.identity.boots, from.target,
                                 from.sequence, list, from.level, from.reaches, from.times.sent_ms,
-                                from.times.echo_ms));
+                                from.times.echo_ms, from.times.wall_us));
   auto out = std::make_shared<bytes>(head_bytes + b.GetSize());
   std::memcpy(out->data() + head_bytes, b.GetBufferPointer(), b.GetSize());
   const std::uint32_t crc = crc32c(bytes_view(*out).subspan(sizeof(std::uint32_t)));
@@ -231,7 +231,7 @@ result<peer_envelope> decode_envelope(bytes_view from) {
   out.sequence = e->sequence();
   out.level = e->level();
   out.reaches = e->reaches();
-  out.times = {e->sent_ms(), e->echo_ms()};
+  out.times = {e->sent_ms(), e->echo_ms(), e->wall_us()};
   out.frames.reserve(e->frames()->size());
   auto room = envelope_bytes_max;
   for (const wire::Frame* f : *e->frames()) {

@@ -38,6 +38,7 @@ struct peer_frame {
 /// As in peer.fbs; for cluster/replication/round_trips.hpp.
 struct envelope_times {
   std::uint64_t sent_ms = 0, echo_ms = 0;
+  std::int64_t wall_us = 0;  // for clock_vote.hpp
 };
 
 struct peer_envelope {

@@ -200,6 +200,13 @@ groups:
         annotations:
           summary: Node {{ $labels.node }} has a slow link to another voter
           runbook: docs/operations/runbooks.md#millracelinkslow
+      - alert: MillraceClockWrong
+        expr: max by (job, node) (millrace_doctor_findings{code=~"clock_differs|plant_time_ahead"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: The time of node {{ $labels.node }}, or of a plant that it leads, is wrong
+          runbook: docs/operations/runbooks.md#millraceclockwrong
       - alert: MillraceReplicaStalled
         expr: max by (job, plant, node) (millrace_doctor_findings{code=~"replica_stalled|replica_left_over"}) > 0
         for: 10m

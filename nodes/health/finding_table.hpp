@@ -27,6 +27,10 @@ inline constexpr auto finding_types = std::to_array<finding_type>({
     {"nodes_partitioned", "cluster", severity::fault, "MillraceNodesPartitioned"},
     // The round trip between two voters exceeds `round_trip_warning_ms`.
     {"link_slow", "cluster", severity::warning, "MillraceLinkSlow"},
+    // A node's time differs from that of the other nodes, or from its machine's clock.
+    {"clock_differs", "cluster", severity::fault, "MillraceClockWrong"},
+    // A plant's time is ahead of its leader's clock, because a clock is or was wrong.
+    {"plant_time_ahead", "cluster", severity::warning, "MillraceClockWrong"},
     // The nodes run different versions, or the new version's features are not enabled yet.
     {"upgrade_unfinished", "cluster", severity::fault, "MillraceUpgradeUnfinished"},
     // A voter or standby is missing or does not catch up, so it cannot take over.

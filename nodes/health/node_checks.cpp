@@ -6,6 +6,7 @@
 #include <set>
 
 #include "nodes/backup/backup_conditions.hpp"
+#include "nodes/health/clock_checks.hpp"
 #include "nodes/health/cluster_json.hpp"
 #include "nodes/health/doctor.hpp"
 
@@ -241,6 +242,7 @@ std::vector<diagnosis> check_nodes(const json_value& report, const json_value& c
                                  " could not be checked (" + node.text("error") + ')',
                              "millrace cluster doctor", number));
     check_disk(node, out);
+    std::ranges::move(check_clock(node), std::back_inserter(out));
     if (truth(node, "without_endpoints"))
       out.push_back(diagnose("endpoint_misconfigured", {},
                              "node " + number +

@@ -329,6 +329,19 @@ tests:
       - {eval_time: 200m, alertname: MillraceLinkSlow}
   - interval: 1m
     input_series:
+      - {series: 'millrace_doctor_findings{job="millrace",code="clock_differs",node="2"}', values: 0x9 1x99 0x99}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: MillraceClockWrong}
+      - eval_time: 17m
+        alertname: MillraceClockWrong
+        exp_alerts:
+          - exp_labels: {job: millrace, node: "2", severity: warning}
+            exp_annotations:
+              summary: The time of node 2, or of a plant that it leads, is wrong
+              runbook: docs/operations/runbooks.md#millraceclockwrong
+      - {eval_time: 200m, alertname: MillraceClockWrong}
+  - interval: 1m
+    input_series:
       - {series: 'millrace_doctor_findings{job="millrace",code="replica_left_over",plant="hamburg",node="2"}', values: 0x9 1x99 0x99}
     alert_rule_test:
       - {eval_time: 19m, alertname: MillraceReplicaStalled}

@@ -96,7 +96,10 @@ void add_doctor_routes(route_table& routes) {
       tokens?: {name, expires: Time}[], backup_age_s_max?: integer, backup_failure?,
       has_backup_schedule?: boolean, round_trips?: {node: integer, ms: integer}[],
       round_trip_warning_ms?: integer, undecryptable?: {type: `secret`|`authority`, name?}[],
-      without_endpoints?: boolean})");
+      without_endpoints?: boolean, clock?: {ahead_s: integer "Compared with most nodes",
+      stepped_s: integer "The machine's clock minus the node's",
+      disputed: boolean "No majority of the nodes agrees",
+      plants_ahead: {plant, ahead_s: integer}[]}})");
   routes.add(
       {.route = "GET /v1/cluster/doctor",
        .summary = "Check cluster health and name the next command for each problem",

@@ -60,6 +60,17 @@ std::string credentials_of(const endpoint_config& entry) {
   return out;
 }
 
+json_value clock_report(const loop_status& status) {
+  constexpr std::int64_t second_us = 1'000'000;
+  auto ahead = json_value::make_array();
+  for (const auto& [name, us] : status.plants_ahead_us)
+    ahead.push(json_value::make_object({{"plant", name}, {"ahead_s", us / second_us}}));
+  return json_value::make_object({{"ahead_s", status.clock_ahead_us / second_us},
+                                  {"stepped_s", status.clock_stepped_us / second_us},
+                                  {"disputed", status.clock_disputed},
+                                  {"plants_ahead", std::move(ahead)}});
+}
+
 }  // namespace
 
 void node_report::configure(const node_config& config) {
@@ -126,6 +137,7 @@ void node_report::add_replication(const configured& now, json_value& to) const {
   for (const auto& [peer, ms] : status->round_trips_ms)
     trips.push(json_value::make_object({{"node", peer}, {"ms", ms}}));
   to.set("round_trips", std::move(trips)).set("round_trip_warning_ms", now.round_trip_warning_ms);
+  to.set("clock", clock_report(*status));
   std::error_code failed;
   const auto on_disk = std::filesystem::space(now.data + "/journal", failed).available;
   const auto reserve = loop_options().reserve_bytes;
