@@ -135,5 +135,9 @@ class ThirdRelease(SecondRelease):
     release = "2835d7c"
 
 
+class FourthRelease(SecondRelease):
+    release = "922cbbc"
+
+
 if __name__ == "__main__":
     unittest.main()
