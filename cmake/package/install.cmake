@@ -42,9 +42,16 @@ foreach(archive liblmdb.a libraft.a)
   target_link_libraries(millrace_cluster INTERFACE "$<INSTALL_INTERFACE:$<INSTALL_PREFIX>/lib/millrace/${archive}>")
 endforeach()
 target_include_directories(millrace_options INTERFACE $<INSTALL_INTERFACE:include/millrace>)
-install(DIRECTORY schemas cluster actors nodes "${PROJECT_BINARY_DIR}/gen/schemas" "${PROJECT_BINARY_DIR}/forwarding/"
-        DESTINATION include/millrace FILES_MATCHING REGEX "\\.(hpp|h|fbs)$"
-        REGEX "/(node_modules|console/src|console/tools|opcua/stack|baselines|templates|forwarding/tests|forwarding/bench)$" EXCLUDE)
+install(DIRECTORY schemas DESTINATION include/millrace FILES_MATCHING PATTERN *.fbs PATTERN baselines EXCLUDE)
+install(DIRECTORY "${PROJECT_BINARY_DIR}/gen/schemas" DESTINATION include/millrace FILES_MATCHING REGEX "\\.(hpp|h)$")
+install(CODE "execute_process(COMMAND \"${Python3_EXECUTABLE}\" \"${here}/headers.py\" \"${PROJECT_BINARY_DIR}/forwarding\"
+                              OUTPUT_VARIABLE headers COMMAND_ERROR_IS_FATAL ANY)")
+install(CODE [[
+  while(headers)
+    list(POP_FRONT headers name source)
+    get_filename_component(folder "${name}" DIRECTORY)
+    file(INSTALL "${source}" DESTINATION "${CMAKE_INSTALL_PREFIX}/include/millrace/${folder}")
+  endwhile()]])
 install(FILES tests/kind_harness.hpp DESTINATION include/millrace/tests)
 install(FILES tests/support/memory_actor.hpp DESTINATION include/millrace/tests/support)
 install(FILES tests/connectors/connector_contract.py tests/support/millrace_cluster.py DESTINATION lib/millrace/testing)

@@ -46,11 +46,15 @@ class Installed(Workspace):
 
     def test_every_released_header_is_installed_with_all_that_it_includes(self):
         include = self.prefix / "include/millrace"
-        wanted = (ROOT / "tests/package/released_headers.txt").read_text().split()
+        wanted = (ROOT / "cmake/package/public_headers.txt").read_text().split()
         for header in wanted:
             text = (include / header).read_text() if (include / header).is_file() else ""
             wanted += set(re.findall(r'^#include "((?:schemas|cluster|actors|nodes)/.*)"', text, re.M)) - set(wanted)
         self.assertEqual([header for header in wanted if not (include / header).is_file()], [])
+
+    def test_an_internal_header_is_not_installed(self):
+        header = "cluster/replication/clock_vote.hpp"
+        self.assertEqual([(root / header).is_file() for root in (ROOT, self.prefix / "include/millrace")], [True, False])
 
     def test_the_generated_test_passes(self):
         must("ctest", "--test-dir", "build", "--no-tests=error", "--output-on-failure", cwd=self.project)
