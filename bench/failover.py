@@ -14,7 +14,7 @@ import tempfile
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "tests" / "crash"))
-from client import Client, Refused, free_port  # noqa: E402
+from client import Client, Refused, free_port, launch  # noqa: E402
 
 NODES = 3
 LOT = dict(collection="batches", id="HSG-1", command="adjust-stock", token="dev-erp")
@@ -29,8 +29,7 @@ class Member:
         self.process = None
 
     def start(self):
-        with open(self.directory / "node.log", "ab") as log:
-            self.process = subprocess.Popen(self.command, stdout=log, stderr=log)
+        self.process = launch(self.command, self.directory / "node.log")
 
     def ready(self):
         try:

@@ -14,7 +14,7 @@ import tempfile
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "tests" / "crash"))
-from client import Client, Refused, free_port  # noqa: E402
+from client import Client, Refused, free_port, launch  # noqa: E402
 
 
 class Member:
@@ -25,8 +25,7 @@ class Member:
         self.process = None
 
     def start(self):
-        with open(self.log, "ab") as log:
-            self.process = subprocess.Popen(self.command, stdout=log, stderr=log)
+        self.process = launch(self.command, self.log)
 
     def stop(self):
         if self.process and self.process.poll() is None:

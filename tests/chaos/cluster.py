@@ -11,7 +11,7 @@ import subprocess
 import threading
 import time
 
-from client import Client, Refused
+from client import Client, Refused, launch
 
 HTTP_BASE = 8480
 ERP_PORT = 9000
@@ -66,9 +66,7 @@ class Node:
         self.expected_to_die = False
         command = ["nsenter", f"--net={self.namespace}", self.program, "node", "--dev", "--config",
                    str(self.directory / "node.toml"), "--endpoint", f"erp=http://127.0.0.1:{ERP_PORT}"]
-        with open(self.directory / "node.log", "ab") as log:
-            self.process = subprocess.Popen(command, stdout=log, stderr=log, env={**os.environ, **(environment or {})},
-                                            start_new_session=True)  # Ctrl-C is not for it
+        self.process = launch(["setsid", *command], self.directory / "node.log", os.environ | (environment or {}))  # Ctrl-C is not for it
 
     def running(self):
         return self.process is not None and self.process.poll() is None

@@ -62,7 +62,6 @@ class FeedSteps(PlantSteps):
             self.fail(self.cluster.get(self.path(name)))
 
     def journal(self, after="0"):
-        self.head()
         page = self.cluster.get(f"/v1/events?plant={self.plant}&limit=1000&after={after}")
         return page["items"] + ([] if page["at_head"] else self.journal(page["next"]))
 

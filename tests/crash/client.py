@@ -2,39 +2,18 @@
 
 import http.client
 import json
-import random
+import os
+import pathlib
 import signal
-import socket
-import subprocess
+import sys
 import time
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "support"))
+from millrace_cluster import free_port, launch  # noqa: E402, F401
 
 
 class Refused(Exception):
     """An expectation of the test did not hold."""
-
-
-PORTS = range(20_000, 32_768)  # below those that outgoing connections take, which could sit on a node's port while it restarts
-claims = []  # sockets whose names keep a port this process's own
-
-
-def free_port():
-    """A port on loopback that nobody listens on, and that is this process's until it ends; as cluster/base/local_port.hpp."""
-    start = random.randrange(len(PORTS))
-    for port in (PORTS[(start + n) % len(PORTS)] for n in range(len(PORTS))):
-        claim = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
-        try:
-            claim.bind(f"\0millrace-port-{port}")
-        except OSError:
-            claim.close()
-            continue
-        claims.append(claim)
-        with socket.socket() as probe:
-            try:
-                probe.bind(("127.0.0.1", port))
-                return port
-            except OSError:
-                continue
-    raise OSError("no free port between 20000 and 32767")
 
 
 class Client:
@@ -91,7 +70,7 @@ class Node:
         self.process = None
 
     def start(self, timeout=30):
-        self.process = subprocess.Popen(self.command, stderr=subprocess.DEVNULL)
+        self.process = launch(self.command, os.devnull)
         deadline = time.monotonic() + timeout
         while time.monotonic() < deadline:
             if self.process.poll() is not None:

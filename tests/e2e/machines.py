@@ -14,7 +14,7 @@ import tempfile
 import unittest
 import uuid
 
-from millrace_cluster import PATIENCE_S, PROGRAM, ROOT, eventually, free_port, tied
+from millrace_cluster import PATIENCE_S, PROGRAM, ROOT, eventually, free_port, launch
 
 UNIT = (ROOT / "cmake/package/millrace.service").read_text()
 SUBNET = "127.{}.{}.".format(*divmod(free_port(), 256))  # no other test holds this number
@@ -54,13 +54,13 @@ class Machine:
             self.sourced += f"{line}\n"
         return done.stdout.strip()
 
-    def start(self):
+    def start(self, *options):
         command = self.localized(re.search("^ExecStart=(.*)", UNIT, re.M)[1]).split()
         name = str(uuid.uuid4())
-        with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as notify, (self.root / "log").open("ab") as log:
+        with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as notify:
             notify.bind(f"\0{name}")
             notify.settimeout(PATIENCE_S)
-            self.process = subprocess.Popen(tied(*command), env=self.env | {"NOTIFY_SOCKET": f"@{name}"}, stdout=log, stderr=log)
+            self.process = launch([*command, *options], self.root / "log", self.env | {"NOTIFY_SOCKET": f"@{name}"})
             while b"READY=1" not in notify.recv(4096):
                 pass
 

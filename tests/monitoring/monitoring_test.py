@@ -139,7 +139,6 @@ class Live(unittest.TestCase):
             self.assertEqual((request.headers["tracestate"], request.headers["correlation-id"]), ("a=1, b=2", "mine"))
         self.assertEqual(self.hold("T", headers)["correlation"], "mine")
         self.assertIn("acknowledged", [hop["what"] for hop in self.cluster.get("/v1/transactions/mine")["hops"]])
-        self.cluster.head("hamburg")
         self.assertEqual({e["correlationid"] for e in self.cluster.get("/v1/events?correlation=mine")["items"]}, {"mine"})
 
     def test_an_invalid_traceparent_starts_a_new_trace(self):

@@ -19,7 +19,7 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-from millrace_cluster import ROOT, Response, encoded, free_port, tied
+from millrace_cluster import ROOT, Response, encoded, free_port, launch, tied
 
 SYSTEM = "_system"
 SHORT_JOURNAL = "journal_bytes = 30000\nwindow_ids = 64\n"
@@ -63,9 +63,7 @@ class Machine:
 
     def start(self) -> None:
         faults = {"LD_PRELOAD": str(self.directory.parent / "faulty.so"), "CHAOS_CONTROL": str(self.directory / "control")}
-        with self.log.open("ab") as log:
-            command = tied(self.program, "node", "--config", str(self.config))
-            self.process = subprocess.Popen(command, stdout=log, stderr=log, env=os.environ | faults)
+        self.process = launch([self.program, "node", "--config", self.config], self.log, os.environ | faults)
 
     def signal(self, number: int) -> None:
         assert self.process

@@ -7,7 +7,7 @@ import subprocess
 import sys
 import unittest
 
-from millrace_cluster import PREVIOUS, PROGRAM, ROOT, Cluster, Stub, eventually, run, tied
+from millrace_cluster import PREVIOUS, ROOT, Cluster, Stub, eventually, run
 from stocked_plant import LOT, stock
 
 sys.path.append(str(ROOT / "tests/e2e"))
@@ -96,8 +96,7 @@ class TotalLoss(Machines):
         machine.type(f"millrace endpoint add erp --plant p --system erp --connector rest --set url={erp.url} --set allowed=127.0.0.1/32")
         client = "--token " + machine.type("millrace client add systems --systems erp,qms")
         machine.stop()
-        command = tied(PROGRAM, "node", "--config", str(machine.etc / "node.toml"), "--without-endpoints")
-        machine.process = subprocess.Popen(command, stderr=subprocess.DEVNULL)
+        machine.start("--without-endpoints")
         for words in ("material define p/M revision=A base_unit=EA", "batch receive p/B material=M quantity=5 unit=EA",
                       "batch place-hold p/B hold=H type=quality reason=cracks"):
             until_done(machine, f"millrace kind {words} {client}")

@@ -22,11 +22,12 @@
 #include "nodes/demo/dev_cluster.hpp"
 #include "nodes/demo/process.hpp"
 #include "nodes/http/http_client.hpp"
+#include "tests/support/node_launcher.hpp"
 
 namespace millrace::test {
 
 using steady = std::chrono::steady_clock;
-inline constexpr auto patience = std::chrono::seconds(60);
+using launcher::patience;
 inline constexpr std::size_t nodes = 3;
 
 struct answer {
@@ -75,16 +76,9 @@ class cluster {
     std::filesystem::remove_all(directory_, ignored);
   }
   void start(std::size_t n) {
-    auto started = process::start(program_, {"node", "--dev", "--config", at(n).config}, log_of(n));
-    BOOST_REQUIRE(started);
-    running_[n - 1] = *std::move(started);
+    running_[n - 1] = launcher::start_node(program_, {"--config", at(n).config}, log_of(n));
   }
-  void wait_ready(std::size_t n) {
-    eventually("node " + std::to_string(n) + " is ready", [&] {
-      BOOST_REQUIRE_MESSAGE(running_[n - 1].running(), log(n));
-      return send(n, "GET", "/readyz").status == 200;
-    });
-  }
+  void wait_ready(std::size_t n) { launcher::wait_ready(running_[n - 1], url(n), log_of(n)); }
   /// One more node; its configuration is the caller's to write before it is started.
   const dev_node& add() {
     const auto ports = free_dev_ports(1);
@@ -213,19 +207,14 @@ class cluster {
     });
   }
   void eventually(const std::string& what, const std::function<bool()>& holds) const {
-    const auto end = steady::now() + patience;
-    bool held = false;
-    while (!(held = holds()) && steady::now() < end) std::this_thread::yield();
+    const bool held = launcher::poll_until(holds);
     if (held) return;
     std::string logs;
     for (std::size_t n = 1; n <= members_.size(); ++n)
       logs += "--- node " + std::to_string(n) + '\n' + log(n);
     BOOST_REQUIRE_MESSAGE(held, what << '\n' << logs);
   }
-  [[nodiscard]] std::string log(std::size_t n) const {
-    std::ifstream in(log_of(n));
-    return {std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>()};
-  }
+  [[nodiscard]] std::string log(std::size_t n) const { return launcher::read_log(log_of(n)); }
 
  private:
   /// The entry at which a page of events ends; the journal's start for any other response. The

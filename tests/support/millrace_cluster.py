@@ -22,7 +22,7 @@ import threading
 import time
 import urllib.parse
 import uuid
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any, TypeVar
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -31,6 +31,7 @@ PROGRAM = os.environ.get("MILLRACE_PROGRAM", str(ROOT / "build/release/millrace"
 PREVIOUS, LEVEL_3, LEVEL_1 = (str(pathlib.Path(PROGRAM).with_name(f"millrace_{name}")) for name in ("previous", "level_3", "level_1"))
 PATIENCE_S = 120.0
 RESPONSE_S = 600.0  # a busy machine needs minutes for a large upload
+REPLICA_READS = ("/v1/events", "/v1/audit", "/v1/export", "/v1/transactions")  # served from the asked node's own journal
 T = TypeVar("T")
 _claims: list[socket.socket] = []
 
@@ -71,6 +72,12 @@ def eventually(what: str, probe: Callable[[], T | None], timeout_s: float = PATI
 def tied(*command: str) -> list[str]:
     """The command, killed when the thread that starts it exits."""
     return ["setpriv", "--pdeathsig", "KILL", *command]
+
+
+def launch(command: Sequence[object], log: str | pathlib.Path, env: Mapping[str, str] | None = None) -> "subprocess.Popen[bytes]":
+    """Start a node that ends with this thread, and append its output to `log`. Every harness starts its nodes here."""
+    with open(log, "ab") as output:
+        return subprocess.Popen(tied(*map(str, command)), stdout=output, stderr=output, env=env)
 
 
 def run(*arguments: object, **options: Any) -> "subprocess.CompletedProcess[str]":
@@ -118,9 +125,7 @@ class Node:
         return self.process is not None and self.process.poll() is None
 
     def start(self) -> None:
-        with self.log.open("ab") as log:
-            command = tied(self.program, "node", "--dev", "--config", str(self.config))
-            self.process = subprocess.Popen(command, stdout=log, stderr=log, env=os.environ | self.env)
+        self.process = launch([self.program, "node", "--dev", "--config", self.config], self.log, os.environ | self.env)
 
     def wait_ready(self) -> None:
         def ready() -> bool:
@@ -151,6 +156,11 @@ class Node:
                 return Response({name.lower(): value for name, value in got.getheaders()}, got.read(), got.status)
             except (OSError, http.client.HTTPException) as error:
                 return Response({}, encoded({"detail": str(error)}), 0)
+
+    def position(self, plant: str) -> list[int]:
+        """How far this node has applied the plant's journal. Empty if it cannot say."""
+        got = self.request("GET", f"/v1/events?plant={plant}&after=now")
+        return [int(part) for part in got.json["next"].split(".")] if got.status == 200 else []
 
 
 class Cluster:
@@ -235,7 +245,12 @@ class Cluster:
     def request(
         self, method: str, path: str, body: Any = None, system: str = "ops", headers: dict[str, str] | None = None
     ) -> Response:
-        """A request that is repeated, under one idempotency key, until its outcome is known."""
+        """A request that is repeated, under one idempotency key, until its outcome is known.
+
+        A read of the journal first waits for the asked node's replica. For a stale read, use `Node.request`.
+        """
+        if method == "GET" and path.startswith(REPLICA_READS) and len(self.nodes) > 1:
+            self.await_replicas(path)
         sent = ({"Idempotency-Key": str(uuid.uuid4())} if method == "POST" else {}) | (headers or {})
 
         def attempt() -> Response | None:
@@ -293,13 +308,16 @@ class Cluster:
 
         A node reads events from its own replica, and as a follower it learns of a commit only with the leader's next message.
         """
-        def position(node: Node) -> list[int]:
-            got = node.request("GET", f"/v1/events?plant={plant}&after=now")
-            return [int(part) for part in got.json["next"].split(".")] if got.status == 200 else []
-
-        newest = eventually(f"a node has {plant}", lambda: max(position(node) for node in self.nodes if node.running))
-        eventually(f"the reader has reached {newest}", lambda: position(reader or self.live) >= newest)
+        newest = eventually(f"a node has {plant}", lambda: max(node.position(plant) for node in self.nodes if node.running))
+        eventually(f"the reader has reached {newest}", lambda: (reader or self.live).position(plant) >= newest)
         return ".".join(map(str, newest))
+
+    def await_replicas(self, path: str) -> None:
+        """Wait for the head of each existing plant that the query names, or of all plants."""
+        named = urllib.parse.parse_qs(path.partition("?")[2]).get("plant")
+        for plant in named[0].split(",") if named else [one["plant"] for one in self.get("/v1/cluster")["plants"]]:
+            if any(node.position(plant) for node in self.nodes if node.running):
+                self.head(plant)
 
 
 class Stub:

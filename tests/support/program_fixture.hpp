@@ -16,10 +16,11 @@
 #include "nodes/common/json_value.hpp"
 #include "nodes/demo/process.hpp"
 #include "nodes/http/http_client.hpp"
+#include "tests/support/node_launcher.hpp"
 
 namespace millrace::tests {
 
-inline constexpr auto patience = std::chrono::seconds(20);
+using launcher::patience;
 
 struct answer {
   long status = 0;
@@ -52,18 +53,10 @@ class node {
   void kill() { process_.kill(); }
   int stop() { return process_.stop(std::chrono::seconds(15)); }
   void start() {
-    std::vector<std::string> all{
-        "node", "--dev", "--data", directory_ + "/data", "--http", "127.0.0.1:" + port_};
+    std::vector<std::string> all{"--data", directory_ + "/data", "--http", "127.0.0.1:" + port_};
     all.insert(all.end(), arguments().begin(), arguments().end());
-    auto started = process::start(MILLRACE_PROGRAM, all, directory_ + "/node.log");
-    BOOST_REQUIRE(started);
-    process_ = *std::move(started);
-    const auto end = std::chrono::steady_clock::now() + patience;
-    while (std::chrono::steady_clock::now() < end) {
-      if (send("GET", "/readyz", "ops").status == 200) return;
-      BOOST_REQUIRE_MESSAGE(!process_.wait(std::chrono::milliseconds(5)), log());
-    }
-    BOOST_REQUIRE_MESSAGE(false, "not ready: " << log());
+    process_ = launcher::start_node(MILLRACE_PROGRAM, all, directory_ + "/node.log");
+    launcher::wait_ready(process_, url(), directory_ + "/node.log");
   }
   answer send(const std::string& method, const std::string& path, const std::string& system,
               const std::string& body = {}, const std::string& key = {},
@@ -79,10 +72,7 @@ class node {
     return {got->status, parsed ? *parsed : json_value(), got->body, got->header("etag"),
             got->header("idempotent-replayed") == "true"};
   }
-  std::string log() const {
-    std::ifstream in(directory_ + "/node.log");
-    return {std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>()};
-  }
+  std::string log() const { return launcher::read_log(directory_ + "/node.log"); }
   [[nodiscard]] std::string data() const { return directory_ + "/data"; }
   [[nodiscard]] const std::string& port() const { return port_; }
   [[nodiscard]] const std::string& directory() const { return directory_; }
@@ -119,11 +109,7 @@ struct plant {
     return out;
   }
   void eventually(const std::string& what, const std::function<bool()>& holds) {
-    const auto end = std::chrono::steady_clock::now() + patience;
-    bool held = false;
-    while (!(held = holds()) && std::chrono::steady_clock::now() < end) {
-    }
-    BOOST_TEST(held, what);
+    BOOST_TEST(launcher::poll_until(holds), what);
   }
   void set_up() {
     must("/commission", "ops", R"({"region":"eu","time_zone":"Europe/Berlin"})");
