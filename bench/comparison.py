@@ -1,10 +1,11 @@
-"""Runs the workloads on one binary, or in pairs with a baseline so that both meet the same machine."""
+"""Runs the workloads on one binary, or in turn with a baseline so that both meet the same machine."""
 
 import dataclasses
 import statistics
 from collections.abc import Callable, Iterator
 from typing import Any
 
+from bursts import compare_in_bursts
 from deployment import Setup
 from life_cycles import life_cycles
 from workloads import Figures, delivered, delivered_over_http, failover, holds, unbound
@@ -21,6 +22,10 @@ WORKLOADS: dict[str, tuple[str, Workload, list[int]]] = {
     "holds": ("holds under load", holds, [1]),
     "failover": ("failover", failover, [3]),
 }
+# The workloads that are compared in bursts, with their transport. The others need new nodes for each run.
+IN_BURSTS = {"delivered": "http", "native": "native"}
+ROUNDS = 24
+NEXT_LINE = "\n" + " " * 35
 FORMATS = {"rate": "{:,.0f}/s", "cpu_us": "{:,.0f} µs CPU each", "disk_bytes": "{:,.0f} bytes each",
            "p50_ms": "p50 {:.1f} ms", "p99_ms": "p99 {:.1f} ms"}
 
@@ -34,6 +39,10 @@ def compare(workload: Workload, setup: Setup, baseline: str, pairs: int) -> dict
         for runs, side in sides:
             runs.append(workload(side))
         sides.reverse()
+    return summarize(new, old)
+
+
+def summarize(new: list[Figures], old: list[Figures]) -> dict[str, Figures]:
     summary = {}
     for key in new[0]:
         ratios = [a[key] / b[key] for a, b in zip(new, old)]
@@ -44,16 +53,22 @@ def compare(workload: Workload, setup: Setup, baseline: str, pairs: int) -> dict
 
 def describe(key: str, summary: Figures) -> str:
     value, baseline = (FORMATS[key].format(summary[side]) for side in ("value", "baseline"))
-    return f"{summary['ratio']:.2f} ({summary['ratio_min']:.2f} to {summary['ratio_max']:.2f})  {value}, baseline {baseline}"
+    spread = f" ({summary['ratio_min']:.2f} to {summary['ratio_max']:.2f})" if summary["ratio_min"] < summary["ratio_max"] else ""
+    return f"{summary['ratio']:.3f}{spread}  {value}, baseline {baseline}"
 
 
-def report(part: str, setup: Setup, baseline: str | None, pairs: int) -> Iterator[Line]:
+def report(part: str, setup: Setup, baseline: str | None, pairs: int, rounds: int = ROUNDS) -> Iterator[Line]:
     title, workload, sizes = WORKLOADS[part]
     for nodes in sizes:
         name, sized = f"{title}, {nodes} node{'s' * (nodes > 1)}", dataclasses.replace(setup, nodes=nodes)
-        if baseline:
+        if baseline and part in IN_BURSTS:
+            (new, old), elections = compare_in_bursts(dataclasses.replace(sized, via=IN_BURSTS[part]), baseline, rounds)
+            summary = summarize([new], [old])
+            warnings = [f"changes of leader during the measurement: {elections}"] if elections else []
+            yield name, NEXT_LINE.join([describe(*item) for item in summary.items()] + warnings), {**summary, "elections": elections}
+        elif baseline:
             summary = compare(workload, sized, baseline, pairs)
-            yield name, ("\n" + " " * 35).join(describe(*item) for item in summary.items()), summary
+            yield name, NEXT_LINE.join(describe(*item) for item in summary.items()), summary
         else:
             figures = workload(sized)
             yield name, "   ".join(FORMATS[key].format(value) for key, value in figures.items()), figures

@@ -7,6 +7,7 @@ import os
 import pathlib
 import re
 import subprocess
+import time
 from collections.abc import Iterator
 from typing import Any
 
@@ -47,6 +48,24 @@ class Deployment:
         """The generator has no mode for set-up alone, and fails a run that is too short for any response."""
         self.load("commands", "--seconds", 0.1, "--warm-up", 0, "--in-flight", 1, check=False)
         self.drain()
+
+    def confirm(self, seconds: float) -> tuple[int, float]:
+        """Sends confirmations for that long. Returns their number, and the time until the ERP had booked each of them once."""
+        erp = self.systems["erp"]
+        booked, sent, started = len(erp.documents), self.commands_received(), time.monotonic()
+        self.load("commands", "--prepared", "--warm-up", 0, "--seconds", seconds)
+        count = self.commands_received() - sent
+        eventually("the ERP has every confirmation", lambda: len(erp.documents) - booked >= count)
+        self.drain()
+        assert len(erp.documents) - booked == count, f"{count} confirmations, but {len(erp.documents) - booked} bookings"
+        return count, erp.last_booking - started
+
+    def await_checkpoints(self) -> None:
+        def stored() -> bool:
+            plants = [plant for node in self.cluster.nodes for plant in node.request("GET", "/v1/plants").json["items"]]
+            return all(plant["checkpoint"] >= plant["applied"] for plant in plants)
+
+        eventually("every replica has stored a checkpoint", stored)
 
     def metric(self, name: str) -> int:
         """The sum over all nodes and labels."""

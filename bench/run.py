@@ -19,7 +19,7 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "tests" / "crash"))
 sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "tests" / "support"))
 from client import Client, Node, free_port  # noqa: E402
-from comparison import WORKLOADS, report  # noqa: E402
+from comparison import ROUNDS, WORKLOADS, report  # noqa: E402
 from deployment import Setup  # noqa: E402
 
 
@@ -221,7 +221,7 @@ class Run:
 
     def workload(self, part):
         setup = Setup(str(self.program), str(self.program), self.options.seconds, self.options.batch)
-        for name, text, figures in report(part, setup, self.options.baseline, self.options.pairs):
+        for name, text, figures in report(part, setup, self.options.baseline, self.options.pairs, self.options.rounds):
             self.line(name, text, **figures)
 
     def all(self):
@@ -245,8 +245,9 @@ def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("build")
     parser.add_argument("--seconds", type=float, help="of each run: 10, or 3 with --baseline")
-    parser.add_argument("--baseline", metavar="BINARY", help="alternate with this build; report the median ratio and its range")
-    parser.add_argument("--pairs", type=int, default=5, help="pairs of runs with --baseline")
+    parser.add_argument("--baseline", metavar="BINARY", help="alternate with this build; report ratios to it")
+    parser.add_argument("--rounds", type=int, default=ROUNDS, help="with --baseline: bursts for each binary in `delivered` and `native`")
+    parser.add_argument("--pairs", type=int, default=5, help="with --baseline: pairs of runs of the other parts")
     parser.add_argument("--many", type=int, default=100_000)
     parser.add_argument("--settle", type=float, default=3, help="seconds after the load until memory is read")
     parser.add_argument("--rest", type=float, default=25, help="seconds more until it is read again: stored, and at rest")
@@ -259,8 +260,8 @@ def main():
         parser.error(f"--baseline: {options.baseline} is not an executable file")
     if options.baseline and not set(options.only or ()) <= set(WORKLOADS):
         parser.error(f"--baseline compares only {', '.join(WORKLOADS)}")
-    if options.pairs < 1:
-        parser.error("--pairs must be at least 1")
+    if min(options.pairs, options.rounds) < 1:
+        parser.error("--pairs and --rounds must be at least 1")
     options.seconds = options.seconds or (3 if options.baseline else 10)
     tempfile.tempdir = options.dir
     Run(options).all()

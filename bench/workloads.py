@@ -25,17 +25,11 @@ def delivered(setup: Setup, inspect: Callable[[Deployment, int], Figures] = lamb
     empty = prepared_bytes(setup.program, setup.generator)
     with deployed(setup, "erp") as site:
         site.prepare_orders()
-        erp = site.systems["erp"]
-        booked, sent = len(erp.documents), site.commands_received()
-        cpu_before, started = site.cpu_seconds(), time.monotonic()
-        site.load("commands", "--prepared", "--warm-up", 0, "--seconds", setup.seconds)
-        count = site.commands_received() - sent
-        eventually("the ERP has every confirmation", lambda: len(erp.documents) - booked >= count)
-        site.drain()
-        assert len(erp.documents) - booked == count, f"{count} confirmations, but {len(erp.documents) - booked} bookings"
+        cpu_before = site.cpu_seconds()
+        count, seconds = site.confirm(setup.seconds)
         more = inspect(site, count)
         cpu, stored = site.stop()
-        return {"rate": count / (erp.last_booking - started), "cpu_us": (cpu - cpu_before) / count * 1e6,
+        return {"rate": count / seconds, "cpu_us": (cpu - cpu_before) / count * 1e6,
                 "disk_bytes": (stored - empty) / count} | more
 
 

@@ -6,6 +6,7 @@ import unittest
 from millrace_cluster import PROGRAM, ROOT
 
 sys.path.append(str(ROOT / "bench"))
+from bursts import interleave  # noqa: E402
 from comparison import compare  # noqa: E402
 from deployment import Setup, deployed  # noqa: E402
 from life_cycles import ORDERS_AT_ONCE, prepare, run_plant  # noqa: E402
@@ -22,6 +23,26 @@ class BenchComparison(unittest.TestCase):
         summary = compare(workload, Setup("new", "new", 1), "old", 3)
         self.assertEqual(summary["rate"], {"value": 75, "baseline": 50, "ratio": 1.5, "ratio_min": 1, "ratio_max": 3})
         self.assertEqual(runs, [(program, "new") for program in ("old", "new", "new", "old", "old", "new")])
+
+    def test_bursts_cancel_a_drift_of_the_machine_and_count_the_last_checkpoint(self):
+        slowness = iter(range(1, 9))
+
+        class Site:
+            def __init__(self, cost):
+                self.cost, self.used = cost, 1000
+
+            def confirm(self, seconds):
+                self.used += self.cost * next(slowness)
+                return 250, seconds
+
+            def await_checkpoints(self):
+                self.used += 2 * self.cost
+
+            def cpu_seconds(self):
+                return self.used
+
+        figures = [tally.figures() for tally in interleave([Site(1), Site(2)], 4)]
+        self.assertEqual(figures, [{"cpu_us": 20_000, "rate": 500}, {"cpu_us": 40_000, "rate": 500}])
 
     def test_a_life_cycle_ends_with_the_documents_of_the_stand_in(self):
         with deployed(Setup(PROGRAM, PROGRAM, 0), "erp", "mes", "qms") as site:
