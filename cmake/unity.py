@@ -37,12 +37,17 @@ def read_header(header: str) -> tuple[list[str], list[str]]:
     return DEFINED_TYPE.findall(text), INCLUDE.findall(text)
 
 
-def included_types(text: str) -> set[tuple[str, str]]:
-    """(type, header) for every type that a source sees through its includes."""
+def included_headers(text: str) -> list[str]:
+    """The project's headers that a source includes, directly or not."""
     headers = INCLUDE.findall(text)
     for header in headers:
         headers += [other for other in read_header(header)[1] if other not in headers]
-    return {(name, header) for header in headers for name in read_header(header)[0]}
+    return headers
+
+
+def included_types(text: str) -> set[tuple[str, str]]:
+    """(type, header) for every type that a source sees through its includes."""
+    return {(name, header) for header in included_headers(text) for name in read_header(header)[0]}
 
 
 class Source:

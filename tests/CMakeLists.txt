@@ -1,5 +1,6 @@
 # Each <name>_test.cpp is a ctest of that name. The tests below one folder share a binary, such as
 # actors_tests. `ninja <name>_test` builds a single file as a program of its own.
+# `./mill test -R NAME` builds only the REQUIRED_FILES of the chosen tests, or everything if a test names none.
 add_library(millrace_test_options INTERFACE)
 target_compile_options(millrace_test_options INTERFACE -O0 $<$<NOT:$<CONFIG:Debug>>:-g0>)
 target_compile_definitions(millrace_test_options INTERFACE BOOST_TEST_DYN_LINK MILLRACE_SOURCE_DIR="${PROJECT_SOURCE_DIR}"
@@ -61,7 +62,7 @@ foreach(source IN LISTS TESTS)
   millrace_link_test(${binary} "${source}")
   list(APPEND ${binary}_sources "${CMAKE_CURRENT_SOURCE_DIR}/${source}")
   add_test(NAME ${name} COMMAND ${prefix} $<TARGET_FILE:${binary}> --run_test=${name})
-  set_tests_properties(${name} PROPERTIES LABELS "${folder}")
+  set_tests_properties(${name} PROPERTIES LABELS "${folder}" REQUIRED_FILES $<TARGET_FILE:${binary}>)
 endforeach()
 foreach(binary IN LISTS binaries)
   millrace_unity(suites ${binary} ${binary}_sources)
@@ -76,6 +77,7 @@ function(millrace_python_test name script label)  # CASES...
   add_test(NAME ${name} COMMAND "${Python3_EXECUTABLE}" tests/support/run_test.py "tests/${script}" ${ARGN}
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}")
   set_tests_properties(${name} PROPERTIES LABELS "${label}" SKIP_RETURN_CODE 77
+    REQUIRED_FILES "$<TARGET_FILE:millrace>;$<TARGET_FILE:millrace_previous>;$<TARGET_FILE:millrace_level_3>;$<TARGET_FILE:millrace_level_1>"
     ENVIRONMENT "MILLRACE_PROGRAM=${PROJECT_BINARY_DIR}/millrace;PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/support")
 endfunction()
 file(GLOB_RECURSE SCRIPTS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" CONFIGURE_DEPENDS *_test.py)
@@ -146,7 +148,7 @@ foreach(source IN LISTS FUZZ_TARGETS)
     target_link_libraries(${name} PRIVATE fuzz_driver)
     target_compile_options(${name} PRIVATE ${MILLRACE_OPTIONS_cold})
     add_test(NAME ${name} COMMAND ${name} "${CMAKE_CURRENT_SOURCE_DIR}/fuzz/corpus/${target}" -runs=20000)
-    set_tests_properties(${name} PROPERTIES LABELS fuzz)
+    set_tests_properties(${name} PROPERTIES LABELS fuzz REQUIRED_FILES $<TARGET_FILE:${name}>)
   endif()
 endforeach()
 

@@ -25,6 +25,7 @@ node_options engine_options(const node_config& c) {
   o.state.map_bytes = c.state_map_bytes;
   o.workers = c.engine_threads;
   if (!c.cluster.given) return o;
+  o.loop.leader_grace_ms = c.leader_grace_ms;
   o.cluster = c.cluster.name;
   o.node = "node-" + std::to_string(c.cluster.node);
   cluster_options among;

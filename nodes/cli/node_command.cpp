@@ -4,7 +4,10 @@
 #include <spdlog/spdlog.h>
 
 #include <CLI/CLI.hpp>
+#include <charconv>
 #include <csignal>
+#include <cstdlib>
+#include <cstring>
 #include <memory>
 #include <string>
 #include <vector>
@@ -27,6 +30,18 @@ struct flags {
   bool dev = false, without_endpoints = false;
 };
 
+/// Tests on a busy machine set this variable, so that a stalled process starts no election.
+result<void> read_leader_grace(node_config& c) {
+  constexpr std::uint32_t grace_ms_max = 60'000;
+  const char* text = c.dev ? std::getenv("MILLRACE_LEADER_GRACE_MS") : nullptr;
+  if (text == nullptr) return {};
+  const char* end = text + std::strlen(text);
+  const auto read = std::from_chars(text, end, c.leader_grace_ms);
+  if (read.ec == std::errc() && read.ptr == end && c.leader_grace_ms <= grace_ms_max) return {};
+  return error{"config.invalid", "MILLRACE_LEADER_GRACE_MS must be a number from 0 to " +
+                                     std::to_string(grace_ms_max)};
+}
+
 result<node_config> read_settings(const flags& f) {
   node_config c;
   if (!f.config.empty()) {
@@ -39,6 +54,7 @@ result<node_config> read_settings(const flags& f) {
   if (!f.log_level.empty()) c.log_level = f.log_level;
   if (!f.log_format.empty()) c.log_format = f.log_format;
   c.dev = f.dev;
+  if (const auto read = read_leader_grace(c); !read) return read.error();
   c.without_endpoints = f.without_endpoints;
   if (!f.http.empty()) {
     const auto where = parse_host_port(f.http);

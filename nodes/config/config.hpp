@@ -110,6 +110,7 @@ struct node_config {
   std::uint32_t message_log_days = 14;
   std::uint32_t round_trip_warning_ms = 150;  // [limits]
   bool without_endpoints = false;             // nothing is polled or delivered
+  std::uint32_t leader_grace_ms = 0;          // as in loop_options; only with `dev`
 };
 
 /// Reads a file. Error: config.invalid with a finding per wrong, missing or unknown key

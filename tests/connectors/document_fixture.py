@@ -9,7 +9,7 @@ import unittest
 from millrace_cluster import ROOT, Cluster, encoded, eventually, run
 
 FILES = pathlib.Path(__file__).parent / "files"
-SAMPLES = pathlib.Path(os.environ.get("MILLRACE_SAMPLES", ROOT.parent / "shared/samples"))
+SAMPLES = pathlib.Path(os.environ.get("MILLRACE_SAMPLES", ROOT / "build/samples"))
 _numbers = itertools.count(1)
 
 

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
-"""Run clang-tidy on the C++ files that were added after the first release. Usage: tidy.py BUILD_DIR JOBS [FILE...]
+"""Run clang-tidy on the C++ files that were added after the first release.
 
+Usage: tidy.py BUILD_DIR JOBS [--since COMMIT | FILE...]
 Most of clang-tidy's time goes to the headers, so sources are checked in unity groups, as they are compiled.
 """
 
@@ -41,10 +42,30 @@ def units(build: pathlib.Path, wanted: set[pathlib.Path]) -> list[tuple[str, lis
             for group in unity.grouped(paths, not target, UNIT_LINES_MAX)]
 
 
+def changed_sources(commit: str, files: list[pathlib.Path]) -> list[pathlib.Path]:
+    """Those of `files` that differ from the commit. A header is checked through one source that includes it."""
+    listings = (["diff", "--name-only", commit, "--"], ["ls-files", "--others", "--exclude-standard"])
+    names = [name for listing in listings for name in subprocess.check_output(["git", *listing], text=True).splitlines()]
+    changed = [path for name in names if (path := pathlib.Path(name).resolve()) in files]
+    sources = [path for path in changed if path.suffix == ".cpp"]
+    headers = {str(path.relative_to(unity.ROOT.resolve())) for path in changed if path.suffix == ".hpp"}
+    for path in sources + files:
+        if headers and path.suffix == ".cpp" and (seen := headers & set(unity.included_headers(path.read_text(encoding="utf-8")))):
+            headers -= seen
+            sources.append(path)
+    return sources
+
+
 def main() -> None:
     build, jobs = pathlib.Path(sys.argv[1]).resolve(), int(sys.argv[2])
     files = [name.resolve() for name in new_files.with_suffixes([".cpp", ".hpp"])]
-    chosen = [pathlib.Path(name).resolve() for name in sys.argv[3:]] or files
+    if sys.argv[3:4] != ["--since"]:
+        chosen = [pathlib.Path(name).resolve() for name in sys.argv[3:]] or files
+    elif len(sys.argv) != 5:
+        sys.exit("--since takes one commit")
+    elif not (chosen := changed_sources(sys.argv[4], files)):
+        print(f"tidy: no file that it checks has changed since {sys.argv[4]}")
+        return
     reported = "|".join(re.escape(str(path.relative_to(unity.ROOT.resolve()))) for path in files)
 
     def check(number: int, unit: tuple[str, list[str]]) -> bool:
