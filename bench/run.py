@@ -244,7 +244,7 @@ class Run:
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("build")
-    parser.add_argument("--seconds", type=float, help="of each run: 10, or 3 with --baseline")
+    parser.add_argument("--seconds", type=float, help="of each run: 10, or 3 with --baseline; bursts have a fixed length")
     parser.add_argument("--baseline", metavar="BINARY", help="alternate with this build; report ratios to it")
     parser.add_argument("--rounds", type=int, default=ROUNDS, help="with --baseline: bursts for each binary in `delivered` and `native`")
     parser.add_argument("--pairs", type=int, default=5, help="with --baseline: pairs of runs of the other parts")

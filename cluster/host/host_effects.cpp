@@ -3,6 +3,7 @@
 // too, since they are records of the host.
 #include <algorithm>
 
+#include "cluster/base/clock.hpp"
 #include "cluster/base/row.hpp"
 #include "cluster/base/traced_correlation.hpp"
 #include "cluster/host/host.hpp"
@@ -330,13 +331,15 @@ void plant_host::pause_endpoint(System system, window_order window, std::string 
     cb(not_leader());
     return;
   }
-  // A window without an end ends at its entry's stamp, for which deliveries would then wait.
-  if (!window.until.given() && decision_time(now) > real_time(now)) {
-    window.until = real_time(now);
+  engine::RecordT r;
+  // A resume ends the window at its entry's stamp. If that is far ahead of this node's clock,
+  // deliveries would wait for it, so the record names its own time as the end.
+  if (!window.until.given() &&
+      decision_time(now).micros() > now.micros() + node_clock::step_us_max) {
+    r.at = window.until = std::min(now, real_time(now));
     if (window.drain_per_s == 0)
       window.drain_per_s = tables_.deliveries().view(system, now).drain_per_s;
   }
-  engine::RecordT r;
   r.source = engine::Source::host;
   r.system = system;
   r.code = endpoint_pause_code;

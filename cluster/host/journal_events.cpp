@@ -174,7 +174,8 @@ bool own_events(pager& to, const kind* k, std::string_view plant, const engine::
       return false;
   }
   if (text(r.code()) == endpoint_pause_code && r.consumed() != nullptr) {
-    const auto until = time_of(r.consumed()->due());
+    const auto end = time_of(r.consumed()->due());
+    const auto until = end == time_of(r.at()) ? timestamp() : end;  // ending at once is a resume
     const auto drain = r.consumed()->number();
     const std::string system = EnumNameSystem(r.system());
     if (!to.next(r, stamp,

@@ -46,6 +46,8 @@ def changed_sources(commit: str, files: list[pathlib.Path]) -> list[pathlib.Path
     """Those of `files` that differ from the commit. A header is checked through one source that includes it."""
     listings = (["diff", "--name-only", commit, "--"], ["ls-files", "--others", "--exclude-standard"])
     names = [name for listing in listings for name in subprocess.check_output(["git", *listing], text=True).splitlines()]
+    if ".clang-tidy" in names:
+        return files
     changed = [path for name in names if (path := pathlib.Path(name).resolve()) in files]
     sources = [path for path in changed if path.suffix == ".cpp"]
     headers = {str(path.relative_to(unity.ROOT.resolve())) for path in changed if path.suffix == ".hpp"}

@@ -87,6 +87,8 @@ class SingleNode(Case):
         self.await_status("A", "partially_enforced")
         self.assertFalse(self.erp_has("A"))
         self.operate(PAUSE, {})
+        events = self.cluster.get("/v1/events?plant=p&limit=1000&type=platform.endpoint.")["items"]
+        self.assertEqual([event["type"].split(".")[-2] for event in events][-2:], ["paused", "resumed"])
         self.await_status("A", "enforced")
         restart(self.node, 0)
         self.hold("B")
