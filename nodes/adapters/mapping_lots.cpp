@@ -172,8 +172,9 @@ void lot_finder::identify_lines(input_command& c, const std::string& list) {
     if (!number.empty() && !keeps_material) line = without(line, {"material"});
     const auto id = line.text("batch");
     names_materials_ |= is_stop(c) && !material.empty();
+    // A lot of another material can have taken the id since it was chosen.
     if (is_stop(c) && !material.empty() && !arrivals_.contains({item_, number}) &&
-        !new_lots_.contains(id) && !scope_.state("batch", id).has("material"))
+        !new_lots_.contains(id) && scope_.state("batch", id).text("material") != material)
       awaited_ = number + " of material " + material;
     const bool is_unsure = is_stop(c) && shared_.contains(id) && (material.empty() || id != number);
     if (is_unsure)
@@ -226,10 +227,13 @@ void lot_finder::add_late_lots(const input_command& stop, command_list& out) {
   std::map<std::string, std::string> holds;  // by lot
   const auto raised = scope_.state(stop.kind, stop.id);
   for (const auto& one : items_of(raised, "affected")) holds[one.text("batch")] = one.text("hold");
-  if (std::ranges::none_of(holds, [](const auto& one) { return one.second == "failed"; })) return;
+  const bool any_failed =
+      std::ranges::any_of(holds, [](const auto& one) { return one.second == "failed"; });
   for (const auto& line : items_of(stop.body, "lots")) {
     const auto id = line.text("batch");
     if (!is_one_of(holds[id], {"", "failed"})) continue;
+    // The earlier attempt did not fail if a lot of another material took the number just before it.
+    if (!any_failed && holds[id.substr(0, id.rfind('@'))].empty()) continue;
     const auto body = json_value::make_object({{"lots", json_value::array(1, line)}});
     out.push_back({stop.kind, stop.id, "add-lots", body,
                    id + (scope_.state("batch", id).has("material") ? "" : " missing")});
