@@ -2,6 +2,8 @@
 // never changes, so the endpoint remembers it.
 #include "nodes/adapters/mapping_lots.hpp"
 
+#include <flatbuffers/reflection.h>
+
 #include "nodes/adapters/kit/translation.hpp"
 #include "schemas/model.hpp"
 
