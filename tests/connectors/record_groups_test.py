@@ -281,7 +281,7 @@ class UnnamedHolds(GroupCase):
         self.hold_unit_7()
         self.expect_scrapping_to_fail({"type": "unit", "to": "A", "serials": ["7"]})
 
-    def use_up_lot_a_and_hold_its_material(self):
+    def hold_the_material_but_not_lot_a(self):
         self.must("erp", "materials/M/define", {"revision": "A", "base_unit": "EA"})
         self.must("erp", "orders/N/create", {"material": "M", "quantity": "9", "unit": "EA"})
         self.must("erp", "orders/N/release")
@@ -290,15 +290,19 @@ class UnnamedHolds(GroupCase):
         self.make_l0_from("A")
         self.must("erp", "batches/A/post-movement", {"posting": "ALL", "movement": "551", "quantity": "1", "unit": "EA"})
         self.must("qms", "supplier-containments/H/place-hold", {"material": "M", "type": "quality", "reason": "test"})
-        eventually("the plant knows the hold", lambda: self.state("suppliers/*").get("containments"))
+        self.wait_for("supplier-containments/H", status="enforced")
+        self.assertTrue(self.state("batches/L20").get("holds"))
+        self.must("qms", "batches/A/release-hold", {"hold": "H", "reason": "The first output was good."})
+        self.wait_for("holds/H", status="released")
+        self.assertFalse(self.state("batches/L20").get("holds"))
         self.assertFalse(self.state("batches/A").get("holds"))
 
     def test_by_a_receipt_of_a_material_that_is_on_hold(self):
-        self.use_up_lot_a_and_hold_its_material()
+        self.hold_the_material_but_not_lot_a()
         self.expect_scrapping_to_fail({"type": "receive", "to": "A", "material": "M", "quantity": "1"})
 
     def test_by_the_production_of_a_material_that_is_on_hold(self):
-        self.use_up_lot_a_and_hold_its_material()
+        self.hold_the_material_but_not_lot_a()
         made = {"type": "make", "to": "N", "report": "MORE", "batch": "A"}
         self.assertEqual(self.codes(self.cluster.live, "mes", made, DistantDescendants.USE), ["", "batch.held"])
 
