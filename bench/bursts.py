@@ -12,8 +12,8 @@ from deployment import Deployment, Setup, deployed
 from millrace_cluster import eventually
 from workloads import Figures, prepared_bytes
 
-BURST_S = 0.5
-WARM_UP_ROUNDS = 2
+BURST_S = 0.25
+WARM_UP_ROUNDS = 10
 SETTLED_S = 14  # balancing starts when a node has been up for 10 s, and takes a step every 2 s
 
 

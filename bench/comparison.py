@@ -24,7 +24,7 @@ WORKLOADS: dict[str, tuple[str, Workload, list[int]]] = {
 }
 # The workloads that are compared in bursts, with their transport. The others need new nodes for each run.
 IN_BURSTS = {"delivered": "http", "native": "native"}
-ROUNDS = 24
+ROUNDS = 120  # with 20, a binary differed from itself by up to 8 % on a noisy machine
 NEXT_LINE = "\n" + " " * 35
 FORMATS = {"rate": "{:,.0f}/s", "cpu_us": "{:,.0f} µs CPU each", "disk_bytes": "{:,.0f} bytes each",
            "p50_ms": "p50 {:.1f} ms", "p99_ms": "p99 {:.1f} ms"}

@@ -53,7 +53,9 @@ class Deployment:
         """Sends confirmations for that long. Returns their number, and the time until the ERP had booked each of them once."""
         erp = self.systems["erp"]
         booked, sent, started = len(erp.documents), self.commands_received(), time.monotonic()
-        self.load("commands", "--prepared", "--warm-up", 0, "--seconds", seconds)
+        # The generator's exit code is also bad if a short burst ends before its first response.
+        outcome = self.load("commands", "--prepared", "--warm-up", 0, "--seconds", seconds, check=False)
+        assert outcome["refused"] == outcome["violations"] == 0, outcome
         count = self.commands_received() - sent
         eventually("the ERP has every confirmation", lambda: len(erp.documents) - booked >= count)
         self.drain()

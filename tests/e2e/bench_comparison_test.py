@@ -33,7 +33,7 @@ class BenchComparison(unittest.TestCase):
 
             def confirm(self, seconds):
                 self.used += self.cost * next(slowness)
-                return 250, seconds
+                return 250, 0.5
 
             def await_checkpoints(self):
                 self.used += 2 * self.cost
