@@ -117,6 +117,8 @@ add_test(NAME simulation COMMAND simulation --seeds 400)
 add_test(NAME simulation_cluster COMMAND simulation --nodes 3 --seeds 80)
 # A late reply to a node's previous process acknowledged another command.
 add_test(NAME simulation_late_reply COMMAND simulation --nodes 3 --seed 83)
+# A timer fires just before the replicas are compared.
+add_test(NAME simulation_late_timer COMMAND simulation --nodes 3 --seed 266700090)
 add_test(NAME simulation_members COMMAND simulation --nodes 4 --seeds 20)
 add_test(NAME simulation_failover COMMAND simulation --failover --seeds 12)
 add_test(NAME simulation_mutants COMMAND simulation --mutants --seeds 100)

@@ -115,8 +115,15 @@ findings run(std::uint64_t seed, const kind_registry& kinds, const options& o, t
     come_to_rest(w, n, c, found);
     if (!o.failover) c.replay_some();
     w.run_until(w.us() + second_us);
-    n.checkpoint();
-    w.run_until(w.us() + 2 * second_us + 8 * faults.state_sync_us_max);
+    const auto store_checkpoints = [&] {
+      n.checkpoint();
+      w.run_until(w.us() + 2 * second_us + 8 * faults.state_sync_us_max);
+    };
+    store_checkpoints();
+    if (n.unrest() != 0) {  // a timer has just fired, and the followers lack its entry
+      come_to_rest(w, n, c, found);
+      store_checkpoints();
+    }
     check_everything(n, c, outside, kinds, found);
     if (found.none() && o.nodes == 1 && w.chance(0.3)) check_scrub(w, n.at(1), c, found);
   }
