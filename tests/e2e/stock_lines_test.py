@@ -198,12 +198,14 @@ class LooseStock(Case):
         self.assertEqual(self.s.load(self.s.plan("K", U=1), "P"), "batch.ambiguous")
 
     def test_a_later_receipt_that_a_decision_lists_is_not_kept_back_in_the_parts(self):
-        for freed, kept, expected in (100, [{}], ["40", "60"]), (80, [{"receipt": "D1"}, {"receipt": "D2"}], ["20", "40"]):
+        first, later = {"receipt": "D1"}, {"receipt": "D2"}
+        for freed, kept, expected in (100, [{}], ["40", "60"]), (80, [first, later], ["20", "40"]), (80, [{}, later], ["20", "40"]):
             s = Dock(cluster)
             s.deliver("D1", 100)
             s.inspect("I", "X")
             s.split("X", "P", 60, stock=QI)
-            s.deliver("D2", 20)
+            s.deliver("D2", 40)
+            s.send("wms", "batches/X/post-movement", {"posting": "M", "movement": "553", "reason": "test"} | later | amount(20))
             s.decide("I", "accept", quantities=[{"stock": FREE} | amount(freed)] + [{"stock": QI} | amount(20) | name for name in kept])
             becomes(lambda s=s: [s.lot(one)["allocatable"] for one in "XP"], expected)
 

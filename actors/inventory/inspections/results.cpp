@@ -58,7 +58,10 @@ class result_giver {
       listed =
           decimal::checked_add(listed, in_lot_unit(s, part.quantity, part.unit).value_or(decimal()))
               .value_or(listed);
-    lists_all_stock_ = listed == stock_of(s.next, lot::StockType::quality_inspection) + elsewhere_;
+    // Among several quantities of inspection stock, any may be meant to stay behind.
+    constexpr auto tested = lot::StockType::quality_inspection;
+    lists_all_stock_ = listed == stock_of(s.next, tested) + elsewhere_ &&
+                       std::ranges::count(c.quantities, tested, &lot::QuantityT::stock) == 1;
   }
 
   [[nodiscard]] lot::StockType usual() const { return usual_; }
