@@ -57,6 +57,8 @@ async def depart_allocated(h, c):
     h.records["shipments"].remove(shipment)
     departure, left_at = leave(h, shipment.name, shipment.customer, h.suspicion.best(shipment.candidates(), shipment.quantity)), timestamp()
     if how == "before_hold":
+        # A node follows the machine's clock only slowly, so only the node's own time is certainly before the hold.
+        left_at = (await h.get(f"/v1/plants/{h.plants[lot.plant]}/shipments/{shipment}"))["changed_at"]
         await h.must("qms", lot.plant, f"batches/{lot.name}/place-hold", {"hold": c.new("hold", "H")})
         h.suspicion.cover(h.suspicion.open(c.made["hold"], "hold on a lot", type="quality"), lot, Scope(whole=True))
     command, body = {"departure": ("report-departure", {"report": "gone"}), "fact": ("ship", {"fact": True})}.get(how, ("ship", {}))

@@ -42,6 +42,7 @@ class Coverage(unittest.TestCase):
                 sent = set().union(*(outcome.emitted for outcome in play_round(PROGRAM, 1, 3, tasks, steps=200)))
             self.assertEqual([entry for entry in sent & offered() if reasons_for(*entry)], [], "these are not left out")
             missing, seeds = missing - sent, seeds[24:]
+            print(f"{len(missing)} are still to send, such as {sorted(missing)[:5]}", flush=True)
         self.assertEqual(sorted(missing), [], "generate these, or give a reason in omissions.py")
 
     def test_every_reason_concerns_the_api(self):
