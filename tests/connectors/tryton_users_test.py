@@ -242,7 +242,9 @@ class Users(Steps, unittest.TestCase):
         self.erp.admin.confirm(warning.exception)
         self.erp.admin.press("stock.move", move, "do")
         eventually("the return is blocked", lambda: self.erp.stock(lot, "HOLD") == 7)
-        self.erp.move("PUMP", self.new_lot("STRAY"), 1, "CUS", "STO")
+        stray = self.new_lot("STRAY")
+        self.clerk.call("stock.lot.write", [stray], {SHELF_LIFE: days_from_now(9)})  # a return starts no shelf life of its own
+        self.erp.move("PUMP", stray, 1, "CUS", "STO")
         self.assertIn("STRAY", str(self.recall("BACK")["incomplete"]))
         self.plant.wait_for("batches/STRAY", allocatable="1")
         self.plant.send("qms", "batches/STRAY/explain-difference", explanation="E", material="PUMP", reason="another lot",
