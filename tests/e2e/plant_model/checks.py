@@ -229,10 +229,10 @@ def with_doubts(page):
 
 async def recall_faults(h, supplier_lot, final):
     """A recall names every lot and customer, or a doubt covers it. Before the end, it need not know what nobody has reported yet."""
-    lots, _ = h.floor.recall(supplier_lot, reported=not final)
+    lots_before, departures_before = h.floor.recall(supplier_lot, reported=not final)
     plants = {real: plant for plant, real in h.plants.items()}
     path = f"/v1/views/recall?supplier={h.supplier}&supplier_lot={h.shared(supplier_lot)}"
-    pages = [await h.get(f"{path}&plant={real}") for real in plants if lots]
+    pages = [await h.get(f"{path}&plant={real}") for real in plants if lots_before]
     if not h.api.has("batches/explain-difference", "doubt"):
         pages = list(map(with_doubts, pages))
     doubts = [doubt for page in pages for doubt in page["doubts"]]
@@ -251,7 +251,9 @@ async def recall_faults(h, supplier_lot, final):
     if own and final and h.setup.routine:
         return [Failure("the recall of a routine history is incomplete", f"{supplier_lot}: {own}")]
     unread = "+".join(sorted({doubt["cause"] for doubt in own if excuses_anything(doubt)}))
-    reached, (lots, departures) = {lot for lot, _ in lots}, h.floor.recall(supplier_lot, not final, doubted_uses(h, own))
+    reached, (lots, departures) = {lot for lot, _ in lots_before}, h.floor.recall(supplier_lot, not final, doubted_uses(h, own))
+    # A racing report may have been acknowledged only after the recall had read the plant.
+    lots, departures = lots & lots_before, [one for one in departures if one in departures_before]
     due = {lot for lot, _ in lots}
     for lot in reached:
         h.tally.judges(tally.RECALLS, (supplier_lot, lot), unread or lot not in due and "unknown destination")
