@@ -154,6 +154,25 @@ class LooseStock(Case):
         self.assertEqual((self.s.doubts(), self.s.locate({"OWN": 30}, concession="CN-I")), (["concession CN-I"], "ok"))
         self.assertEqual([self.s.ship("X", 100, "K2"), self.s.ship("X", 30, "K1")], ["ok", "ok"])
 
+    def test_loose_stock_of_a_later_concession_ships_before_a_pallet_is_opened(self):
+        self.s.deliver("D1", 4, "P")
+        self.s.concede("I1", "X", customer="K1")
+        self.s.deliver("D2", 5)
+        self.s.concede("I2", "X", customer="K1")
+        self.assertEqual(self.s.ship("X", 5, "K1"), "ok")
+        self.assertEqual([self.s.loadable("P", customer=one) for one in ("K2", "K1")], [[], ["P"]])
+
+    def test_a_pallet_is_opened_before_loose_stock_that_another_customer_needs(self):
+        self.s.deliver("D1", 4, "P")
+        self.s.concede("I1", "X", customer="K1")
+        self.s.deliver("D2", 5)
+        self.s.concede("I2", "X", until="2099-01-01T00:00:00Z")
+        other = self.s.plan("K2", C=5)
+        self.s.send("wms", f"{other}/allocate", {"item": "C", "batch": "X"} | amount(5))
+        self.assertEqual(self.s.ship("X", 4, "K1"), "ok")
+        self.s.dispatch(other)
+        self.assertEqual(self.s.stock("X"), {})
+
     def test_blocked_pieces_may_be_at_each_location_and_a_retest_frees_only_them(self):
         self.s.receive("X", 7, location="IN", stock=BLOCKED)
         self.s.deliver("D", 60)

@@ -78,21 +78,52 @@ line_movement movement_by(const step& s, const lot::EventUnion& event) {
   return {};
 }
 
+/// How many such pieces certainly lie loose and unheld at those places.
+decimal loose_at(const marked::ledger& all, const marked::stock_list& places,
+                 const marked::mark_test& which) {
+  decimal out;
+  for (const auto& one : all.lines) {
+    const auto is_there = [&one](const lot::StockLineT& place) {
+      return place.location == one.location && place.type == one.type;
+    };
+    if (one.groups.empty() && one.all_holds().empty() && std::ranges::any_of(places, is_there))
+      out += one.at_least(which);
+  }
+  return out;
+}
+
 /// A recipient gets the stock that is conceded to it first, and stock that it may not have last.
-void expect_allowed_stock(const marked::ledger& all, const recipient& to, decimal quantity,
-                          marked::selection& which) {
-  std::set<std::uint64_t> allowed{0};
-  for (const auto& portion : all.portions)
-    if (why_excluded(portion, to).empty()) allowed.insert(portion.number);
+/// If it has several concessions, the loose stock of all goes before a handling unit is opened.
+/// That needs them to have the same recipients, or it could take what is granted to another.
+void expect_allowed_stock(const marked::ledger& all, const recipient& to,
+                          const marked::stock_list& taken, marked::selection& which) {
+  const auto quantity = quantity_in(taken);
+  std::set<std::uint64_t> allowed;
+  std::set<std::pair<std::string, std::string>> recipients;
+  for (const auto& portion : all.portions) {
+    if (!why_excluded(portion, to).empty()) continue;
+    allowed.insert(portion.number);
+    for (const auto& limit : portion.limits)
+      recipients.emplace(limit.concession->customer, limit.concession->order);
+  }
   const auto is_allowed = [allowed](const marked::mark& one) {
-    return allowed.contains(one.portion);
+    return one.portion == 0 || allowed.contains(one.portion);
   };
-  for (const auto& portion : all.portions)
-    if (allowed.contains(portion.number))
-      which.shares.push_back(
-          {within_allowance(portion, quantity), is_allowed,
-           [number = portion.number](const marked::mark& one) { return one.portion == number; },
-           false});
+  std::vector<marked::share> later;
+  for (const auto& portion : all.portions) {
+    if (!allowed.contains(portion.number)) continue;
+    const auto is_its = [number = portion.number](const marked::mark& one) {
+      return one.portion == number;
+    };
+    auto most = within_allowance(portion, quantity);
+    if (allowed.size() > 1 && recipients.size() == 1 && which.groups.empty()) {
+      const auto loose = std::min(most, loose_at(all, taken, is_its));
+      which.shares.push_back({loose, is_allowed, is_its, false});
+      most -= loose;
+    }
+    later.push_back({most, is_allowed, is_its, false});
+  }
+  std::ranges::move(later, std::back_inserter(which.shares));
   which.shares.push_back(
       {quantity, [](const marked::mark& one) { return one.portion == 0; }, {}, false});
   which.shares.push_back({quantity, is_allowed, {}, false});
@@ -107,7 +138,7 @@ marked::selection selection_for(step& s, const line_movement& what) {
   out.shares = shares_of_units(s, what.units);
   if (draft.named) out.shares.push_back({quantity, draft.named});
   if (what.to && !draft.all.portions.empty())
-    expect_allowed_stock(draft.all, *what.to, quantity, out);
+    expect_allowed_stock(draft.all, *what.to, what.taken, out);
   if (const auto sampler = sending_actor(s.ctx, "inspection"); !sampler.empty())
     out.shares.push_back({quantity, marked::any_mark,
                           [sampler](const marked::mark& one) { return one.awaits(sampler); }});
