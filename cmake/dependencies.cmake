@@ -19,3 +19,7 @@ pkg_check_modules(UTF8PROC REQUIRED IMPORTED_TARGET libutf8proc)
 pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET libxxhash)
 # Libraries of the connectors and file readers.
 pkg_check_modules(CONNECTOR_LIBRARIES REQUIRED IMPORTED_TARGET pugixml libxml-2.0 lua5.4-c++ libmosquitto libpq odbc rdkafka libzip zlib)
+# On Debian 13 these name Kerberos with -isystem, which likewise differs between the runs. No source includes its headers.
+list(FILTER CONNECTOR_LIBRARIES_INCLUDE_DIRS EXCLUDE REGEX "/mit-krb5$")
+set_target_properties(PkgConfig::CONNECTOR_LIBRARIES PROPERTIES
+  INTERFACE_INCLUDE_DIRECTORIES "${CONNECTOR_LIBRARIES_INCLUDE_DIRS}" INTERFACE_COMPILE_OPTIONS "")
