@@ -242,7 +242,7 @@ made follow_end(step& s, const lot::FollowQualityT& c) {
   };
   if (c.concession && c.reaches_stock && size_of(*c.inspection).is_positive() &&
       (size_of(*found) + in_parts(*found)).is_zero() && !found->scope->shared &&
-      (found->retest_of.empty() || s.next.portions.empty())) {
+      !covered_by(s, *found, {}, &c).has_portion) {
     decision.decision = lot::Decision::accept;
     decision.concession.reset();
   }
