@@ -162,6 +162,27 @@ class LooseStock(Case):
         self.assertEqual(self.s.ship("X", 5, "K1"), "ok")
         self.assertEqual([self.s.loadable("P", customer=one) for one in ("K2", "K1")], [[], ["P"]])
 
+    def concede_twice(self, **terms):
+        """IN gets 10 pieces under each of two concessions for K1, and 5 free ones."""
+        for name in "12":
+            self.s.deliver(f"D{name}", 10)
+            self.s.concede(f"I{name}", "X", customer="K1", concession=f"C{name}", **terms)
+        self.s.deliver("D3", 5)
+        self.s.accept("I3", "X")
+
+    def test_a_shipment_may_have_taken_the_pieces_of_either_concession(self):
+        self.concede_twice()
+        self.assertEqual(self.s.ship("X", 10, "K1"), "ok")
+        self.assertEqual([(one["concession"], one["at_most"]) for one in self.s.availability()["ambiguities"]], [("C1", "10"), ("C2", "10")])
+        self.assertEqual([self.s.ship("X", quantity, "K2") for quantity in (6, 5)], ["batch.concession", "ok"])
+        self.assertEqual(self.s.locate({"IN": 7}, concession="C1"), "ok")
+        self.assertEqual(self.s.doubts(), [])
+
+    def test_a_doubt_between_two_concessions_does_not_use_up_their_quantities(self):
+        self.concede_twice(**amount(10))
+        self.assertEqual([self.s.ship("X", quantity, "K1") for quantity in (7, 7, 6)], ["ok"] * 3)
+        self.assertEqual(self.s.ship("X", 5, "K2"), "ok")
+
     def test_a_pallet_is_opened_before_loose_stock_that_another_customer_needs(self):
         self.s.deliver("D1", 4, "P")
         self.s.concede("I1", "X", customer="K1")

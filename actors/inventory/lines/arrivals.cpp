@@ -1,5 +1,6 @@
 // The marks of stock that enters a lot. If it may have been there before, it may have the marks of
 // any stock that has left.
+#include "actors/inventory/lines/conceded.hpp"
 #include "actors/inventory/lines/draft.hpp"
 #include "actors/inventory/portions/decisions.hpp"
 #include "actors/inventory/units.hpp"
@@ -177,9 +178,10 @@ marked::line returning_stock(step& s, const lot::StockLineT& stock, const std::s
   }
   if (!knows_portions) limit_unconceded(out, unconceded);
   for (auto& portion : all.portions) {
-    const auto back =
-        out.at_least([&](const marked::mark& one) { return one.portion == portion.number; });
-    portion.left -= std::min(back, portion.left);
+    const auto is_its = marked::in_portions({portion.number});
+    portion.left -= std::min(out.at_least(is_its), portion.left);
+    const auto back = knows_portions && allows_all_pieces(all, portion) ? out.at_most(is_its)
+                                                                        : out.at_least(is_its);
     for (auto& limit : portion.limits)
       limit.used -= refunds ? std::min(back, limit.used) : decimal();
   }

@@ -1,6 +1,7 @@
 // Applies an event's change of stock to the ledger. Holds, inspections, concessions and handling
 // units all go where their lines go.
 #include "actors/inventory/held/moved_holds.hpp"
+#include "actors/inventory/lines/conceded.hpp"
 #include "actors/inventory/lines/draft.hpp"
 #include "actors/inventory/lines/names.hpp"
 #include "actors/inventory/packing/groups.hpp"
@@ -78,57 +79,6 @@ line_movement movement_by(const step& s, const lot::EventUnion& event) {
   return {};
 }
 
-/// How many such pieces certainly lie loose and unheld at those places.
-decimal loose_at(const marked::ledger& all, const marked::stock_list& places,
-                 const marked::mark_test& which) {
-  decimal out;
-  for (const auto& one : all.lines) {
-    const auto is_there = [&one](const lot::StockLineT& place) {
-      return place.location == one.location && place.type == one.type;
-    };
-    if (one.groups.empty() && one.all_holds().empty() && std::ranges::any_of(places, is_there))
-      out += one.at_least(which);
-  }
-  return out;
-}
-
-/// A recipient gets the stock that is conceded to it first, and stock that it may not have last.
-/// If it has several concessions, the loose stock of all goes before a handling unit is opened.
-/// That needs them to have the same recipients, or it could take what is granted to another.
-void expect_allowed_stock(const marked::ledger& all, const recipient& to,
-                          const marked::stock_list& taken, marked::selection& which) {
-  const auto quantity = quantity_in(taken);
-  std::set<std::uint64_t> allowed;
-  std::set<std::pair<std::string, std::string>> recipients;
-  for (const auto& portion : all.portions) {
-    if (!why_excluded(portion, to).empty()) continue;
-    allowed.insert(portion.number);
-    for (const auto& limit : portion.limits)
-      recipients.emplace(limit.concession->customer, limit.concession->order);
-  }
-  const auto is_allowed = [allowed](const marked::mark& one) {
-    return one.portion == 0 || allowed.contains(one.portion);
-  };
-  std::vector<marked::share> later;
-  for (const auto& portion : all.portions) {
-    if (!allowed.contains(portion.number)) continue;
-    const auto is_its = [number = portion.number](const marked::mark& one) {
-      return one.portion == number;
-    };
-    auto most = within_allowance(portion, quantity);
-    if (allowed.size() > 1 && recipients.size() == 1 && which.groups.empty()) {
-      const auto loose = std::min(most, loose_at(all, taken, is_its));
-      which.shares.push_back({loose, is_allowed, is_its, false});
-      most -= loose;
-    }
-    later.push_back({most, is_allowed, is_its, false});
-  }
-  std::ranges::move(later, std::back_inserter(which.shares));
-  which.shares.push_back(
-      {quantity, [](const marked::mark& one) { return one.portion == 0; }, {}, false});
-  which.shares.push_back({quantity, is_allowed, {}, false});
-}
-
 marked::selection selection_for(step& s, const line_movement& what) {
   const auto& draft = draft_of(s);
   const auto quantity = quantity_in(what.taken);
@@ -138,7 +88,8 @@ marked::selection selection_for(step& s, const line_movement& what) {
   out.shares = shares_of_units(s, what.units);
   if (draft.named) out.shares.push_back({quantity, draft.named});
   if (what.to && !draft.all.portions.empty())
-    expect_allowed_stock(draft.all, *what.to, what.taken, out);
+    std::ranges::move(expected_shares(draft.all, *what.to, quantity),
+                      std::back_inserter(out.shares));
   if (const auto sampler = sending_actor(s.ctx, "inspection"); !sampler.empty())
     out.shares.push_back({quantity, marked::any_mark,
                           [sampler](const marked::mark& one) { return one.awaits(sampler); }});
@@ -159,6 +110,9 @@ void take_out(step& s, const line_movement& what) {
   auto& draft = draft_of(s);
   auto& all = draft.all;
   auto which = selection_for(s, what);
+  std::set<std::uint64_t> allowing_all;
+  for (const auto& portion : all.portions)
+    if (allows_all_pieces(all, portion)) allowing_all.insert(portion.number);
   marked::line gone;
   for (const auto& stock : what.taken)
     for (const auto& part : all.take(stock, which)) {
@@ -175,12 +129,10 @@ void take_out(step& s, const line_movement& what) {
         all.totals[kind].maybe_sent += count;
       }
     }
+  if (what.is_use) count_use(all, gone, allowing_all);
   lot::TakenMarksRowT row;
   for (auto& portion : all.portions) {
-    const auto quantity =
-        gone.at_most([&](const marked::mark& one) { return one.portion == portion.number; });
-    portion.left += quantity;
-    for (auto& limit : portion.limits) limit.used += what.is_use ? quantity : decimal();
+    portion.left += gone.at_most(marked::in_portions({portion.number}));
     row.portions.push_back(portion.number);
   }
   row.movement = what.key;

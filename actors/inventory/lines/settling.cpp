@@ -6,19 +6,64 @@
 namespace millrace::actors::marked {
 namespace {
 
-/// Makes one line of those that no report could tell apart.
-void coalesce(ledger& all) {
-  std::map<std::tuple<std::string, lot::StockType, hold_set, hold_set, group_set>, line*> first;
-  for (auto& one : all.lines) {
-    if (one.quantity.is_zero()) continue;
-    auto& into =
-        *first.try_emplace({one.location, one.type, one.holds, one.all_holds(), one.groups}, &one)
-             .first->second;
-    if (&into == &one) continue;
-    into.quantity += std::exchange(one.quantity, {});
-    for (const auto& [kind, count] : one.counts) into.counts[kind] += count;
+/// The customers and orders that a piece's concessions name. It is empty without a concession.
+using audience = std::set<std::pair<std::string_view, std::string_view>>;
+
+audience audience_of(const ledger& all, const mark& kind) {
+  audience out;
+  const auto portion = std::ranges::find(all.portions, kind.portion, &lot::PortionT::number);
+  if (portion != all.portions.end())
+    for (const auto& limit : portion->limits)
+      out.emplace(limit.concession->customer, limit.concession->order);
+  return out;
+}
+
+void pour(line& into, const line& one) {
+  into.quantity += one.quantity;
+  for (const auto& [kind, count] : one.counts) into.counts[kind] += count;
+}
+
+line emptied(const line& one) { return {one.location, one.type, {}, {}, one.holds, one.groups}; }
+
+/// One line for each audience, or none if the quantity of an audience is not known.
+std::map<audience, line> by_audience(const ledger& all, const std::vector<const line*>& some) {
+  std::map<audience, line> out;
+  for (const auto* one : some) {
+    std::map<audience, line> parts;
+    for (const auto& [kind, count] : one->counts) {
+      auto& part = parts[audience_of(all, kind)];
+      part.counts[kind] = count;
+      part.quantity = std::min(one->quantity, part.quantity + count);
+    }
+    if (parts.size() > 1 && !one->slack().is_zero()) return {};
+    for (const auto& [to, part] : parts)
+      pour(out.try_emplace(to, emptied(*one)).first->second, part);
   }
-  std::erase_if(all.lines, [](const line& one) { return one.quantity.is_zero(); });
+  return out;
+}
+
+/// Makes one line of those that no report could tell apart. A shipment tells audiences apart. In a
+/// common line, a doubt between one customer's concessions would stop the stock of the others.
+void coalesce(ledger& all) {
+  std::map<std::tuple<std::string, lot::StockType, hold_set, hold_set, group_set>, std::size_t>
+      positions;
+  std::vector<std::vector<const line*>> places;
+  const auto before = std::exchange(all.lines, {});
+  for (const auto& one : before) {
+    if (one.quantity.is_zero()) continue;
+    const auto [known, is_new] = positions.try_emplace(
+        {one.location, one.type, one.holds, one.all_holds(), one.groups}, places.size());
+    (is_new ? places.emplace_back() : places[known->second]).push_back(&one);
+  }
+  for (const auto& some : places) {
+    const auto& first = *some.front();
+    const bool is_divided = !all.portions.empty() && is_usable(first.type) &&
+                            first.groups.empty() && first.all_holds().empty();
+    auto parts = is_divided ? by_audience(all, some) : std::map<audience, line>();
+    if (parts.empty())
+      for (auto& whole = parts[{}] = emptied(first); const auto* one : some) pour(whole, *one);
+    for (auto& [to, part] : parts) all.lines.push_back(std::move(part));
+  }
 }
 
 /// Pieces that are certainly in one line are in no other. If reports contradict each other, so that

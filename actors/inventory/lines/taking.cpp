@@ -14,18 +14,45 @@ int rank_by_holds(const line& one, const selection& which) {
   return is_own ? 0 : holds.empty() ? 2 : 1;
 }
 
-decimal supply_of(const line& one, const share& wanted) {
-  const auto out = wanted.is_stated ? one.at_most(wanted.only) : one.at_least(wanted.only);
-  return wanted.first ? std::min(out, one.at_most(wanted.first)) : out;
+const mark_test& preferred_by(const share& wanted) {
+  return wanted.first ? wanted.first : wanted.only;
 }
 
-/// Whether it matters which of the lines the pieces come from.
+/// How many of the pieces may come from the line.
+decimal supply_of(const line& one, const share& wanted) {
+  return one.at_most(preferred_by(wanted));
+}
+
+/// How many of the share's pieces the report takes from those lines.
+decimal demand_on(const std::vector<line*>& some, const share& wanted) {
+  decimal sum;
+  for (const auto* one : some)
+    sum += std::min(supply_of(*one, wanted),
+                    wanted.is_stated ? one->quantity : one->at_least(wanted.only));
+  return std::min(sum, wanted.quantity);
+}
+
+/// Whether it matters which of the lines the pieces come from. To a recipient, the concessions that
+/// allow it are equal.
 bool differ(const std::vector<line*>& some, const share& wanted) {
   std::set<mark> statuses;
   for (const auto* one : some)
-    for (const auto& [kind, count] : one->counts)
-      if (wanted.only(kind)) statuses.insert(kind.status());
+    for (const auto& [kind, count] : one->counts) {
+      auto status = kind.status();
+      if (!wanted.is_stated) status.portion = 0;
+      if (wanted.only(kind)) statuses.insert(std::move(status));
+    }
   return statuses.size() > 1;
+}
+
+/// Whether it is known how many of the expected pieces those lines can supply.
+bool has_known_supply(const std::vector<line*>& some, const share& wanted, decimal quantity) {
+  decimal least, most;
+  for (const auto* one : some) {
+    least += one->at_least(preferred_by(wanted));
+    most += supply_of(*one, wanted);
+  }
+  return wanted.is_stated || least >= std::min(most, quantity);
 }
 
 /// A line may be booked as stopped although it lacks the stopped pieces. Postings name only the
@@ -64,17 +91,18 @@ struct taker {
 
   void take_from(std::vector<line*> some, share& wanted) {
     std::erase_if(some, [&](const line* one) { return !supply_of(*one, wanted).is_positive(); });
-    const auto quantity = std::min(rest, wanted.quantity);
-    if (some.empty() || !quantity.is_positive()) return;
+    auto quantity = std::min(rest, demand_on(some, wanted));
+    if (!quantity.is_positive()) return;
     decimal supply;
     for (const auto* one : some) supply += supply_of(*one, wanted);
     if (supply > quantity) some = in_order(std::move(some), wanted, quantity);
     for (auto* one : some) {
-      const auto part = std::min({rest, wanted.quantity, supply_of(*one, wanted)});
+      const auto part = std::min(quantity, supply_of(*one, wanted));
       if (!part.is_positive()) continue;
       if (which.groups.empty() && !which.stays_put && !which.is_loose) admit_stand_ins(all, *one);
       parts.push_back(split(*one, part, wanted.only, wanted.first));
       rest -= part;
+      quantity -= part;
       wanted.quantity -= part;
     }
   }
@@ -86,14 +114,14 @@ struct taker {
     if (std::ranges::any_of(
             some, [&](const line* one) { return one->all_holds() != some.front()->all_holds(); }))
       return some;
-    if (differ(some, wanted)) {
+    std::vector<line*> loose, packed, out;
+    for (auto* one : some) (one->groups.empty() ? loose : packed).push_back(one);
+    if (differ(some, wanted) || !has_known_supply(loose, wanted, quantity)) {
       auto& merged = all.merge(some);
       for (const auto group : merged.groups)
         all.groups.at(group).unsure |= !which.stays_put && !which.is_loose;
       return {&merged};
     }
-    std::vector<line*> loose, packed, out;
-    for (auto* one : some) (one->groups.empty() ? loose : packed).push_back(one);
     if (!loose.empty()) quantity -= supply_of(*out.emplace_back(&all.merge(loose)), wanted);
     if (!packed.empty() && quantity.is_positive()) out.push_back(&all.merge(packed));
     return out;

@@ -1,6 +1,7 @@
 """The pieces of one lot that arrives in several deliveries, and how the worker chooses among them. It knows nothing of Millrace."""
 
 import collections
+import random
 
 from physical import BLOCKED, FREE, INSPECTION, thing
 
@@ -117,7 +118,8 @@ class DeliveryFloor:
         def rank(piece):
             return bool(piece.fault(customer)), piece.stock != FREE, piece.result != CONCEDED, bool(piece.pallet)
 
-        return sorted(self.having(place=place), key=rank)[:quantity]
+        there = self.having(place=place)
+        return sorted(random.Random(len(self.pieces)).sample(there, len(there)), key=rank)[:quantity]
 
     def relabel(self, pieces, booked):
         """Carries out {stock type: quantity}. A type gets the pieces that need it, then those that have it, then others."""

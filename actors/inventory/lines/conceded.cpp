@@ -1,0 +1,63 @@
+#include "actors/inventory/lines/conceded.hpp"
+
+#include <algorithm>
+
+namespace millrace::actors::marked {
+namespace {
+
+bool names_recipient(const lot::LimitT& limit) {
+  return !limit.concession->customer.empty() || !limit.concession->order.empty();
+}
+
+}  // namespace
+
+mark_test in_portions(std::set<std::uint64_t> numbers) {
+  return [numbers = std::move(numbers)](const mark& one) { return numbers.contains(one.portion); };
+}
+
+bool allows_all_pieces(const ledger& all, const lot::PortionT& portion) {
+  const auto stock = all.at_most(in_portions({portion.number}));
+  return std::ranges::all_of(portion.limits, [&](const lot::LimitT& limit) {
+    const auto& most = limit.concession->quantity;
+    return !most || (!portion.takes_output && stock <= *most - limit.used);
+  });
+}
+
+std::vector<share> expected_shares(const ledger& all, const recipient& to, decimal quantity) {
+  std::set<std::uint64_t> allowed{0};
+  for (const auto& portion : all.portions)
+    if (why_excluded(portion, to).empty()) allowed.insert(portion.number);
+  const auto is_allowed = in_portions(allowed);
+  std::vector<share> out;
+  for (const bool named : {true, false}) {
+    std::set<std::uint64_t> equal;
+    for (const auto& portion : all.portions) {
+      if (!allowed.contains(portion.number) ||
+          std::ranges::any_of(portion.limits, names_recipient) != named)
+        continue;
+      if (allows_all_pieces(all, portion))
+        equal.insert(portion.number);
+      else
+        out.push_back({within_allowance(portion, quantity), is_allowed,
+                       in_portions({portion.number}), false});
+    }
+    out.push_back({quantity, is_allowed, in_portions(std::move(equal)), false});
+  }
+  out.push_back({quantity, in_portions({0}), {}, false});
+  out.push_back({quantity, is_allowed, {}, false});
+  return out;
+}
+
+void count_use(ledger& all, const line& gone, const std::set<std::uint64_t>& allowing_all) {
+  for (auto& portion : all.portions) {
+    const auto is_its = in_portions({portion.number});
+    for (auto& limit : portion.limits) {
+      limit.used += gone.at_most(is_its);
+      if (const auto& most = limit.concession->quantity;
+          most && allowing_all.contains(portion.number))
+        limit.used = std::clamp<decimal>(*most - all.at_most(is_its), {}, limit.used);
+    }
+  }
+}
+
+}  // namespace millrace::actors::marked
