@@ -162,18 +162,19 @@ class LooseStock(Case):
         self.assertEqual(self.s.ship("X", 5, "K1"), "ok")
         self.assertEqual([self.s.loadable("P", customer=one) for one in ("K2", "K1")], [[], ["P"]])
 
-    def concede_twice(self, **terms):
-        """IN gets 10 pieces under each of two concessions for K1, and 5 free ones."""
+    def concede_twice(self, customer="K1", **terms):
+        """IN gets 10 pieces under each of two concessions, and 5 free ones."""
         for name in "12":
             self.s.deliver(f"D{name}", 10)
-            self.s.concede(f"I{name}", "X", customer="K1", concession=f"C{name}", **terms)
+            self.s.concede(f"I{name}", "X", customer=customer, concession=f"C{name}", **terms)
         self.s.deliver("D3", 5)
         self.s.accept("I3", "X")
 
     def test_a_shipment_may_have_taken_the_pieces_of_either_concession(self):
         self.concede_twice()
         self.assertEqual(self.s.ship("X", 10, "K1"), "ok")
-        self.assertEqual([(one["concession"], one["at_most"]) for one in self.s.availability()["ambiguities"]], [("C1", "10"), ("C2", "10")])
+        doubts = {one["concession"]: one["at_most"] for one in self.s.availability()["ambiguities"]}
+        self.assertEqual(doubts, {"C1": "10", "C2": "10"})
         self.assertEqual([self.s.ship("X", quantity, "K2") for quantity in (6, 5)], ["batch.concession", "ok"])
         self.assertEqual(self.s.locate({"IN": 7}, concession="C1"), "ok")
         self.assertEqual(self.s.doubts(), [])
@@ -182,6 +183,26 @@ class LooseStock(Case):
         self.concede_twice(**amount(10))
         self.assertEqual([self.s.ship("X", quantity, "K1") for quantity in (7, 7, 6)], ["ok"] * 3)
         self.assertEqual(self.s.ship("X", 5, "K2"), "ok")
+
+    def test_pieces_of_either_concession_serve_only_one_grant(self):
+        self.concede_twice()
+        self.assertEqual(self.s.ship("X", 10, "K1"), "ok")
+        self.s.deliver("D4", 10)
+        self.s.concede("I4", "X", customer="K1", **amount(2))
+        self.assertEqual(self.s.ship("X", 18, "K1"), "batch.concession")
+        shipment = self.s.plan("K1", C=17)
+        self.s.send("wms", f"{shipment}/allocate", {"item": "C", "batch": "X"} | amount(17))
+        self.assertEqual(self.s.ship("X", 1, "K2"), "batch.concession")
+        self.s.dispatch(shipment)
+
+    def test_a_reversal_gives_both_concessions_their_quantities_back(self):
+        self.concede_twice("", **amount(10))
+        self.s.release(10, line("C"))
+        for report in "AB":
+            self.s.consume(report, "X", 7)
+        for report in "AB":
+            self.s.send("mes", "orders/O/reverse-consumption", {"report": report, "reason": "wrong lot"})
+        self.assertEqual(self.s.ship("X", 25), "ok")
 
     def test_a_pallet_is_opened_before_loose_stock_that_another_customer_needs(self):
         self.s.deliver("D1", 4, "P")

@@ -177,15 +177,10 @@ marked::line returning_stock(step& s, const lot::StockLineT& stock, const std::s
     unconceded -= portion.left;
   }
   if (!knows_portions) limit_unconceded(out, unconceded);
-  for (auto& portion : all.portions) {
-    const auto is_its = marked::in_portions({portion.number});
-    portion.left -= std::min(out.at_least(is_its), portion.left);
-    const auto back = knows_portions && allows_all_pieces(all, portion) ? out.at_most(is_its)
-                                                                        : out.at_least(is_its);
-    for (auto& limit : portion.limits)
-      limit.used -= refunds ? std::min(back, limit.used) : decimal();
-  }
+  for (auto& portion : all.portions)
+    portion.left -= std::min(out.at_least(marked::in_portions({portion.number})), portion.left);
   heed_receipt_holds(s, out);
+  if (refunds) refund_use(all, out, knows_portions);
   return out;
 }
 

@@ -110,9 +110,7 @@ void take_out(step& s, const line_movement& what) {
   auto& draft = draft_of(s);
   auto& all = draft.all;
   auto which = selection_for(s, what);
-  std::set<std::uint64_t> allowing_all;
-  for (const auto& portion : all.portions)
-    if (allows_all_pieces(all, portion)) allowing_all.insert(portion.number);
+  const auto allowing_all = portions_allowing_all(all);
   marked::line gone;
   for (const auto& stock : what.taken)
     for (const auto& part : all.take(stock, which)) {

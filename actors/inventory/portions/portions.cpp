@@ -4,7 +4,10 @@
 
 #include <algorithm>
 #include <functional>
+#include <map>
 #include <set>
+#include "actors/inventory/lines/conceded.hpp"
+#include "actors/inventory/lines/stored.hpp"
 
 namespace millrace::actors {
 
@@ -45,6 +48,18 @@ std::vector<lot::StockLineT> stock_within(const lot::StateT& state,
   return out;
 }
 
+/// How many of `quantity` pieces that may belong to the portion are beyond its allowance.
+decimal beyond_allowance(const lot::StateT& state, const lot::PortionT& portion, decimal quantity) {
+  if (state.lined && within_allowance(portion, quantity) < quantity)
+    quantity =
+        std::min(quantity, marked::ledger_of(state).at_most(marked::in_portions({portion.number})));
+  return quantity - within_allowance(portion, quantity);
+}
+
+portion_test open_to(const recipient& to) {
+  return [&to](const lot::PortionT& one) { return why_excluded(one, to).empty(); };
+}
+
 struct granted_stock {
   recipient to;
   decimal quantity;
@@ -62,11 +77,25 @@ decimal certainly_open(const lot::StateT& state, decimal free, std::string_view 
   auto outside = free - within([](const auto&) { return true; });
   auto most = state.lined ? free - within(std::not_fn(is_open)) : free;
   decimal inside;
+  std::map<const lot::PortionT*, decimal> unavailable;  // beyond its allowance, or granted
+  const auto stock_of_portion = [&](const lot::PortionT& portion) {
+    return within([&](const auto& one) { return &one == &portion; });
+  };
+  for (const auto& portion : portions)
+    unavailable[&portion] = beyond_allowance(state, portion, stock_of_portion(portion));
+  // A piece that may belong to several portions counts only once.
+  const auto room_in = [&](const portion_test& which) {
+    auto out = within(which);
+    for (const auto& [one, sum] : unavailable) out -= which(*one) ? sum : decimal();
+    return std::max(decimal(), out);
+  };
   for (const auto& portion : portions) {
-    auto left =
-        within_allowance(portion, within([&](const auto& one) { return &one == &portion; }));
+    auto left = within_allowance(portion, stock_of_portion(portion));
     for (auto& [to, quantity] : grants) {
-      const auto part = why_excluded(portion, to).empty() ? std::min(left, quantity) : decimal();
+      const auto allows = open_to(to);
+      if (!allows(portion) || !std::min(left, quantity).is_positive()) continue;
+      const auto part = std::min({left, quantity, room_in(allows)});
+      unavailable[&portion] += part;
       left -= part;
       quantity -= part;
       if (is_open(portion)) most -= part;
@@ -77,11 +106,8 @@ decimal certainly_open(const lot::StateT& state, decimal free, std::string_view 
     outside -= one.quantity;
     most -= one.quantity;
   }
-  return std::clamp(most, decimal(), std::max(decimal(), outside) + inside);
-}
-
-portion_test open_to(const recipient& to) {
-  return [&to](const lot::PortionT& one) { return why_excluded(one, to).empty(); };
+  return std::clamp(most, decimal(),
+                    std::max(decimal(), outside) + std::min(inside, room_in(is_open)));
 }
 
 decimal free_at(const lot::StateT& state, std::string_view location) {
@@ -161,8 +187,7 @@ std::vector<lot::StockLineT> stock_closed_to(const lot::StateT& state, const rec
   for (const auto& portion : portions) {
     if (!why_excluded(portion, to).empty()) continue;
     auto own = stock_within(state, portions, [&](const auto& one) { return &one == &portion; });
-    const auto quantity = quantity_in(own);
-    for (const auto& beyond : take_last(own, quantity - within_allowance(portion, quantity)))
+    for (const auto& beyond : take_last(own, beyond_allowance(state, portion, quantity_in(own))))
       deposit(out, beyond);
   }
   return out;
