@@ -204,6 +204,15 @@ class LooseStock(Case):
             self.s.send("mes", "orders/O/reverse-consumption", {"report": report, "reason": "wrong lot"})
         self.assertEqual(self.s.ship("X", 25), "ok")
 
+    def test_pieces_beyond_a_concessions_quantity_may_be_at_either_location(self):
+        self.s.deliver("D1", 10)
+        self.s.concede("I1", "X", **amount(2))
+        self.s.deliver("D2", 20)
+        self.s.accept("I2", "X")
+        self.s.move(20, "IN", "R1", FREE)
+        self.assertEqual(self.s.ship("X", 10), "ok")
+        self.assertEqual(self.s.stock("X"), {("IN", FREE): 8, ("R1", FREE): 12})
+
     def test_a_pallet_is_opened_before_loose_stock_that_another_customer_needs(self):
         self.s.deliver("D1", 4, "P")
         self.s.concede("I1", "X", customer="K1")

@@ -36,6 +36,9 @@ std::vector<share> expected_shares(const ledger& all, const recipient& to, decim
     if (why_excluded(portion, to).empty()) allowed.insert(portion.number);
   const auto is_allowed = in_portions(allowed);
   std::vector<share> out;
+  const auto expect = [&out](decimal most, const mark_test& only, const mark_test& first) {
+    out.push_back({most, only, first, false});
+  };
   for (const bool named : {true, false}) {
     std::set<std::uint64_t> equal;
     for (const auto& portion : all.portions) {
@@ -45,13 +48,12 @@ std::vector<share> expected_shares(const ledger& all, const recipient& to, decim
       if (allows_all_pieces(all, portion))
         equal.insert(portion.number);
       else
-        out.push_back({within_allowance(portion, quantity), is_allowed,
-                       in_portions({portion.number}), false});
+        expect(within_allowance(portion, quantity), is_allowed, in_portions({portion.number}));
     }
-    out.push_back({quantity, is_allowed, in_portions(std::move(equal)), false});
+    expect(quantity, is_allowed, in_portions(std::move(equal)));
   }
-  out.push_back({quantity, in_portions({0}), {}, false});
-  out.push_back({quantity, is_allowed, {}, false});
+  expect(quantity, in_portions({0}), {});
+  expect(quantity, is_allowed, {});
   return out;
 }
 

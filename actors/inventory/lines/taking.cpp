@@ -52,7 +52,7 @@ bool has_known_supply(const std::vector<line*>& some, const share& wanted, decim
     least += one->at_least(preferred_by(wanted));
     most += supply_of(*one, wanted);
   }
-  return wanted.is_stated || least >= std::min(most, quantity);
+  return wanted.is_stated || least >= (wanted.first ? most : std::min(most, quantity));
 }
 
 /// A line may be booked as stopped although it lacks the stopped pieces. Postings name only the

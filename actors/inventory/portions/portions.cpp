@@ -48,12 +48,13 @@ std::vector<lot::StockLineT> stock_within(const lot::StateT& state,
   return out;
 }
 
-/// How many of `quantity` pieces that may belong to the portion are beyond its allowance.
+/// How many of `quantity` pieces that may belong to the portion are beyond its allowance. None are
+/// if it allows all that the portion has, although the bounds of its lines may add up to more.
 decimal beyond_allowance(const lot::StateT& state, const lot::PortionT& portion, decimal quantity) {
-  if (state.lined && within_allowance(portion, quantity) < quantity)
-    quantity =
-        std::min(quantity, marked::ledger_of(state).at_most(marked::in_portions({portion.number})));
-  return quantity - within_allowance(portion, quantity);
+  const auto beyond = quantity - within_allowance(portion, quantity);
+  if (!state.lined || beyond.is_zero()) return beyond;
+  const auto total = marked::ledger_of(state).at_most(marked::in_portions({portion.number}));
+  return within_allowance(portion, total) == total ? decimal() : beyond;
 }
 
 portion_test open_to(const recipient& to) {
@@ -90,7 +91,7 @@ decimal certainly_open(const lot::StateT& state, decimal free, std::string_view 
     return std::max(decimal(), out);
   };
   for (const auto& portion : portions) {
-    auto left = within_allowance(portion, stock_of_portion(portion));
+    auto left = stock_of_portion(portion) - unavailable[&portion];
     for (auto& [to, quantity] : grants) {
       const auto allows = open_to(to);
       if (!allows(portion) || !std::min(left, quantity).is_positive()) continue;
