@@ -459,8 +459,10 @@ bool evolve_state(lot::StateT& state, const lot::EventUnion& event, timestamp at
     case Event::ShipmentReversed:
     case Event::DifferenceExplained:
     case Event::SupplierLotAdded:
+      state.searches.clear();
       return evolve_stock(state, event, at);
     case Event::PastRecorded:
+      state.searches.clear();
       return evolve_past(state, *event.AsPastRecorded(), at);
     case Event::MovementPosted:
     case Event::MovementReversed:
@@ -472,6 +474,7 @@ bool evolve_state(lot::StateT& state, const lot::EventUnion& event, timestamp at
     case Event::TakenIn:
     case Event::GivenBack:
     case Event::RestrictionSet:
+      state.searches.clear();
       return evolve_movements(state, event, at);
     case Event::Reserved:
     case Event::Unreserved:

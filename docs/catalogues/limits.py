@@ -44,6 +44,7 @@ SOURCES = {
     "logged": "nodes/services/messages/message_sources.hpp",
     "lot_inspections": "actors/inventory/inspections/open_inspections.cpp",
     "lot_lines": "actors/inventory/lines/ledger.hpp",
+    "lot_searches": "actors/inventory/lines/searches.hpp",
     "mapping": "nodes/adapters/mapping.cpp",
     "material": "actors/masterdata/material.cpp",
     "migration": "actors/platform/erp_migration.cpp",
@@ -219,10 +220,11 @@ An object has at most {custom.custom_fields_max} [fields of your own](../domain/
 and a value of 500 bytes. A command beyond that is rejected as a whole. \
 Search finds only values of up to {custom_index.indexed_value_bytes_max:bytes}.
 
-Four limits reject nothing and err on the safe side:
+These limits reject nothing and err on the safe side:
 
 - A lot tells {lot_lines.arrivals_max} untested receipts apart. Beyond that, the newest are inspected together. \
 Of its other receipts, it tracks as many.
+- A lot combines the latest {lot_searches.kept_counts_max} counts of `locate`. If stock of an earlier count stays in doubt, send that count again.
 - One hold that names more than {held_units.named_bytes_max:bytes} of serial numbers in one lot (about 30,000) holds the whole lot.
 - A lot without batch management keeps {expiry.expiry_dates_max} expiry dates. Beyond that, \
 the two closest dates merge into the earlier one.

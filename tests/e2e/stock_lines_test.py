@@ -144,6 +144,30 @@ class TwoDeliveries(Case):
         eventually("the product is held", lambda: self.s.holds("F"))
 
 
+class SeveralCounts(Case):
+    def setUp(self):
+        """12 conceded, 2 blocked and 22 free pieces are mixed at two locations."""
+        super().setUp()
+        self.s.deliver("D1", 12)
+        self.s.deliver("D2", 24)
+        self.s.move(29, "IN", "R")
+        self.s.inspect("I1", "X", receipt="D1")
+        self.s.decide("I1", "conditional", concession={"concession": "C", "customer": "K1"})
+        self.s.inspect("I2", "X", receipt="D2")
+        self.s.decide("I2", "accept", quantities=[{"stock": BLOCKED} | amount(2)])
+        self.assertEqual(self.s.locate({"R": 10, "IN": 2}, concession="C"), "ok")
+
+    def test_a_later_count_lets_an_earlier_one_settle_more(self):
+        self.assertEqual((self.s.locate({"IN": 2}, stock=BLOCKED), self.s.doubts()), ("ok", []))
+        self.assertEqual([self.s.ship("X", quantity, "K2", location="R") for quantity in (20, 19)], ["batch.concession", "ok"])
+
+    def test_a_count_from_before_a_movement_is_not_applied_again(self):
+        self.s.move(2, "IN", "R", FREE)
+        self.s.move(2, "R", "IN", FREE)
+        self.assertEqual((self.s.locate({"IN": 2}, stock=BLOCKED), self.s.doubts()), ("ok", ["concession C"]))
+        self.assertEqual(self.s.ship("X", 18, "K2", location="R"), "batch.concession")
+
+
 class LooseStock(Case):
     def test_a_concession_may_have_moved_until_someone_names_it(self):
         self.s.receive("X", 100, location="IN")

@@ -13,7 +13,7 @@ struct line_draft {
   bool is_stored = false;
   std::map<std::string, marked::stock_list> held;  // the lines that each hold's entry accounts for
   std::map<std::string, lot::PackedRowT> rows;     // that have changed
-  lot::LinesChangedT notes;                        // its `units` and `taken`
+  lot::LinesChangedT notes;                        // its `units`, `taken` and `searches`
   bool has_rebooked = false;
 
   // What the command says about the stock of its next events.

@@ -62,6 +62,11 @@ std::set<mark> line::statuses() const {
   return out;
 }
 
+void line::add(const line& other) {
+  quantity += other.quantity;
+  for (const auto& [kind, count] : other.counts) counts[kind] += count;
+}
+
 void line::trim() {
   for (auto& [kind, count] : counts) count = std::min(count, quantity);
   std::erase_if(counts, [](const auto& one) { return !one.second.is_positive(); });

@@ -75,6 +75,8 @@ struct line {
   [[nodiscard]] hold_set all_holds() const;
   [[nodiscard]] std::set<mark> statuses() const;
   [[nodiscard]] lot::StockLineT stock() const { return stock_line_of(location, type, quantity); }
+  /// Adds the pieces of the other line.
+  void add(const line& other);
   /// Limits the counts to the quantity, and removes those that are zero.
   void trim();
   bool operator==(const line&) const = default;

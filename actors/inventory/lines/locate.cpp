@@ -1,5 +1,5 @@
 // A person has looked, and states where some pieces are.
-#include "actors/inventory/lines/names.hpp"
+#include "actors/inventory/lines/searches.hpp"
 #include "actors/inventory/stock_rules.hpp"
 
 namespace millrace::actors::batches {
@@ -14,12 +14,6 @@ std::optional<std::string> fault_of_search(const lot::LocateT& c, const stock_na
         !seen.emplace(one.handling_unit.empty(), place).second)
       return "`found` names \"" + place + "\" twice.";
   return std::nullopt;
-}
-
-/// `Into` lists the stock types after `by_plan`.
-std::optional<lot::StockType> named_type(lot::Into stock) {
-  if (stock == lot::Into::by_plan) return std::nullopt;
-  return static_cast<lot::StockType>(static_cast<int>(stock) - 1);
 }
 
 /// The lot expects that an order leaves pieces alone that are not conceded to it. A count may show
@@ -53,13 +47,14 @@ made locate(step& s, const lot::LocateT& c) {
   const stock_names names{{}, c.receipt, c.inspection, c.concession};
   if (auto fault = fault_of_search(c, names))
     return made::refuse_with("request.invalid", std::move(*fault));
-  const auto named = find_named(s, names);
+  lot::SearchT search;
+  search.receipt = c.receipt;
+  search.inspection = c.inspection;
+  search.concession = c.concession;
+  search.stock = c.stock;
+  const auto named = searched_stock(s, search);
   if (named.why_not) return refusal(*named.why_not);
-  const auto type = named_type(c.stock);
-  const auto which = [&](const marked::mark& one) {
-    return named.which(one) && (c.receipt.empty() || one.from.receipt == c.receipt) &&
-           one.type == type.value_or(one.type);
-  };
+  const auto& which = named.which;
   auto& all = ledger_of(s);
   const auto total = all.at_most(which);
   const auto places = all.places(which);
@@ -81,6 +76,9 @@ made locate(step& s, const lot::LocateT& c) {
       place.where = [&](const marked::line& there) {
         return there.location == one.location && !marked::in_groups(all.apart)(there);
       };
+      auto& count = search.found.emplace_back();
+      count.location = one.location;
+      count.quantity = *quantity;
       *quantity -= packed[one.location];
     } else if (const auto there = all.places(marked::any_mark, place.where); !there.empty()) {
       packed[there.front().location] += *quantity;
@@ -95,6 +93,7 @@ made locate(step& s, const lot::LocateT& c) {
                             text_of(total, s.next) + " of that stock: at most " +
                             possible_places(s, places) +
                             ". Report missing movements or count differences first.");
+  combine_searches(s, std::move(search));
   lot::LocatedT event;
   event.receipt = c.receipt;
   event.inspection = c.inspection;

@@ -52,8 +52,9 @@ line& ledger::merge(const std::vector<line*>& some) {
     std::erase_if(own, [&](const auto& hold) { return common.contains(hold); });
     relabel(*one, [&](mark& kind) { kind.holds.insert(own.begin(), own.end()); });
     if (one == &out) continue;
-    out.quantity += std::exchange(one->quantity, {});
-    for (const auto& [kind, count] : std::exchange(one->counts, {})) out.counts[kind] += count;
+    out.add(*one);
+    one->quantity = {};
+    one->counts.clear();
   }
   auto bounded = out;
   for (auto& [kind, count] : bounded.counts) count = std::min(count, totals[kind].at_most);

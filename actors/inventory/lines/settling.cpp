@@ -18,15 +18,10 @@ audience audience_of(const ledger& all, const mark& kind) {
   return out;
 }
 
-void pour(line& into, const line& one) {
-  into.quantity += one.quantity;
-  for (const auto& [kind, count] : one.counts) into.counts[kind] += count;
-}
-
 line emptied(const line& one) { return {one.location, one.type, {}, {}, one.holds, one.groups}; }
 
 /// One line for each audience, or none if the quantity of an audience is not known.
-std::map<audience, line> by_audience(const ledger& all, const std::vector<const line*>& some) {
+std::map<audience, line> by_audience(const ledger& all, const std::vector<line*>& some) {
   std::map<audience, line> out;
   for (const auto* one : some) {
     std::map<audience, line> parts;
@@ -36,8 +31,7 @@ std::map<audience, line> by_audience(const ledger& all, const std::vector<const 
       part.quantity = std::min(one->quantity, part.quantity + count);
     }
     if (parts.size() > 1 && !one->slack().is_zero()) return {};
-    for (const auto& [to, part] : parts)
-      pour(out.try_emplace(to, emptied(*one)).first->second, part);
+    for (const auto& [to, part] : parts) out.try_emplace(to, emptied(*one)).first->second.add(part);
   }
   return out;
 }
@@ -47,22 +41,23 @@ std::map<audience, line> by_audience(const ledger& all, const std::vector<const 
 void coalesce(ledger& all) {
   std::map<std::tuple<std::string, lot::StockType, hold_set, hold_set, group_set>, std::size_t>
       positions;
-  std::vector<std::vector<const line*>> places;
-  const auto before = std::exchange(all.lines, {});
-  for (const auto& one : before) {
+  std::vector<std::vector<line*>> places;
+  auto before = std::exchange(all.lines, {});
+  for (auto& one : before) {
     if (one.quantity.is_zero()) continue;
     const auto [known, is_new] = positions.try_emplace(
         {one.location, one.type, one.holds, one.all_holds(), one.groups}, places.size());
     (is_new ? places.emplace_back() : places[known->second]).push_back(&one);
   }
   for (const auto& some : places) {
-    const auto& first = *some.front();
+    auto& first = *some.front();
     const bool is_divided = !all.portions.empty() && is_usable(first.type) &&
                             first.groups.empty() && first.all_holds().empty();
     auto parts = is_divided ? by_audience(all, some) : std::map<audience, line>();
-    if (parts.empty())
-      for (auto& whole = parts[{}] = emptied(first); const auto* one : some) pour(whole, *one);
     for (auto& [to, part] : parts) all.lines.push_back(std::move(part));
+    if (!parts.empty()) continue;
+    for (const auto* one : std::span(some).subspan(1)) first.add(*one);
+    all.lines.push_back(std::move(first));
   }
 }
 

@@ -162,6 +162,7 @@ void fill_scope(const ledger& all, const std::string& inspection, lot::Inspectio
 
 void evolve_lines(lot::StateT& state, const lot::LinesChangedT& e) {
   state.lined = true;
+  state.searches = e.searches;
   for (const auto& one : e.lines) {
     const auto known = std::ranges::lower_bound(state.lines, one.line, {}, &lot::LineT::line);
     if (known == state.lines.end())

@@ -1,0 +1,18 @@
+// The counts that people have reported with `locate` since the lot's stock last changed.
+//
+// A location's count can span a stopped and a usable line, and the lines cannot record a bound on
+// their sum. So the lot keeps the count, and applies it again after a later one.
+#pragma once
+
+#include "actors/inventory/lines/names.hpp"
+
+namespace millrace::actors::batches {
+
+/// A lot keeps its latest searches, as long as they have at most this many counts together.
+inline constexpr std::size_t kept_counts_max = 1000;
+
+[[nodiscard]] named_stock searched_stock(step& s, const lot::SearchT& search);
+/// Keeps a search that the ledger has accepted, and settles what it shows with the earlier ones.
+void combine_searches(step& s, lot::SearchT latest);
+
+}  // namespace millrace::actors::batches
