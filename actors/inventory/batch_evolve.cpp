@@ -346,6 +346,7 @@ void reserved_less(lot::StateT& state, const Event& e, timestamp at) {
 
 /// Events that move stock. False when it would become negative.
 bool evolve_stock(lot::StateT& state, const lot::EventUnion& event, timestamp at) {
+  state.searches.clear();
   if (const auto* e = event.AsSupplierLotAdded()) add_source(state, source_in(*e));
   if (const auto* e = event.AsReceived()) return received(state, *e, at);
   if (const auto* e = event.AsProduced()) return produced(state, *e, at);
@@ -459,10 +460,8 @@ bool evolve_state(lot::StateT& state, const lot::EventUnion& event, timestamp at
     case Event::ShipmentReversed:
     case Event::DifferenceExplained:
     case Event::SupplierLotAdded:
-      state.searches.clear();
       return evolve_stock(state, event, at);
     case Event::PastRecorded:
-      state.searches.clear();
       return evolve_past(state, *event.AsPastRecorded(), at);
     case Event::MovementPosted:
     case Event::MovementReversed:
@@ -474,7 +473,6 @@ bool evolve_state(lot::StateT& state, const lot::EventUnion& event, timestamp at
     case Event::TakenIn:
     case Event::GivenBack:
     case Event::RestrictionSet:
-      state.searches.clear();
       return evolve_movements(state, event, at);
     case Event::Reserved:
     case Event::Unreserved:

@@ -149,6 +149,7 @@ bool restricted(lot::StateT& state, const lot::RestrictionSetT& e) {
 }  // namespace
 
 bool evolve_movements(lot::StateT& state, const lot::EventUnion& event, timestamp at) {
+  state.searches.clear();
   if (const auto* e = event.AsMovementPosted()) return posted(state, *e);
   if (const auto* e = event.AsMovementReversed()) return reversed(state, *e);
   if (const auto* e = event.AsStockSent()) return sent(state, *e);

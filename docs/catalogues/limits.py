@@ -224,7 +224,8 @@ These limits reject nothing and err on the safe side:
 
 - A lot tells {lot_lines.arrivals_max} untested receipts apart. Beyond that, the newest are inspected together. \
 Of its other receipts, it tracks as many.
-- A lot combines the latest {lot_searches.kept_counts_max} counts of `locate`. If stock of an earlier count stays in doubt, send that count again.
+- A lot combines up to {lot_searches.kept_counts_max} of the latest counts of `locate`. \
+If stock of an earlier count stays in doubt, send that count again.
 - One hold that names more than {held_units.named_bytes_max:bytes} of serial numbers in one lot (about 30,000) holds the whole lot.
 - A lot without batch management keeps {expiry.expiry_dates_max} expiry dates. Beyond that, \
 the two closest dates merge into the earlier one.

@@ -169,6 +169,17 @@ class SeveralCounts(Case):
 
 
 class LooseStock(Case):
+    def test_the_count_of_a_receipt_may_include_pieces_that_have_lost_its_mark(self):
+        self.s.deliver("D1", 10)
+        self.s.deliver("D2", 20)
+        self.s.move(15, "IN", "R")
+        self.s.inspect("I", "X", **amount(20))
+        self.s.decide("I", "accept", quantities=[{"stock": BLOCKED} | amount(1)])
+        self.assertEqual(self.s.locate({"R": 10}, receipt="D2"), "ok")
+        self.assertEqual(self.s.stock("X").get(("IN", QI)), 10)
+        self.assertEqual(self.s.locate({"R": 10}, receipt="D2", stock=QI), "ok")
+        self.assertNotIn(("IN", QI), self.s.stock("X"))
+
     def test_a_concession_may_have_moved_until_someone_names_it(self):
         self.s.receive("X", 100, location="IN")
         self.s.deliver("D", 30)

@@ -186,6 +186,7 @@ void follow_opening_stock(step& s, const lot::StockLineT& arrived) {
 }
 
 bool evolve_past(lot::StateT& state, const lot::PastRecordedT& e, timestamp at) {
+  state.searches.clear();
   const auto& past = *e.past;
   const auto before = past_of(state);
   arrive(state, e.material, e.unit, lot::Quality::released, {}, e.serial_managed, at);

@@ -219,12 +219,13 @@ void ledger::forget_arrivals_of(const mark_test& which) {
   });
 }
 
-bool ledger::locate(const mark_test& which,
-                    const std::vector<std::pair<line_test, decimal>>& found) {
+bool ledger::locate(const mark_test& which, const std::vector<std::pair<line_test, decimal>>& found,
+                    const mark_test& perhaps) {
   auto elsewhere = at_most(which);
   for (const auto& [where, quantity] : found) {
-    if (!bound(*this, which, where, quantity, quantity)) return false;
-    elsewhere -= quantity;
+    const auto least = quantity - std::min(quantity, perhaps ? at_most(perhaps, where) : decimal());
+    if (!bound(*this, which, where, least, quantity)) return false;
+    elsewhere -= least;
   }
   const auto is_unlisted = [&](const line& one) {
     return std::ranges::none_of(found, [&](const auto& place) { return place.first(one); });

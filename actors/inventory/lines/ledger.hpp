@@ -69,9 +69,10 @@ struct ledger {
   /// A count bounds one mark, so pieces that are to be counted together lose their arrivals.
   void unify(const mark_test& which, const line_test& where = any_line);
   /// Those lines have exactly that many such pieces. False if they cannot; the ledger is then
-  /// invalid.
+  /// invalid. The numbers may also include pieces with the marks `perhaps`.
   [[nodiscard]] bool locate(const mark_test& which,
-                            const std::vector<std::pair<line_test, decimal>>& found);
+                            const std::vector<std::pair<line_test, decimal>>& found,
+                            const mark_test& perhaps = {});
 
   // ---- taking.cpp ----
 

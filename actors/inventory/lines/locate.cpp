@@ -18,17 +18,17 @@ std::optional<std::string> fault_of_search(const lot::LocateT& c, const stock_na
 
 /// The lot expects that an order leaves pieces alone that are not conceded to it. A count may show
 /// that up to `used` were taken.
-bool state_places(marked::ledger& all, const marked::mark_test& which,
+bool state_places(marked::ledger& all, const searched_marks& named,
                   const std::vector<std::pair<marked::line_test, decimal>>& found, decimal used) {
   auto before = all;
-  if (all.locate(which, found)) return true;
+  if (all.locate(named.which, found, named.perhaps)) return true;
   all = std::move(before);
   const auto is_listed = [&](const marked::line& one) {
     return std::ranges::any_of(found, [&](const auto& place) { return place.first(one); });
   };
   all.divide_between(
-      {}, used, which, [](marked::mark& one) { one.portion = 0; }, is_listed);
-  return all.locate(which, found);
+      {}, used, named.which, [](marked::mark& one) { one.portion = 0; }, is_listed);
+  return all.locate(named.which, found, named.perhaps);
 }
 
 std::string possible_places(const step& s, const marked::stock_list& places) {
@@ -87,7 +87,7 @@ made locate(step& s, const lot::LocateT& c) {
   }
   if (c.receipt.empty())
     all.unify([&](const marked::mark& one) { return which(one) && !one.is_untested(); });
-  if (!state_places(all, which, found, c.concession.empty() ? decimal() : s.next.consumed))
+  if (!state_places(all, named, found, c.concession.empty() ? decimal() : s.next.consumed))
     return made::refuse(lot::Refusal::quantities_mismatch,
                         "The quantities do not fit the reported movements. The lot has up to " +
                             text_of(total, s.next) + " of that stock: at most " +

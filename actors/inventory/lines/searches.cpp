@@ -9,20 +9,13 @@ std::optional<lot::StockType> named_type(lot::Into stock) {
   return static_cast<lot::StockType>(static_cast<int>(stock) - 1);
 }
 
-std::set<marked::mark> marks_of(step& s, const lot::SearchT& search) {
+/// The marks that the search may count, and whether it certainly does.
+std::map<marked::mark, bool> marks_of(step& s, const lot::SearchT& search) {
   const auto named = searched_stock(s, search);
-  std::set<marked::mark> out;
+  std::map<marked::mark, bool> out;
   for (const auto& [kind, sum] : ledger_of(s).totals)
-    if (!named.why_not && named.which(kind)) out.insert(kind);
+    if (!named.why_not && (named.which(kind) || named.perhaps(kind))) out[kind] = named.which(kind);
   return out;
-}
-
-/// The tested pieces of one arrival can lose their receipt while other pieces keep it. A count of
-/// both would then be taken for a count of the others.
-bool keeps_its_meaning(step& s, const lot::SearchT& search) {
-  std::set<std::pair<marked::arrival, bool>> parts;
-  for (const auto& kind : marks_of(s, search)) parts.emplace(kind.from, kind.is_untested());
-  return search.receipt.empty() || parts.size() < 2;
 }
 
 /// Counts of the same stock form one search, in which each location has its latest count.
@@ -51,32 +44,35 @@ void repeat(step& s, const lot::SearchT& search) {
   };
   if (named.why_not || std::ranges::none_of(all.lines, is_in_doubt)) return;
   std::vector<std::pair<marked::line_test, decimal>> found;
+  found.reserve(search.found.size());
   for (const auto& count : search.found)
     found.emplace_back([&count](const marked::line& one) { return one.location == count.location; },
                        count.quantity);
   auto trial = all;
-  if (!trial.locate(named.which, found) || trial.pool_sizes() != all.pool_sizes()) return;
+  if (!trial.locate(named.which, found, named.perhaps) || trial.pool_sizes() != all.pool_sizes())
+    return;
   all = std::move(trial);
   all.settle();
 }
 
 }  // namespace
 
-named_stock searched_stock(step& s, const lot::SearchT& search) {
-  auto out = find_named(s, {{}, search.receipt, search.inspection, search.concession});
-  out.which = [named = out.which, receipt = search.receipt,
-               type = named_type(search.stock)](const marked::mark& one) {
-    return named(one) && (receipt.empty() || one.from.receipt == receipt) &&
-           one.type == type.value_or(one.type);
+searched_marks searched_stock(step& s, const lot::SearchT& search) {
+  const auto named = find_named(s, {{}, search.receipt, search.inspection, search.concession});
+  const auto marks = [&](bool is_certain) {
+    return [is_certain, is_named = named.which, receipt = search.receipt,
+            type = named_type(search.stock)](const marked::mark& one) {
+      return is_named(one) && one.type == type.value_or(one.type) &&
+             is_certain == (receipt.empty() || one.from.receipt == receipt);
+    };
   };
-  return out;
+  return {named.why_not, marks(true), marks(false)};
 }
 
 void combine_searches(step& s, lot::SearchT latest) {
   if (s.next.lines.empty()) return;
   auto searches = s.next.searches;
-  if (!latest.found.empty() && keeps_its_meaning(s, latest))
-    add_search(s, searches, std::move(latest));
+  if (!latest.found.empty()) add_search(s, searches, std::move(latest));
   if (!s.next.searches.empty()) {
     ledger_of(s).settle();
     for (const auto& one : searches) repeat(s, one);

@@ -11,7 +11,13 @@ namespace millrace::actors::batches {
 /// A lot keeps its latest searches, as long as they have at most this many counts together.
 inline constexpr std::size_t kept_counts_max = 1000;
 
-[[nodiscard]] named_stock searched_stock(step& s, const lot::SearchT& search);
+struct searched_marks {
+  std::optional<obstacle> why_not;
+  marked::mark_test which;
+  marked::mark_test perhaps;  // of pieces that have lost their receipt, and may be of the named one
+};
+
+[[nodiscard]] searched_marks searched_stock(step& s, const lot::SearchT& search);
 /// Keeps a search that the ledger has accepted, and settles what it shows with the earlier ones.
 void combine_searches(step& s, lot::SearchT latest);
 
