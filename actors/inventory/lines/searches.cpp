@@ -61,7 +61,9 @@ searched_marks searched_stock(step& s, const lot::SearchT& search) {
   const auto named = find_named(s, {{}, search.receipt, search.inspection, search.concession});
   const auto marks = [&](bool is_certain) {
     return [is_certain, is_named = named.which, receipt = search.receipt,
-            type = named_type(search.stock)](const marked::mark& one) {
+            type = named_type(search.stock)](marked::mark one) {
+      // An arrival without an id can be shared by several receipts.
+      if (one.from.receipt.empty()) one.from = {};
       return is_named(one) && one.type == type.value_or(one.type) &&
              is_certain == (receipt.empty() || one.from.receipt == receipt);
     };
