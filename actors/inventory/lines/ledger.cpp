@@ -2,6 +2,7 @@
 #include "actors/inventory/lines/ledger.hpp"
 
 #include <algorithm>
+#include <span>
 
 namespace millrace::actors::marked {
 namespace {

@@ -1,5 +1,6 @@
 // What follows from a lot's counts: tighter bounds, and the stock type of each line.
 #include <algorithm>
+#include <span>
 
 #include "actors/inventory/lines/ledger.hpp"
 
