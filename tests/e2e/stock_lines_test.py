@@ -169,6 +169,31 @@ class SeveralCounts(Case):
 
 
 class LooseStock(Case):
+    def test_the_count_of_a_receipt_may_include_pieces_that_a_stock_count_has_found(self):
+        self.s.deliver("D1", 10)
+        self.s.inspect("I1", "X")
+        self.s.deliver("D2", 10)
+        self.s.move(10, "IN", "R")
+        self.s.decide("I1", "accept")
+        self.s.send("erp", "batches/X/adjust-stock", {"reason": "count", "document": "F", "location": "R", "stock": QI} | amount(3))
+        self.assertEqual(self.s.locate({"R": 8}, receipt="D2", stock=QI), "ok")
+        self.assertEqual(self.s.stock("X").get(("IN", FREE)), 5)
+        self.assertEqual(self.s.locate({"R": 8, "IN": 5}, receipt="D2", stock=QI), "ok")
+
+    def test_the_count_of_a_receipt_may_include_pieces_that_have_been_in_a_part(self):
+        self.s.deliver("D1", 10)
+        self.s.deliver("D2", 20)
+        self.s.accept("I", "X", **amount(20))
+        self.s.split("X", "P", 10, location="IN", to_location="R", receipt="D2")
+        self.s.send("wms", "batches/P/merge", {"posting": "M", "batch": "X", "location": "R", "to_location": "R"} | amount(10))
+        self.s.has_arrived("X")
+        self.s.deliver("D3", 10)
+        self.s.inspect("I3", "X", receipt="D3")
+        self.s.move(10, "IN", "R")
+        self.s.decide("I3", "accept")
+        self.assertEqual(self.s.locate({"R": 10}, receipt="D2"), "ok")
+        self.assertEqual(self.s.stock("X").get(("IN", QI)), 10)
+
     def test_the_count_of_a_receipt_may_include_pieces_that_have_lost_its_mark(self):
         self.s.deliver("D1", 10)
         self.s.deliver("D2", 20)

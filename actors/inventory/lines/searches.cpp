@@ -59,16 +59,17 @@ void repeat(step& s, const lot::SearchT& search) {
 
 searched_marks searched_stock(step& s, const lot::SearchT& search) {
   const auto named = find_named(s, {{}, search.receipt, search.inspection, search.concession});
-  const auto marks = [&](bool is_certain) {
-    return [is_certain, is_named = named.which, receipt = search.receipt,
+  // Any piece without a receipt may bear this one's label, also if a count has found it.
+  const auto marks = [&](const std::string& receipt) {
+    return [receipt, is_named = named.which, wanted = search.receipt,
             type = named_type(search.stock)](marked::mark one) {
-      // An arrival without an id can be shared by several receipts.
-      if (one.from.receipt.empty()) one.from = {};
-      return is_named(one) && one.type == type.value_or(one.type) &&
-             is_certain == (receipt.empty() || one.from.receipt == receipt);
+      if (!wanted.empty() && std::exchange(one.from.receipt, wanted) != receipt) return false;
+      return is_named(one) && one.type == type.value_or(one.type);
     };
   };
-  return {named.why_not, marks(true), marks(false)};
+  if (search.receipt.empty())
+    return {named.why_not, marks({}), [](const marked::mark&) { return false; }};
+  return {named.why_not, marks(search.receipt), marks({})};
 }
 
 void combine_searches(step& s, lot::SearchT latest) {
