@@ -21,6 +21,11 @@ inline constexpr std::string_view erp_issue_prefix = "erp-order/";
 /// Stands for the order of an issue that names none.
 inline constexpr std::string_view no_erp_order = "none";
 
+/// Whether a made-from link with that report stands for an input that the MES has reported.
+[[nodiscard]] inline bool is_reported_input(std::string_view report) {
+  return report.starts_with(posted_input_prefix) || report.starts_with(unposted_input_prefix);
+}
+
 [[nodiscard]] inline std::string erp_issue_document(std::string_view order) {
   return std::string(erp_issue_prefix) + std::string(order);
 }

@@ -6,6 +6,7 @@
 #include "actors/common/paging.hpp"
 #include "actors/inventory/batch_waves.hpp"
 #include "actors/inventory/facts/facts.hpp"
+#include "actors/inventory/facts/stopped_goods.hpp"
 #include "actors/inventory/held/held_stock.hpp"
 #include "actors/inventory/portions/same_goods.hpp"
 
@@ -95,6 +96,7 @@ void send_link(step& s, const lot::LinkT& link, bool revived) {
   if (link.same_goods) told.status = status_for(s, link);
   told.expired = s.expired_use || used_expired(s, link.order, link.report);
   told.unreleased = unreleased_use(s, link.order, link.report);
+  if (link.order.empty() && may_link_unreleased(s, link)) told.unreleased = "It is a return.";
   s.d.tell<lot::schema>(link.batch, told, Lane::hold, link.plant);
 }
 

@@ -5,6 +5,7 @@
 #include <array>
 
 #include "actors/inventory/facts/facts.hpp"
+#include "actors/inventory/facts/stopped_goods.hpp"
 #include "actors/inventory/facts/without_lot.hpp"
 #include "actors/inventory/held/automatic_holds.hpp"
 #include "actors/inventory/held/held_stock.hpp"
@@ -153,7 +154,9 @@ void post_consumption(step& s, const lot::ConsumeT& c, const taking& taken,
       is_covered_by_later_receipt(s, c) || used_before_disposal(s, c);
   s.emit(std::move(event));
   issue_fresher(s, quantity, c.occurred_at.given() ? c.occurred_at : s.ctx.now());
-  if (!unreleased) use_posted(s, c.order, c.report);
+  if (!unreleased &&
+      !(s.next.lined && took_unreleased(s, movement_key::consumption(c.order, c.report))))
+    use_posted(s, c.order, c.report);
   if (!rework) return;
   record_moved_hold(s, *rework, taken, false);
   if (kept_by(*find_hold(s, rework->hold)).is_zero())

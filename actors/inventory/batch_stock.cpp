@@ -6,6 +6,7 @@
 #include "actors/common/unit_rows.hpp"
 #include "actors/inventory/batch_postings.hpp"
 #include "actors/inventory/facts/facts.hpp"
+#include "actors/inventory/facts/stopped_goods.hpp"
 #include "actors/inventory/facts/without_lot.hpp"
 #include "actors/inventory/held/held_stock.hpp"
 #include "actors/inventory/history/lot_past.hpp"
@@ -255,6 +256,7 @@ std::optional<made> take_receipt(step& s, lot::ReceiveT c) {
   s.emit(std::move(event));
   if (c.opening_stock) follow_opening_stock(s, arrived);
   if (c.stock == lot::Into::returns && c.serials.empty()) hold_found_stock(s, arrived);
+  if (c.stock == lot::Into::returns) hold_stopped_return(s, c, arrived);
   expect_early_uses(s);
   follow_origins(s, c, *quantity, returned);
   if (!date_return(s, *known, c)) date_arrival(s, *known, *quantity, expires, c.expires.given());

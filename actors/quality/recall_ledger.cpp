@@ -17,9 +17,7 @@ void add_made_from_links(recall_ledger& ledger, const genealogy_result& traced) 
     if (!is_made_from(edge.order) || edge.from_node == genealogy_edge::nowhere) return;
     if (edge.unit != traced.nodes[edge.from_node].unit) return;
     auto& account = ledger.accounts[edge.from_node];
-    if (edge.report.starts_with(posted_input_prefix) ||
-        edge.report.starts_with(unposted_input_prefix))
-      account.made_into_by_erp += edge.quantity;
+    if (is_reported_input(edge.report)) account.made_into_by_erp += edge.quantity;
     if (const auto order = written_off_for(edge.report); !order)
       account.made_into += edge.quantity;
     else if (issues.emplace(edge.from_node, edge.report).second)

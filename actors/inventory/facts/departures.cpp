@@ -6,6 +6,7 @@
 #include "actors/common/unit_rows.hpp"
 #include "actors/inventory/batch_waves.hpp"
 #include "actors/inventory/facts/facts.hpp"
+#include "actors/inventory/facts/stopped_goods.hpp"
 #include "actors/inventory/facts/without_lot.hpp"
 #include "actors/inventory/lines/draft.hpp"
 #include "actors/inventory/packing/groups.hpp"
@@ -163,10 +164,11 @@ std::optional<obstacle> broken_rule(step& s, const lot::ShippedRowT& row) {
           why_unreleased(s, {.what = purpose::ship, .customer = row.customer, .at = row.at}))
     return unreleased(why->detail);
   if (const auto why = why_departure_not_conceded(s, row)) return unreleased(why->detail);
+  const auto key = movement_key::departure(row.shipment, row.item, row.report);
   for (const auto& line : row.taken) {
     const bool accepted = line.type == lot::StockType::quality_inspection && s.ctx.reposting() &&
                           s.next.quality == lot::Quality::released &&
-                          stock_of(s.next, line.type).is_zero();
+                          stock_of(s.next, line.type).is_zero() && !took_unreleased(s, key);
     if (line.type != lot::StockType::unrestricted && !accepted)
       return unreleased(std::string("Its stock type was ") + EnumNameStockType(line.type) + '.');
   }

@@ -5,6 +5,7 @@
 
 #include "actors/inventory/batch_waves.hpp"
 #include "actors/inventory/facts/facts.hpp"
+#include "actors/inventory/facts/stopped_goods.hpp"
 #include "actors/inventory/held/automatic_holds.hpp"
 #include "actors/inventory/held/held_stock.hpp"
 #include "actors/inventory/lines/names.hpp"
@@ -72,7 +73,8 @@ std::string unreleased_hold_id(const step& s, const std::string& input, const st
 
 bool is_released_use(step& s, const std::string& order, const std::string& report) {
   return s.ctx.has_row("movements", movement_key::consumption(order, report)) &&
-         !s.ctx.has_row("movements", movement_key::stays_unreleased(order, report));
+         !s.ctx.has_row("movements", movement_key::stays_unreleased(order, report)) &&
+         !took_unreleased(s, movement_key::consumption(order, report));
 }
 
 void tell_cleared(step& s, const lot::LinkT& link) {
@@ -113,6 +115,17 @@ void emit_judged(step& s, const std::string& input, const std::string& order,
   s.emit(std::move(event));
 }
 
+void note_unreleased(step& s, const std::string& order, const std::string& report, decimal quantity,
+                     const std::string& reason) {
+  lot::UnreleasedStockUsedT event;
+  event.order = order;
+  event.report = report;
+  event.quantity = quantity;
+  event.reason = s.unreleased = reason;
+  s.emit(std::move(event));
+  tell_outputs(s, order, report, 0, false);
+}
+
 }  // namespace
 
 bool is_held_by_place(const lot::StateT& state, const lot::HoldEntryT& rework,
@@ -141,18 +154,22 @@ void judge_release(step& s, const lot::ConsumeT& c, decimal quantity) {
       s.ctx.has_row("movements", movement_key::unreleased_use(c.order, c.report)))
     return;
   const auto* rework = rework_hold(s, c.order);
-  lot::UnreleasedStockUsedT event;
+  std::string reason;
   if (rework && is_held_by_place(s.next, *rework, c))
-    event.reason = "Its location was held.";
+    reason = "Its location was held.";
   else if (!rework || !keeps_all(*rework, quantity, c.serials))
-    event.reason = why_suspect(s, c, quantity);
-  if (event.reason.empty()) return;
-  event.order = c.order;
-  event.report = c.report;
-  event.quantity = quantity;
-  s.unreleased = event.reason;
-  s.emit(std::move(event));
-  tell_outputs(s, c.order, c.report, 0, false);
+    reason = why_suspect(s, c, quantity);
+  if (reason.empty()) return;
+  note_untested_use(s, c);
+  note_unreleased(s, c.order, c.report, quantity, reason);
+}
+
+void judge_issued_stock(step& s, const lot::LinkT& link) {
+  if (s.unreleased.empty() &&
+      !s.ctx.has_row("movements", movement_key::unreleased_use(link.order, link.report)) &&
+      may_link_unreleased(s, link))
+    note_unreleased(s, link.order, link.report, {},
+                    "The stock that had left the lot was not all released.");
 }
 
 std::string unreleased_use(step& s, const std::string& order, const std::string& report) {
@@ -190,8 +207,8 @@ void hold_for_unreleased_input(step& s, const lot::LinkInputT& c) {
   if (open) return;
   lot::HoldEntryT entry;
   entry.hold = std::move(id);
-  raise_automatic_hold(s, hold_cause::unreleased_input, std::move(entry),
-                       {c.input, c.order, c.unreleased});
+  const auto cause = c.order.empty() ? hold_cause::unreleased_return : hold_cause::unreleased_input;
+  raise_automatic_hold(s, cause, std::move(entry), {c.input, c.order, c.unreleased});
 }
 
 made clear_input(step& s, const lot::ClearInputT& c) {

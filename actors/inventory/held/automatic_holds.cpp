@@ -24,6 +24,8 @@ constexpr auto automatic_holds = std::to_array<automatic_hold_row>({
     {"surplus-", "batch/",
      "A count found {1} more than the books had. This may be the held stock that was booked as "
      "scrapped or returned."},
+    {"unreleased-", "batch/", "This return may be stock that left lot {0} without a release."},
+    {"found-", "hold/", "This return may be the stock that left despite hold {0}."},
 });
 
 const automatic_hold_row& row_of(hold_cause cause) {

@@ -14,6 +14,8 @@ enum class hold_cause : std::uint8_t {
   found_elsewhere,  // stock that a hold on a location has lost
   reversed_disposal,
   surplus_after_disposal,
+  unreleased_return,
+  held_return,  // ends with its hold, like `found_elsewhere`
 };
 
 /// The same `key` gives the same id, so that a repeated fact places one hold.

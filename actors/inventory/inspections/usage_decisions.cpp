@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "actors/inventory/facts/facts.hpp"
+#include "actors/inventory/facts/stopped_goods.hpp"
 #include "actors/inventory/inspections/inspections.hpp"
 #include "actors/inventory/lines/draft.hpp"
 #include "actors/inventory/portions/decisions.hpp"
@@ -124,8 +125,8 @@ made apply_decision(step& s, const lot::LotT inspected, const lot::DecideUsageT&
     close_inspection(s, inspected, std::move(notice));
     return s.done();
   }
+  const auto goods = decide_stopped_goods(s, inspected, c);
   lot::UsageDecidedT event;
-
   const bool rejects = c.decision == lot::Decision::reject;
   const bool own_stock = rejects && rejects_own_stock(s, inspected, followed);
   event.inspection = c.inspection;
@@ -165,6 +166,8 @@ made apply_decision(step& s, const lot::LotT inspected, const lot::DecideUsageT&
   record_lines(s);
   watch_concession(s);
   if (holds) hold_rejected(s, hold, c);
+  // A hold on the whole lot lists all departures by itself.
+  follow_decided_goods(s, goods, holds && find_hold(s, hold)->own_stock_only ? hold : "");
   hold_kept_units(s, c, std::move(kept));
   release_retested(s, inspected, c);
   tell_parts(s, std::move(notice));

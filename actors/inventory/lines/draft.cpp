@@ -151,7 +151,8 @@ void record_lines(step& s) {
   if (!draft.is_stored) return;
   auto event = std::exchange(draft.notes, {});
   event.lines = marked::changed_lines(s.next, draft.all);
-  if (event.lines.empty() && event.searches.empty() && draft.all.forgotten.empty() &&
+  const bool has_notes = std::exchange(draft.notes_stopped_goods, false) || !event.searches.empty();
+  if (event.lines.empty() && !has_notes && draft.all.forgotten.empty() &&
       std::ranges::equal(s.next.portions, draft.all.portions, has_same_use) &&
       (s.next.lined || marked::is_plain(s.next)))
     return;

@@ -15,6 +15,7 @@ struct line_draft {
   std::map<std::string, lot::PackedRowT> rows;     // that have changed
   lot::LinesChangedT notes;                        // its `units`, `taken` and `searches`
   bool has_rebooked = false;
+  bool notes_stopped_goods = false;  // so `notes` count even if no line has changed
 
   // What the command says about the stock of its next events.
   marked::mark_test named;

@@ -1,5 +1,6 @@
 // Applies an event's change of stock to the ledger. Holds, inspections, concessions and handling
 // units all go where their lines go.
+#include "actors/inventory/facts/stopped_goods.hpp"
 #include "actors/inventory/held/moved_holds.hpp"
 #include "actors/inventory/lines/conceded.hpp"
 #include "actors/inventory/lines/draft.hpp"
@@ -21,6 +22,7 @@ struct line_movement {
   bool is_use = false;  // it counts against the quantities of concessions
   std::optional<recipient> to = {};
   bool with_part = false;  // the stock goes to a part of the lot, or comes back from one
+  std::string fact = {};   // under which stopped pieces are noted
 };
 
 line_movement movement_by(const lot::TransitT& e) {
@@ -72,7 +74,9 @@ line_movement movement_by(const step& s, const lot::EventUnion& event) {
             .is_use = true,
             .with_part = true};
   if (const auto* e = event.AsStockAdjusted(); e && e->quantity.is_negative())
-    return {{stock_line_of(e->location, e->stock, -e->quantity)}, {}, e->serials};
+    return {.taken = {stock_line_of(e->location, e->stock, -e->quantity)},
+            .units = e->serials,
+            .is_use = e->write_off == lot::WriteOff::count};
   if (const auto* e = event.AsProductionReversed()) return {e->taken, {}, e->serials};
   if (const auto* e = event.AsReceiptReversed()) return {e->taken, {}, e->serials};
   if (const auto* e = event.AsGivenBack()) return {e->taken, {}, e->serials};
@@ -112,10 +116,12 @@ void take_out(step& s, const line_movement& what) {
   auto which = selection_for(s, what);
   const auto allowing_all = portions_allowing_all(all);
   marked::line gone;
+  std::vector<marked::line> parts;
   for (const auto& stock : what.taken)
     for (const auto& part : all.take(stock, which)) {
       all.remove(part);
       add_to(gone, part);
+      if (!what.fact.empty()) parts.push_back(part);
       // A hold whose stock quality has disposed of shrinks with its lines. Any other keeps the
       // place.
       for (const auto& hold : part.all_holds())
@@ -127,6 +133,7 @@ void take_out(step& s, const line_movement& what) {
         all.totals[kind].maybe_sent += count;
       }
     }
+  note_stopped_goods(s, what.fact, parts);
   if (what.is_use) count_use(all, gone, allowing_all);
   lot::TakenMarksRowT row;
   for (auto& portion : all.portions) {
@@ -226,6 +233,10 @@ void move_lines(step& s, const lot::EventUnion& event) {
     if (event.AsTakenIn()) count_as_back(s, *arriving);
     return ledger_of(s).add(std::move(*arriving));
   }
+  auto fact = fact_that_takes(s, event);
+  // Even a plain lot can have inspection stock.
+  if (!fact.empty() && stock_of(s.next, lot::StockType::quality_inspection).is_positive())
+    static_cast<void>(draft_of(s));
   if (!s.lines && !s.next.lined && marked::is_plain(s.next)) return;
   if (const auto* e = event.AsRestrictionSet(); e && e->restricted != s.next.restricted)
     restrict_lines(ledger_of(s), e->restricted);
@@ -235,7 +246,9 @@ void move_lines(step& s, const lot::EventUnion& event) {
     apply_movement(s, {.taken = e->taken});
     apply_movement(s, {.put = e->put});
   }
-  const auto what = movement_by(s, event);
+  auto what = movement_by(s, event);
+  what.fact = std::move(fact);
+  if (event.AsShipmentReversed()) forget_stopped_goods(s, what.key);
   // Stock that returns to a plain lot may have left with marks.
   const bool returns = what.taken.empty() && !what.put.empty();
   if (!returns && !s.lines && marked::is_plain(s.next)) return;

@@ -101,8 +101,11 @@ std::unique_ptr<lot::SourceStatusT> status_for(step& s, const lot::LinkT& link) 
     if (names_others || (!may_take && (!has_left || portion.left.is_zero()))) continue;
     for (auto limit : portion.limits) {
       limit.inspection = with_plant(s, limit.inspection);
-      if (const auto& most = limit.concession->quantity)
-        limit.used = std::max(decimal(), *most - link.quantity);
+      // Goods that have left count as used already, and get no more than was left for them.
+      if (const auto& most = limit.concession->quantity) {
+        const auto excess = has_left ? std::max(decimal(), limit.used - *most) : decimal();
+        limit.used = std::clamp<decimal>(*most - link.quantity + excess, {}, *most);
+      }
       out->limits.push_back(std::move(limit));
     }
   }

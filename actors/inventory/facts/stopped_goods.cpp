@@ -1,0 +1,296 @@
+// A note is a row of `taken_marks`, whose key is "stopped", a separator, and the key of the fact.
+#include "actors/inventory/facts/stopped_goods.hpp"
+
+#include <algorithm>
+
+#include "actors/common/written_off_inputs.hpp"
+#include "actors/inventory/batch_waves.hpp"
+#include "actors/inventory/facts/facts.hpp"
+#include "actors/inventory/held/automatic_holds.hpp"
+#include "actors/inventory/lines/names.hpp"
+#include "actors/inventory/made_from.hpp"
+#include "actors/inventory/portions/decisions.hpp"
+#include "actors/inventory/records/movement_keys.hpp"
+#include "actors/inventory/records/stopped_keys.hpp"
+
+namespace millrace::actors::batches {
+namespace {
+
+using noted_marks = std::map<marked::mark, decimal>;
+using noted_facts = std::map<std::string, noted_marks>;
+
+/// The warehouse may free what it has blocked itself, so such stock does not count.
+bool needs_release(const marked::mark& one) {
+  return one.type == lot::StockType::quality_inspection ||
+         (!marked::is_usable(one.type) && !one.inspection.empty());
+}
+
+bool any_needs_release(const noted_marks& marks) {
+  return std::ranges::any_of(marks, [](const auto& one) { return needs_release(one.first); });
+}
+
+noted_marks marks_in(const lot::TakenMarksRowT& row) {
+  noted_marks out;
+  for (const auto& count : row.counts) out[marked::mark_of(count)] += count.at_most;
+  return out;
+}
+
+noted_marks marks_noted(step& s, const std::string& fact) {
+  const auto row = s.ctx.row<lot::TakenMarksRowT>("taken_marks", stopped_key::of(fact));
+  return row ? marks_in(*row) : noted_marks();
+}
+
+noted_facts facts_noted(step& s, const std::string& prefix) {
+  noted_facts out;
+  for (const auto& [key, row] :
+       s.ctx.rows<lot::TakenMarksRowT>("taken_marks", stopped_key::of(prefix), {}, SIZE_MAX))
+    if (!row.counts.empty()) out.emplace(stopped_key::fact_in(key), marks_in(row));
+  return out;
+}
+
+void store_note(step& s, const std::string& fact, noted_marks marks) {
+  auto& draft = draft_of(s);
+  auto& row = draft.notes.taken.emplace_back();
+  row.movement = stopped_key::of(fact);
+  row.counts = marked::counts_of({.counts = std::move(marks)});
+  draft.notes_stopped_goods = true;
+}
+
+std::optional<lot::ShippedRowT> row_of_departure(step& s, const std::string& fact) {
+  const auto known = s.ctx.row<lot::MovementRowT>("movements", fact);
+  if (!known) return std::nullopt;
+  return s.ctx.row<lot::ShippedRowT>("shipped",
+                                     number_key(static_cast<std::uint32_t>(known->number)));
+}
+
+/// Systems may name a customer differently, so only serial numbers rule a departure out.
+noted_marks marks_that_may_return(step& s, const serials& units) {
+  noted_marks out;
+  for (auto& [fact, marks] : facts_noted(s, stopped_key::departures)) {
+    const auto row = row_of_departure(s, fact);
+    const bool names_others = row && !units.empty() && !row->serials.empty() && !row->other_units &&
+                              std::ranges::find_first_of(units, row->serials) == units.end();
+    if (!names_others) out.merge(marks);
+  }
+  return out;
+}
+
+/// What a usage decision says about the pieces that have left the lot.
+class verdict_on_goods {
+ public:
+  verdict_on_goods(step& s, const lot::LotT& inspected, const lot::DecideUsageT& c)
+      : s_(s),
+        c_(c),
+        rejects_(c.decision == lot::Decision::reject),
+        heir_(inspected.scope ? sharing_inspection(s.next, inspected.inspection) : nullptr),
+        retested_(retested_by(s.next, inspected)) {}
+
+  [[nodiscard]] bool covers(const marked::mark& one) const {
+    if (!needs_release(one)) return false;
+    if (one.awaits(c_.inspection) ||
+        (one.decided && std::ranges::count(retested_, one.inspection) != 0))
+      return true;
+    if (one.type != lot::StockType::quality_inspection) return false;
+    const auto& all = ledger_of(s_);
+    const auto is_picked = [&](const marked::mark& kind) {
+      return kind.picked && kind.from.is(one.from);
+    };
+    // As in a part, untested pieces follow the decision on the rest of their receipt.
+    const auto stays_untested = [&](const marked::mark& kind) {
+      return !kind.picked && kind.type == one.type && kind.from.is(one.from);
+    };
+    if (rejects_) return all.at_most(is_picked).is_positive();
+    return !awaits_decision(one) && all.at_most(is_picked).is_positive() &&
+           all.at_most(stays_untested).is_zero();
+  }
+
+  /// An inspection without any stock is about the whole lot.
+  [[nodiscard]] bool covers_with_lot(const marked::mark& one) const {
+    return one.type == lot::StockType::quality_inspection && !awaits_decision(one);
+  }
+
+  /// `stays_stopped`: even if the decision is no rejection.
+  [[nodiscard]] marked::mark result(marked::mark one, bool stays_stopped) const {
+    one.decided = rejects_ || stays_stopped;
+    one.inspection = c_.inspection;
+    if (one.decided)
+      one.type = lot::StockType::blocked;
+    else if (heir_ != nullptr)
+      one.inspection = heir_->inspection;
+    else
+      one = {.holds = one.holds};
+    return one;
+  }
+
+ private:
+  [[nodiscard]] bool awaits_decision(const marked::mark& one) const {
+    const auto* inspection = one.decided ? nullptr : find_inspection(s_.next, one.inspection);
+    return inspection != nullptr && inspection->open;
+  }
+
+  step& s_;
+  const lot::DecideUsageT& c_;
+  bool rejects_;
+  const lot::LotT* heir_;
+  std::vector<std::string> retested_;
+};
+
+/// Pieces that a decision keeps back without a place may be in a lot that was made from this one.
+bool keeps_unplaced(const lot::DecideUsageT& c) {
+  return std::ranges::any_of(c.quantities, [](const lot::QuantityT& part) {
+    return part.stock != lot::StockType::unrestricted && part.location.empty() &&
+           part.handling_unit.empty() && part.serials.empty();
+  });
+}
+
+}  // namespace
+
+std::string fact_that_takes(const step& s, const lot::EventUnion& event) {
+  if (!(event.AsShipped() || event.AsStockAdjusted()) || !stores_lines(s)) return {};
+  if (const auto* e = event.AsShipped(); e && (e->departed.is_positive() || e->rest))
+    return movement_key::departure(e->shipment, e->item, e->report);
+  const auto* e = event.AsStockAdjusted();
+  if (e == nullptr || !e->quantity.is_negative() || e->write_off != lot::WriteOff::count) return {};
+  return stopped_key::loss(erp_order_in(e->document), s.next.movements);
+}
+
+void note_stopped_goods(step& s, const std::string& fact, const std::vector<marked::line>& parts) {
+  noted_marks stopped;
+  for (const auto& part : parts)
+    for (const auto& [kind, count] : part.counts) {
+      auto noted = kind;
+      noted.holds.insert(part.holds.begin(), part.holds.end());
+      if (needs_release(noted) || !noted.holds.empty()) stopped[noted] += count;
+    }
+  if (stopped.empty()) return;
+  // A departure takes further stock when the lot gets what it lacked.
+  for (const auto& [kind, count] : marks_noted(s, fact)) stopped[kind] += count;
+  store_note(s, fact, std::move(stopped));
+}
+
+void forget_stopped_goods(step& s, const std::string& fact) {
+  if (!marks_noted(s, fact).empty()) store_note(s, fact, {});
+}
+
+void note_untested_use(step& s, const lot::ConsumeT& c) {
+  constexpr auto tested = lot::StockType::quality_inspection;
+  if (!stores_lines(s) || !c.serials.empty() || stock_of(s.next, tested).is_zero() ||
+      (c.stock != tested && c.stock != lot::StockType::unrestricted))
+    return;
+  step trial(s.ctx, s.next);
+  auto named = find_named(trial, {c.handling_unit, c.receipt});
+  if (named.why_not) named = {};
+  marked::line possible;
+  for (const auto& one : ledger_of(trial).lines) {
+    if (!named.where(one) || !is_reachable(one.stock(), c.location)) continue;
+    for (const auto& [kind, count] : one.counts)
+      if (kind.type == tested && named.which(kind))
+        possible.counts[{kind.type, kind.from, kind.inspection, kind.decided}] += count;
+  }
+  // If all of it has one status, the report cannot post before that stock is released.
+  if (possible.statuses().size() > (is_made_from(c.order) ? 0U : 1U))
+    store_note(s, movement_key::consumption(c.order, c.report), std::move(possible.counts));
+}
+
+bool took_unreleased(step& s, const std::string& fact) {
+  return any_needs_release(marks_noted(s, fact));
+}
+
+bool may_link_unreleased(step& s, const lot::LinkT& link) {
+  if (link.same_goods && any_needs_release(marks_that_may_return(s, link.serials))) return true;
+  if (link.order.empty() || is_reported_input(link.report)) return false;
+  const auto order = written_off_for(link.report);
+  return std::ranges::any_of(
+      facts_noted(s, order ? stopped_key::issues_to(*order) : stopped_key::losses),
+      [](const auto& one) { return any_needs_release(one.second); });
+}
+
+void hold_stopped_return(step& s, const lot::ReceiveT& c, const lot::StockLineT& arrived) {
+  const auto marks = marks_that_may_return(s, c.serials);
+  const auto place = [&](hold_cause cause, const std::string& source, lot::HoldEntryT entry) {
+    entry.hold = automatic_hold_id(
+        cause, key_of(s.ctx.plant(), s.ctx.id(), source, std::to_string(s.next.movements)));
+    entry.own_stock_only = true;
+    entry.serials = c.serials;
+    if (c.serials.empty()) {
+      entry.quantity = std::make_unique<decimal>(arrived.quantity);
+      entry.places = {arrived};
+    }
+    raise_automatic_hold(s, cause, std::move(entry), {source});
+    units_come_back(s, c.serials);
+  };
+  if (any_needs_release(marks))
+    return place(hold_cause::unreleased_return, std::string(s.ctx.id()), {});
+  marked::hold_set holds;
+  for (const auto& [kind, count] : marks) holds.insert(kind.holds.begin(), kind.holds.end());
+  for (const auto& id : holds) {
+    const auto* open = find_hold(s, id);
+    // A hold on units or on a receipt takes its returns by itself, as does one that lacks stock.
+    if (open == nullptr || !is_active(*open) || !is_part(*open) || !open->serials.empty() ||
+        !open->receipt.empty() ||
+        quantity_at(open->places, arrived.location, arrived.type) >=
+            quantity_at(s.next.stock, arrived.location, arrived.type))
+      continue;
+    lot::HoldEntryT entry;
+    entry.type = open->type;
+    entry.placed_by = open->placed_by;
+    place(hold_cause::held_return, id, std::move(entry));
+  }
+}
+
+decided_goods decide_stopped_goods(step& s, const lot::LotT& inspected,
+                                   const lot::DecideUsageT& c) {
+  const auto facts = facts_noted(s, {});
+  if (facts.empty()) return {};
+  const verdict_on_goods verdict(s, inspected, c);
+  bool has_stock = ledger_of(s).at_most(&marked::mark::picked).is_positive() ||
+                   (inspected.scope && inspected.scope->elsewhere.is_positive());
+  for (const auto& [fact, marks] : facts)
+    for (const auto& [kind, count] : marks) has_stock |= verdict.covers(kind);
+  decided_goods out;
+  for (const auto& [fact, marks] : facts) {
+    const bool is_use = stopped_key::is_use(fact);
+    // A use is judged against a concession when it posts. Nothing judges a return.
+    const bool stays_stopped =
+        is_use ? is_made_from(parts_of(fact)[1]) && keeps_unplaced(c) : c.concession != nullptr;
+    noted_marks renamed;
+    bool is_covered = false;
+    for (const auto& [kind, count] : marks) {
+      const bool covers = has_stock ? verdict.covers(kind) : verdict.covers_with_lot(kind);
+      const auto now = covers ? verdict.result(kind, stays_stopped) : kind;
+      if (needs_release(now) || !now.holds.empty()) renamed[now] += count;
+      is_covered |= covers;
+    }
+    if (!is_covered) continue;
+    if (is_use && renamed.empty()) out.released_uses.push_back(fact);
+    if (stopped_key::is_departure(fact) && c.decision == lot::Decision::reject)
+      out.rejected_departures.push_back(fact);
+    store_note(s, fact, std::move(renamed));
+  }
+  return out;
+}
+
+void follow_decided_goods(step& s, const decided_goods& goods, const std::string& hold) {
+  constexpr std::size_t escapes_a_message = 500;
+  for (const auto& fact : goods.released_uses) {
+    const auto key = parts_of(fact);
+    const auto posted = s.ctx.row<lot::MovementRowT>("movements", fact);
+    if (posted && !posted->reversed &&
+        !s.ctx.has_row("movements", movement_key::stays_unreleased(key[1], key[2])))
+      use_posted(s, key[1], key[2]);
+  }
+  if (hold.empty()) return;
+  process::ExtendT extend;
+  extend.batch = s.ctx.id();
+  for (const auto& fact : goods.rejected_departures) {
+    const auto row = row_of_departure(s, fact);
+    if (auto escape = row ? escape_of(s, *row, {}) : std::nullopt)
+      extend.escaped.push_back(std::move(*escape));
+    if (extend.escaped.size() < escapes_a_message) continue;
+    tell_extend(s, *find_hold(s, hold), extend);
+    extend.escaped.clear();
+  }
+  if (!extend.escaped.empty()) tell_extend(s, *find_hold(s, hold), std::move(extend));
+}
+
+}  // namespace millrace::actors::batches

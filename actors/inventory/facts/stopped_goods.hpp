@@ -1,0 +1,39 @@
+// Stopped pieces that a fact has taken out of the lot. Their marks are no longer in any line, so
+// the lot notes them by the fact. Usage decisions rename those marks too, and the pieces keep their
+// status if they come back, or turn up in another lot. From feature level 6.
+#pragma once
+
+#include "actors/inventory/lines/draft.hpp"
+
+namespace millrace::actors::batches {
+
+/// The key under which the event's stock is noted. It is empty unless the event is a departure, an
+/// ERP's issue to its order, or a loss whose stock may be elsewhere.
+[[nodiscard]] std::string fact_that_takes(const step& s, const lot::EventUnion& event);
+/// Notes those pieces of the parts that are held, or that quality has not released.
+void note_stopped_goods(step& s, const std::string& fact, const std::vector<marked::line>& parts);
+/// Call when the fact is reversed.
+void forget_stopped_goods(step& s, const std::string& fact);
+/// A consumption that does not post may have used any inspection stock within its reach.
+void note_untested_use(step& s, const lot::ConsumeT& c);
+
+/// Whether the fact with that movement key may have taken pieces that are still not released.
+[[nodiscard]] bool took_unreleased(step& s, const std::string& fact);
+/// The same for the facts that can have brought the goods to the link's output, if no consumption
+/// has.
+[[nodiscard]] bool may_link_unreleased(step& s, const lot::LinkT& link);
+/// Judges a made-from input that is `already_issued` by that. It is in unreleased_use.cpp.
+void judge_issued_stock(step& s, const lot::LinkT& link);
+/// Holds a customer's return if it may be stopped stock that has left.
+void hold_stopped_return(step& s, const lot::ReceiveT& c, const lot::StockLineT& arrived);
+
+struct decided_goods {
+  std::vector<std::string> released_uses, rejected_departures;  // by movement key
+};
+/// Gives the noted marks that the decision covers their result. Call while its stock is picked.
+[[nodiscard]] decided_goods decide_stopped_goods(step& s, const lot::LotT& inspected,
+                                                 const lot::DecideUsageT& c);
+/// Frees the products of the released uses. `hold`, if given, gets the departures as escapes.
+void follow_decided_goods(step& s, const decided_goods& goods, const std::string& hold);
+
+}  // namespace millrace::actors::batches
