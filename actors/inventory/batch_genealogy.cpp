@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <set>
 
-#include "actors/common/written_off_inputs.hpp"
 #include "actors/inventory/facts/facts.hpp"
 #include "actors/inventory/facts/stopped_goods.hpp"
 #include "actors/inventory/facts/without_lot.hpp"
@@ -96,13 +95,6 @@ bool still_used(step& s, const lot::LinkT& link) {
   return !used || !used->reversed;
 }
 
-/// An input that is called issued can come before its issue, and its stock is then still here.
-decimal not_issued_yet(step& s, const lot::LinkOutputT& c, decimal quantity) {
-  if (c.history || is_reported_input(c.report) || !stores_lines(s)) return {};
-  const auto lost = std::max(decimal(), -decimal(s.next.counted));
-  return std::max(decimal(), quantity - s.next.issued - s.next.shipped - s.next.consumed - lost);
-}
-
 /// A link can overtake its consumption, or come without one, and must not free the output before
 /// the lot has judged that use.
 void judge_unposted_use(step& s, const lot::LinkOutputT& c) {
@@ -120,7 +112,7 @@ void judge_unposted_use(step& s, const lot::LinkOutputT& c) {
   const bool issued_before = c.judge && is_made_from(c.order);
   const auto quantity = in_lot_unit(s, c.quantity, c.unit).value_or(c.quantity);
   if (issued_before && !c.history) static_cast<void>(check_expiry(s, used, quantity));
-  judge_release(s, used, issued_before ? not_issued_yet(s, c, quantity) : quantity);
+  judge_release(s, used, issued_before ? decimal() : quantity);
 }
 
 /// An order names the lot as its own output to report a use that is parked at the order. It gives

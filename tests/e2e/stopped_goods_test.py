@@ -22,8 +22,8 @@ class Case(unittest.TestCase):
     def held_as(self, lot, shop=None):
         return [hold.split("-")[0] for hold in (shop or self.s).holds(lot)]
 
-    def repack(self, quantity, status=200, lot="N", **fields):
-        body = {"report": "R", "material": "C", "inputs": [{"batch": self.x} | amount(quantity) | fields]} | amount(quantity)
+    def repack(self, quantity, status=200, lot="N", report="R", **fields):
+        body = {"report": report, "material": "C", "inputs": [{"batch": self.x} | amount(quantity) | fields]} | amount(quantity)
         self.s.send("wms", f"batches/{lot}/made-from", body, status)
         self.s.has_arrived(lot)
 
@@ -40,9 +40,13 @@ class Departures(Case):
         self.s.accept("I1", self.x)
         self.s.untested(self.x, 20, receipt="G2", location="Q")
 
-    def depart(self, quantity, name="S"):
-        goods = {"batch": self.x, "location": "Q", "stock": QI} | amount(quantity)
+    def depart(self, quantity, name="S", **fields):
+        goods = {"batch": self.x, "location": "Q", "stock": QI} | amount(quantity) | fields
         self.s.send("wms", f"shipments/{name}/report-departure", {"report": "GI", "customer": "K1", "lines": [goods]}, 202)
+
+    def escapes(self):
+        view = cluster.request("GET", f"/v1/views/holds/I2?plant={self.s.plant}&reasons=false").json
+        return view["status"], [one["customer"] for one in view.get("escaped", [])]
 
     def take_back(self, quantity, shop=None):
         """Returns whether the warehouse can free the return."""
@@ -50,6 +54,9 @@ class Departures(Case):
         shop.receive(self.x, quantity, stock="returns", customer="K1", location="RET")
         if shop is not self.s:
             becomes(lambda: shop.inputs(self.x), [self.x])
+        return self.can_free_return(shop, quantity)
+
+    def can_free_return(self, shop, quantity):
         body = {"from_stock": "returns", "from_location": "RET", "to_location": "RET"} | amount(quantity)
         return shop.outcome("wms", f"batches/{self.x}/transfer-stock", body) == "ok"
 
@@ -89,13 +96,42 @@ class Departures(Case):
         self.s.inspect("I2", self.x)
         self.depart(10)
         self.s.decide("I2", "reject")
-
-        def hold():
-            view = cluster.get(f"/v1/views/holds/I2?plant={self.s.plant}&reasons=false")
-            return view["status"], [one["customer"] for one in view["escaped"]]
-
-        becomes(hold, ("enforced_with_escapes", ["K1"]))
+        becomes(self.escapes, ("enforced_with_escapes", ["K1"]))
         self.assertFalse(self.take_back(10))
+
+    def test_the_rest_of_the_receipt_may_be_in_a_part(self):
+        self.depart(5)
+        self.s.split(self.x, "PART", 15, location="Q", stock=QI)
+        self.s.inspect("I2", self.x)
+        self.s.decide("I2", "reject")
+        becomes(self.escapes, ("enforced_with_escapes", ["K1"]))
+
+    def test_a_part_may_have_no_stock_left(self):
+        self.s.split(self.x, "PART", 5, location="Q", stock=QI)
+        self.depart(5, batch="PART")
+        self.s.inspect("I2", self.x)
+        self.s.decide("I2", "reject")
+        becomes(self.escapes, ("enforced_with_escapes", ["K1"]))
+
+    def test_a_decision_that_keeps_pieces_back_releases_none_that_have_left(self):
+        self.depart(15)
+        self.s.inspect("I2", self.x)
+        self.s.decide("I2", "accept", quantities=[{"stock": BLOCKED, "location": "Q"} | amount(5)])
+        self.assertFalse(self.take_back(15))
+
+    def test_a_return_that_is_reported_before_its_departure_is_held_then(self):
+        self.s.receive(self.x, 20, stock="returns", customer="K1", location="RET")
+        self.depart(20)
+        self.assertEqual(self.held_as(self.x), ["unreleased"])
+        self.assertFalse(self.can_free_return(self.s, 20))
+
+    def test_an_inspection_whose_own_stock_has_gone_releases_no_other(self):
+        self.depart(20)
+        self.s.untested(self.x, 5, receipt="G3", location="Q")
+        self.s.inspect("I3", self.x, receipt="G3")
+        self.s.send("erp", f"batches/{self.x}/reverse-receipt", {"receipt": "G3", "reason": "wrong lot"})
+        self.s.decide("I3", "accept")
+        self.assertFalse(self.take_back(5))
 
     def test_a_reversed_departure_stops_no_return(self):
         self.s.ship(self.x, 10, location="IN")
@@ -140,6 +176,13 @@ class EarlyUses(Case):
         self.s.accept("I2", self.x)
         becomes(lambda: self.s.holds("N"), [])
 
+    def test_a_repacked_lot_gets_a_later_concession(self):
+        self.repack(40, 202, location="IN")
+        self.s.decide("I1", "conditional", concession={"concession": "CN", "customer": "K1"})
+        becomes(lambda: len(self.s.lot("N").get("portions", [])), 1)
+        self.s.free("N", self.s.holds("N")[0])
+        self.assertEqual((self.s.ship("N", 1, "K9"), self.s.ship("N", 40, "K1")), ("batch.concession", "ok"))
+
     def test_a_product_stays_held_if_the_other_receipt_is_rejected(self):
         self.use()
         self.s.inspect("I2", self.x)
@@ -172,9 +215,25 @@ class IssuedInputs(Case):
         self.repack(10, already_issued=True)
         self.assertEqual(self.held_as("N"), ["unreleased"])
 
-    def test_a_link_that_precedes_its_issue_is_judged_by_the_stock(self):
-        self.repack(10, already_issued=True)
+    def test_an_issue_without_an_order_may_be_that_of_any_order(self):
+        self.s.decide("I", "accept", quantities=[{"stock": BLOCKED} | amount(10)])
+        self.issue(10, "erp-order/none", stock=BLOCKED, location="IN")
+        self.repack(10, report="loss/1/8", already_issued=True)
         self.assertEqual(self.held_as("N"), ["unreleased"])
+
+    def test_an_issue_that_was_taken_back_stops_nothing(self):
+        self.issue(10, stock=QI, location="IN")
+        self.issue(-10, stock=QI, location="IN")
+        self.repack(10, report="loss/1/8", already_issued=True)
+        self.assertEqual(self.s.holds("N"), [])
+
+    def test_missing_blocked_pieces_are_suspect_only_if_released_stock_does_not_cover_the_link(self):
+        self.s.decide("I", "accept", quantities=[{"stock": BLOCKED} | amount(2)])
+        self.issue(2, "count", stock=BLOCKED, location="IN")
+        self.repack(2, lot="RELABELLED", already_issued=True)
+        self.issue(10, location="IN")
+        self.repack(10, already_issued=True)
+        self.assertEqual((self.held_as("RELABELLED"), self.held_as("N")), (["unreleased"], []))
 
     def test_a_loss_of_stock_that_has_passed_since_stops_nothing(self):
         self.issue(10, "count", stock=QI, location="IN")
@@ -187,7 +246,13 @@ class IssuedInputs(Case):
         self.assertEqual(self.s.ship(self.x, 5), "ok")
         self.issue(20, location="IN")
         self.repack(20, already_issued=True)
-        self.assertEqual([self.s.ship(*asked) == "ok" for asked in ((self.x, 1), ("N", 16), ("N", 15))], [False, False, True])
+        self.assertEqual([self.s.ship(*asked) == "ok" for asked in (("N", 1), (self.x, 16), (self.x, 15))], [False, False, True])
+
+    def test_a_quantity_that_allows_all_pieces_allows_the_repacked_ones(self):
+        self.s.decide("I", "conditional", concession={"concession": "CN", "customer": "K"} | amount(50))
+        self.issue(20, location="IN")
+        self.repack(20, already_issued=True)
+        self.assertEqual((self.s.ship("N", 20), self.s.ship(self.x, 30)), ("ok", "ok"))
 
 
 if __name__ == "__main__":

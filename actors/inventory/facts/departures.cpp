@@ -277,6 +277,7 @@ void record_departure(step& s, const lot::DepartT& c, decimal quantity) {
       held_handling_unit(s, event.packed_in) || unit_at_held_place(s, s.next, event.serials);
   const auto issued = event.quantity;
   s.emit(std::move(event));
+  hold_earlier_returns(s, c);
   record_lines(s);
   const auto row = row_after(s, {});
   if (s.next.more_holds)

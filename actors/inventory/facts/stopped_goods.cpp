@@ -25,9 +25,14 @@ bool needs_release(const marked::mark& one) {
          (!marked::is_usable(one.type) && !one.inspection.empty());
 }
 
-bool any_needs_release(const noted_marks& marks) {
-  return std::ranges::any_of(marks, [](const auto& one) { return needs_release(one.first); });
+decimal unreleased_in(const noted_marks& marks) {
+  decimal sum;
+  for (const auto& [kind, count] : marks)
+    if (needs_release(kind)) sum += count;
+  return sum;
 }
+
+bool any_needs_release(const noted_marks& marks) { return unreleased_in(marks).is_positive(); }
 
 noted_marks marks_in(const lot::TakenMarksRowT& row) {
   noted_marks out;
@@ -80,6 +85,7 @@ class verdict_on_goods {
  public:
   verdict_on_goods(step& s, const lot::LotT& inspected, const lot::DecideUsageT& c)
       : s_(s),
+        inspected_(inspected),
         c_(c),
         rejects_(c.decision == lot::Decision::reject),
         heir_(inspected.scope ? sharing_inspection(s.next, inspected.inspection) : nullptr),
@@ -99,14 +105,19 @@ class verdict_on_goods {
     const auto stays_untested = [&](const marked::mark& kind) {
       return !kind.picked && kind.type == one.type && kind.from.is(one.from);
     };
-    if (rejects_) return all.at_most(is_picked).is_positive();
-    return !awaits_decision(one) && all.at_most(is_picked).is_positive() &&
-           all.at_most(stays_untested).is_zero();
+    if (all.at_most(is_picked).is_positive())
+      return rejects_ || (!awaits_decision(one) && all.at_most(stays_untested).is_zero());
+    // The lot does not know which receipts the inspection covers in other lots.
+    const bool spans_lots = inspected_.via.empty()
+                                ? inspected_.scope && inspected_.scope->left_before
+                                : one.from.batch != awaited_name(s_.ctx.plant(), s_.ctx.id());
+    return rejects_ && spans_lots && !awaits_decision(one);
   }
 
-  /// An inspection without any stock is about the whole lot.
+  /// A lot's first inspection is about all of it, if no stock is left to test.
   [[nodiscard]] bool covers_with_lot(const marked::mark& one) const {
-    return one.type == lot::StockType::quality_inspection && !awaits_decision(one);
+    return inspected_.quality_before == lot::Quality::quarantine &&
+           one.type == lot::StockType::quality_inspection && !awaits_decision(one);
   }
 
   /// `stays_stopped`: even if the decision is no rejection.
@@ -129,18 +140,54 @@ class verdict_on_goods {
   }
 
   step& s_;
+  const lot::LotT& inspected_;
   const lot::DecideUsageT& c_;
   bool rejects_;
   const lot::LotT* heir_;
   std::vector<std::string> retested_;
 };
 
-/// Pieces that a decision keeps back without a place may be in a lot that was made from this one.
-bool keeps_unplaced(const lot::DecideUsageT& c) {
-  return std::ranges::any_of(c.quantities, [](const lot::QuantityT& part) {
-    return part.stock != lot::StockType::unrestricted && part.location.empty() &&
-           part.handling_unit.empty() && part.serials.empty();
+/// A decision that sorts its stock has not seen the pieces that have left.
+bool keeps_some_back(const lot::DecideUsageT& c, const marked::mark& one) {
+  return std::ranges::any_of(c.quantities, [&](const lot::QuantityT& part) {
+    return part.stock != lot::StockType::unrestricted &&
+           (part.receipt.empty() || one.from.receipt.empty() || part.receipt == one.from.receipt);
   });
+}
+
+void hold_return(step& s, hold_cause cause, const std::string& source, lot::HoldEntryT entry,
+                 const lot::StockLineT& stock) {
+  entry.hold =
+      automatic_hold_id(cause, key_of(s.ctx.plant(), s.ctx.id(), key_of(source, stock.location),
+                                      std::to_string(s.next.movements)));
+  entry.own_stock_only = true;
+  const auto units = entry.serials;
+  if (units.empty()) {
+    entry.quantity = std::make_unique<decimal>(stock.quantity);
+    entry.places = {stock};
+  }
+  raise_automatic_hold(s, cause, std::move(entry), {source});
+  units_come_back(s, units);
+}
+
+/// A repacked lot has no stock under the inspection, so the decision's own notice limits none.
+void concede_repacked(step& s, const std::string& inspection, const std::string& output) {
+  auto notice = notice_of(s, lot::QualityChange::limited);
+  for (const auto& portion : s.next.portions)
+    for (auto limit : portion.limits) {
+      if (limit.inspection != inspection) continue;
+      limit.inspection = with_plant(s, inspection);
+      // The report stays parked if the concession names a recipient, and so uses no quantity.
+      const auto& terms = *limit.concession;
+      if (terms.quantity && !(terms.customer.empty() && terms.order.empty()))
+        limit.used = *terms.quantity;
+      notice.limits.push_back(std::move(limit));
+    }
+  if (notice.limits.empty()) return;
+  notice.limited = std::make_unique<lot::QuantityT>();
+  notice.limited->quantity = s.next.arrived;
+  notice.limited->unit = s.next.unit;
+  s.d.tell<lot::schema>(output, notice, Lane::hold);
 }
 
 }  // namespace
@@ -151,7 +198,7 @@ std::string fact_that_takes(const step& s, const lot::EventUnion& event) {
     return movement_key::departure(e->shipment, e->item, e->report);
   const auto* e = event.AsStockAdjusted();
   if (e == nullptr || !e->quantity.is_negative() || e->write_off != lot::WriteOff::count) return {};
-  return stopped_key::loss(erp_order_in(e->document), s.next.movements);
+  return stopped_key::loss(erp_order_in(e->document));
 }
 
 void note_stopped_goods(step& s, const std::string& fact, const std::vector<marked::line>& parts) {
@@ -163,13 +210,23 @@ void note_stopped_goods(step& s, const std::string& fact, const std::vector<mark
       if (needs_release(noted) || !noted.holds.empty()) stopped[noted] += count;
     }
   if (stopped.empty()) return;
-  // A departure takes further stock when the lot gets what it lacked.
   for (const auto& [kind, count] : marks_noted(s, fact)) stopped[kind] += count;
   store_note(s, fact, std::move(stopped));
 }
 
-void forget_stopped_goods(step& s, const std::string& fact) {
-  if (!marks_noted(s, fact).empty()) store_note(s, fact, {});
+void take_back_stopped_goods(step& s, const lot::EventUnion& event) {
+  if (const auto* e = event.AsShipmentReversed())
+    if (const auto fact = movement_key::departure(e->shipment, e->item, e->report);
+        !marks_noted(s, fact).empty())
+      store_note(s, fact, {});
+  const auto* e = event.AsStockAdjusted();
+  if (e == nullptr || !e->quantity.is_positive() || marked::is_usable(e->stock)) return;
+  const auto fact = stopped_key::loss(erp_order_in(e->document));
+  auto marks = marks_noted(s, fact);
+  if (marks.empty()) return;
+  marked::line rest{.quantity = unreleased_in(marks) - e->quantity, .counts = std::move(marks)};
+  rest.trim();
+  store_note(s, fact, std::move(rest.counts));
 }
 
 void note_untested_use(step& s, const lot::ConsumeT& c) {
@@ -199,28 +256,28 @@ bool took_unreleased(step& s, const std::string& fact) {
 bool may_link_unreleased(step& s, const lot::LinkT& link) {
   if (link.same_goods && any_needs_release(marks_that_may_return(s, link.serials))) return true;
   if (link.order.empty() || is_reported_input(link.report)) return false;
-  const auto order = written_off_for(link.report);
-  return std::ranges::any_of(
-      facts_noted(s, order ? stopped_key::issues_to(*order) : stopped_key::losses),
-      [](const auto& one) { return any_needs_release(one.second); });
+  // A user can add an issue to its order afterwards.
+  if (const auto order = written_off_for(link.report))
+    return took_unreleased(s, stopped_key::loss(*order)) ||
+           took_unreleased(s, stopped_key::loss(no_erp_order));
+  // Missing stock is suspect only if the released stock that has left does not cover the link.
+  return std::ranges::any_of(facts_noted(s, stopped_key::losses), [&](const auto& one) {
+    const auto stopped = unreleased_in(one.second);
+    return stopped.is_positive() &&
+           (one.first != stopped_key::loss({}) || issued_or_lost(s.next) - stopped < link.quantity);
+  });
+}
+
+decimal issued_or_lost(const lot::StateT& state) {
+  return state.issued - std::min<decimal>(decimal(), state.counted);
 }
 
 void hold_stopped_return(step& s, const lot::ReceiveT& c, const lot::StockLineT& arrived) {
   const auto marks = marks_that_may_return(s, c.serials);
-  const auto place = [&](hold_cause cause, const std::string& source, lot::HoldEntryT entry) {
-    entry.hold = automatic_hold_id(
-        cause, key_of(s.ctx.plant(), s.ctx.id(), source, std::to_string(s.next.movements)));
-    entry.own_stock_only = true;
-    entry.serials = c.serials;
-    if (c.serials.empty()) {
-      entry.quantity = std::make_unique<decimal>(arrived.quantity);
-      entry.places = {arrived};
-    }
-    raise_automatic_hold(s, cause, std::move(entry), {source});
-    units_come_back(s, c.serials);
-  };
+  lot::HoldEntryT entry;
+  entry.serials = c.serials;
   if (any_needs_release(marks))
-    return place(hold_cause::unreleased_return, std::string(s.ctx.id()), {});
+    return hold_return(s, hold_cause::unreleased_return, std::string(s.ctx.id()), entry, arrived);
   marked::hold_set holds;
   for (const auto& [kind, count] : marks) holds.insert(kind.holds.begin(), kind.holds.end());
   for (const auto& id : holds) {
@@ -231,11 +288,23 @@ void hold_stopped_return(step& s, const lot::ReceiveT& c, const lot::StockLineT&
         quantity_at(open->places, arrived.location, arrived.type) >=
             quantity_at(s.next.stock, arrived.location, arrived.type))
       continue;
-    lot::HoldEntryT entry;
     entry.type = open->type;
     entry.placed_by = open->placed_by;
-    place(hold_cause::held_return, id, std::move(entry));
+    hold_return(s, hold_cause::held_return, id, entry, arrived);
   }
+}
+
+void hold_earlier_returns(step& s, const lot::DepartT& c) {
+  const auto is_its_note = [key = stopped_key::of(movement_key::departure(
+                                c.shipment, c.item, c.report))](const lot::TakenMarksRowT& row) {
+    return row.movement == key && any_needs_release(marks_in(row));
+  };
+  if (!s.lines || std::ranges::none_of(s.lines->notes.taken, is_its_note)) return;
+  const auto is_unheld_return = [](const marked::line& one) {
+    return one.type == lot::StockType::returns && one.all_holds().empty();
+  };
+  for (const auto& stock : ledger_of(s).places(marked::any_mark, is_unheld_return))
+    hold_return(s, hold_cause::unreleased_return, std::string(s.ctx.id()), {}, stock);
 }
 
 decided_goods decide_stopped_goods(step& s, const lot::LotT& inspected,
@@ -247,22 +316,24 @@ decided_goods decide_stopped_goods(step& s, const lot::LotT& inspected,
                    (inspected.scope && inspected.scope->elsewhere.is_positive());
   for (const auto& [fact, marks] : facts)
     for (const auto& [kind, count] : marks) has_stock |= verdict.covers(kind);
-  decided_goods out;
+  decided_goods out{c.inspection};
   for (const auto& [fact, marks] : facts) {
     const bool is_use = stopped_key::is_use(fact);
-    // A use is judged against a concession when it posts. Nothing judges a return.
-    const bool stays_stopped =
-        is_use ? is_made_from(parts_of(fact)[1]) && keeps_unplaced(c) : c.concession != nullptr;
+    const auto order = is_use ? parts_of(fact)[1] : std::string();
     noted_marks renamed;
     bool is_covered = false;
     for (const auto& [kind, count] : marks) {
       const bool covers = has_stock ? verdict.covers(kind) : verdict.covers_with_lot(kind);
+      // An order's use is still on the books, and is judged against the result when it posts.
+      const bool stays_stopped = (!is_use && c.concession) ||
+                                 ((!is_use || is_made_from(order)) && keeps_some_back(c, kind));
       const auto now = covers ? verdict.result(kind, stays_stopped) : kind;
       if (needs_release(now) || !now.holds.empty()) renamed[now] += count;
       is_covered |= covers;
     }
     if (!is_covered) continue;
     if (is_use && renamed.empty()) out.released_uses.push_back(fact);
+    if (is_made_from(order)) out.repacked.insert(order.substr(made_from_prefix.size()));
     if (stopped_key::is_departure(fact) && c.decision == lot::Decision::reject)
       out.rejected_departures.push_back(fact);
     store_note(s, fact, std::move(renamed));
@@ -272,6 +343,7 @@ decided_goods decide_stopped_goods(step& s, const lot::LotT& inspected,
 
 void follow_decided_goods(step& s, const decided_goods& goods, const std::string& hold) {
   constexpr std::size_t escapes_a_message = 500;
+  for (const auto& output : goods.repacked) concede_repacked(s, goods.inspection, output);
   for (const auto& fact : goods.released_uses) {
     const auto key = parts_of(fact);
     const auto posted = s.ctx.row<lot::MovementRowT>("movements", fact);

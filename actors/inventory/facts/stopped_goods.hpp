@@ -12,8 +12,8 @@ namespace millrace::actors::batches {
 [[nodiscard]] std::string fact_that_takes(const step& s, const lot::EventUnion& event);
 /// Notes those pieces of the parts that are held, or that quality has not released.
 void note_stopped_goods(step& s, const std::string& fact, const std::vector<marked::line>& parts);
-/// Call when the fact is reversed.
-void forget_stopped_goods(step& s, const std::string& fact);
+/// A reversed departure ends its note, and a gain of stopped stock reduces that of the losses.
+void take_back_stopped_goods(step& s, const lot::EventUnion& event);
 /// A consumption that does not post may have used any inspection stock within its reach.
 void note_untested_use(step& s, const lot::ConsumeT& c);
 
@@ -24,11 +24,17 @@ void note_untested_use(step& s, const lot::ConsumeT& c);
 [[nodiscard]] bool may_link_unreleased(step& s, const lot::LinkT& link);
 /// Judges a made-from input that is `already_issued` by that. It is in unreleased_use.cpp.
 void judge_issued_stock(step& s, const lot::LinkT& link);
+/// Stock that has left by the lot's own movements, or that counts have missed.
+[[nodiscard]] decimal issued_or_lost(const lot::StateT& state);
 /// Holds a customer's return if it may be stopped stock that has left.
 void hold_stopped_return(step& s, const lot::ReceiveT& c, const lot::StockLineT& arrived);
+/// A departure can be reported after its return. Call between its event and `record_lines`.
+void hold_earlier_returns(step& s, const lot::DepartT& c);
 
 struct decided_goods {
-  std::vector<std::string> released_uses, rejected_departures;  // by movement key
+  std::string inspection = {};
+  std::vector<std::string> released_uses = {}, rejected_departures = {};  // by movement key
+  std::set<std::string> repacked = {};  // lots whose made-from report may have used its stock
 };
 /// Gives the noted marks that the decision covers their result. Call while its stock is picked.
 [[nodiscard]] decided_goods decide_stopped_goods(step& s, const lot::LotT& inspected,

@@ -120,12 +120,12 @@ made apply_decision(step& s, const lot::LotT inspected, const lot::DecideUsageT&
   auto notice = notice_of(s, lot::QualityChange::usage_decided, followed);
   const auto pool = pick_decided_stock(s, inspected, c.decision);
   auto covered = covered_by(s, inspected, pool, followed);
+  const auto goods = decide_stopped_goods(s, inspected, c);
   if (followed && covered.whole_lot && !followed->reaches_stock &&
-      !may_have_freed(s.next, *followed)) {
+      goods.rejected_departures.empty() && !may_have_freed(s.next, *followed)) {
     close_inspection(s, inspected, std::move(notice));
     return s.done();
   }
-  const auto goods = decide_stopped_goods(s, inspected, c);
   lot::UsageDecidedT event;
   const bool rejects = c.decision == lot::Decision::reject;
   const bool own_stock = rejects && rejects_own_stock(s, inspected, followed);
@@ -155,8 +155,9 @@ made apply_decision(step& s, const lot::LotT inspected, const lot::DecideUsageT&
       event.concession ? std::make_unique<lot::ConcessionT>(*event.concession) : nullptr;
   notice.allowance = decide_portions(s, std::move(covered), event);
   const auto hold = hold_of(inspected, c.inspection);
-  const bool holds = rejects && !(followed && followed->reaches_stock) &&
-                     !(own_stock && pool.empty()) && !s.ctx.has_row("holds", hold);
+  const bool is_all_in_parts = own_stock && pool.empty() && goods.rejected_departures.empty();
+  const bool holds = rejects && !(followed && followed->reaches_stock) && !is_all_in_parts &&
+                     !s.ctx.has_row("holds", hold);
   lot::HoldEntryT kept;
   kept.hold = units_hold(c.inspection);
   if (auto no = give_results(s, inspected, c, holds && own_stock ? hold : "", event, kept, notice))

@@ -74,9 +74,7 @@ line_movement movement_by(const step& s, const lot::EventUnion& event) {
             .is_use = true,
             .with_part = true};
   if (const auto* e = event.AsStockAdjusted(); e && e->quantity.is_negative())
-    return {.taken = {stock_line_of(e->location, e->stock, -e->quantity)},
-            .units = e->serials,
-            .is_use = e->write_off == lot::WriteOff::count};
+    return {{stock_line_of(e->location, e->stock, -e->quantity)}, {}, e->serials};
   if (const auto* e = event.AsProductionReversed()) return {e->taken, {}, e->serials};
   if (const auto* e = event.AsReceiptReversed()) return {e->taken, {}, e->serials};
   if (const auto* e = event.AsGivenBack()) return {e->taken, {}, e->serials};
@@ -229,6 +227,7 @@ void restrict_lines(marked::ledger& all, bool restricted) {
 }  // namespace
 
 void move_lines(step& s, const lot::EventUnion& event) {
+  take_back_stopped_goods(s, event);
   if (auto arriving = new_stock(s, event)) {
     if (event.AsTakenIn()) count_as_back(s, *arriving);
     return ledger_of(s).add(std::move(*arriving));
@@ -248,7 +247,6 @@ void move_lines(step& s, const lot::EventUnion& event) {
   }
   auto what = movement_by(s, event);
   what.fact = std::move(fact);
-  if (event.AsShipmentReversed()) forget_stopped_goods(s, what.key);
   // Stock that returns to a plain lot may have left with marks.
   const bool returns = what.taken.empty() && !what.put.empty();
   if (!returns && !s.lines && marked::is_plain(s.next)) return;

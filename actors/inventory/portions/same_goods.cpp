@@ -1,4 +1,5 @@
 #include "actors/inventory/portions/same_goods.hpp"
+#include "actors/inventory/facts/stopped_goods.hpp"
 #include "actors/inventory/lines/draft.hpp"
 #include "actors/inventory/made_from.hpp"
 #include "actors/inventory/portions/transfers.hpp"
@@ -75,6 +76,16 @@ void limit_goods(step& s, lot::FollowQualityT notice, const marked::mark_test& a
   if (!is_all_here) tell_parts(s, std::move(notice));
 }
 
+/// A loss or an ERP's issue is not counted against a concession's quantity. Such goods get only
+/// what the source cannot use for the stock that it still has.
+decimal allowance_for(const step& s, const lot::LinkT& link, const lot::PortionT& portion) {
+  const bool is_uncounted =
+      !link.material.empty() && !link.order.empty() && issued_or_lost(s.next) >= link.quantity;
+  if (!is_uncounted) return link.quantity;
+  const auto staying = quantity_in(portion.places);
+  return std::max(decimal(), within_allowance(portion, staying + link.quantity) - staying);
+}
+
 }  // namespace
 
 bool has_same_goods(step& s, const lot::LinkT& link, const std::string& output_material) {
@@ -101,11 +112,8 @@ std::unique_ptr<lot::SourceStatusT> status_for(step& s, const lot::LinkT& link) 
     if (names_others || (!may_take && (!has_left || portion.left.is_zero()))) continue;
     for (auto limit : portion.limits) {
       limit.inspection = with_plant(s, limit.inspection);
-      // Goods that have left count as used already, and get no more than was left for them.
-      if (const auto& most = limit.concession->quantity) {
-        const auto excess = has_left ? std::max(decimal(), limit.used - *most) : decimal();
-        limit.used = std::clamp<decimal>(*most - link.quantity + excess, {}, *most);
-      }
+      if (const auto& most = limit.concession->quantity)
+        limit.used = std::max(decimal(), *most - allowance_for(s, link, portion));
       out->limits.push_back(std::move(limit));
     }
   }

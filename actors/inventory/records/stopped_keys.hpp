@@ -12,18 +12,13 @@ inline constexpr std::string_view prefix = "stopped\x1f";
 inline std::string of(std::string_view fact) { return std::string(prefix).append(fact); }
 inline std::string fact_in(std::string_view key) { return std::string(key.substr(prefix.size())); }
 
-/// `order` is the ERP's if it has issued the stock to one.
-inline std::string loss(std::string_view order, std::uint64_t movement) {
-  return key_of("loss", order, std::to_string(movement));
-}
+/// All issues to one of the ERP's orders, or without an order all that counts have missed.
+inline std::string loss(std::string_view order) { return key_of("loss", order); }
 
 // ---- prefixes of facts ----
 
 inline constexpr const char* departures = "depart\x1f";
 inline constexpr const char* losses = "loss\x1f";
-inline std::string issues_to(std::string_view order) {
-  return std::string(losses).append(order) + '\x1f';
-}
 
 inline std::string_view kind_of(std::string_view fact) { return fact.substr(0, fact.find('\x1f')); }
 inline bool is_departure(std::string_view fact) { return kind_of(fact) == "depart"; }
