@@ -2,7 +2,7 @@
 
 import unittest
 
-from quality_shop import Warehouse, small_pages
+from quality_shop import PAST, Warehouse, small_pages
 from shop import amount, becomes
 
 QI, BLOCKED = "quality_inspection", "blocked"
@@ -40,9 +40,10 @@ class Departures(Case):
         self.s.accept("I1", self.x)
         self.s.untested(self.x, 20, receipt="G2", location="Q")
 
-    def depart(self, quantity, name="S", **fields):
+    def depart(self, quantity, name="S", when=None, **fields):
         goods = {"batch": self.x, "location": "Q", "stock": QI} | amount(quantity) | fields
-        self.s.send("wms", f"shipments/{name}/report-departure", {"report": "GI", "customer": "K1", "lines": [goods]}, 202)
+        body = {"report": "GI", "customer": "K1", "lines": [goods]} | ({"occurred_at": when} if when else {})
+        self.s.send("wms", f"shipments/{name}/report-departure", body, 202)
 
     def escapes(self):
         view = cluster.request("GET", f"/v1/views/holds/I2?plant={self.s.plant}&reasons=false").json
@@ -105,6 +106,16 @@ class Departures(Case):
         self.s.inspect("I2", self.x)
         self.s.decide("I2", "reject")
         becomes(self.escapes, ("enforced_with_escapes", ["K1"]))
+        self.assertEqual(self.s.ship(self.x, 50), "ok")
+
+    def test_the_retest_of_another_receipt_releases_nothing(self):
+        self.depart(20)
+        self.s.untested(self.x, 10, receipt="G3", location="Q")
+        self.s.split(self.x, "PART", 5, location="Q", stock=QI)
+        self.s.inspect("I3", self.x, receipt="G3")
+        self.s.decide("I3", "reject")
+        self.s.accept("I4", self.x, retest_of="I3")
+        self.assertFalse(self.take_back(5))
 
     def test_a_part_may_have_no_stock_left(self):
         self.s.split(self.x, "PART", 5, location="Q", stock=QI)
@@ -121,7 +132,9 @@ class Departures(Case):
 
     def test_a_return_that_is_reported_before_its_departure_is_held_then(self):
         self.s.receive(self.x, 20, stock="returns", customer="K1", location="RET")
-        self.depart(20)
+        self.depart(5, "LATER")
+        self.assertEqual(self.s.holds(self.x), [])
+        self.depart(15, when=PAST)
         self.assertEqual(self.held_as(self.x), ["unreleased"])
         self.assertFalse(self.can_free_return(self.s, 20))
 
@@ -219,7 +232,9 @@ class IssuedInputs(Case):
         self.s.decide("I", "accept", quantities=[{"stock": BLOCKED} | amount(10)])
         self.issue(10, "erp-order/none", stock=BLOCKED, location="IN")
         self.repack(10, report="loss/1/8", already_issued=True)
-        self.assertEqual(self.held_as("N"), ["unreleased"])
+        self.issue(10, "erp-order/9", location="IN")
+        self.repack(10, lot="NEXT", report="loss/2/9", already_issued=True)
+        self.assertEqual((self.held_as("N"), self.held_as("NEXT")), (["unreleased"], []))
 
     def test_an_issue_that_was_taken_back_stops_nothing(self):
         self.issue(10, stock=QI, location="IN")
@@ -231,9 +246,10 @@ class IssuedInputs(Case):
         self.s.decide("I", "accept", quantities=[{"stock": BLOCKED} | amount(2)])
         self.issue(2, "count", stock=BLOCKED, location="IN")
         self.repack(2, lot="RELABELLED", already_issued=True)
+        self.repack(10, lot="EARLY", already_issued=True)
         self.issue(10, location="IN")
         self.repack(10, already_issued=True)
-        self.assertEqual((self.held_as("RELABELLED"), self.held_as("N")), (["unreleased"], []))
+        self.assertEqual([self.held_as(lot) for lot in ("RELABELLED", "EARLY", "N")], [["unreleased"], [], []])
 
     def test_a_loss_of_stock_that_has_passed_since_stops_nothing(self):
         self.issue(10, "count", stock=QI, location="IN")

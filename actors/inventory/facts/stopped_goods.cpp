@@ -105,13 +105,16 @@ class verdict_on_goods {
     const auto stays_untested = [&](const marked::mark& kind) {
       return !kind.picked && kind.type == one.type && kind.from.is(one.from);
     };
-    if (all.at_most(is_picked).is_positive())
-      return rejects_ || (!awaits_decision(one) && all.at_most(stays_untested).is_zero());
-    // The lot does not know which receipts the inspection covers in other lots.
+    return all.at_most(is_picked).is_positive() &&
+           (rejects_ || (!awaits_decision(one) && all.at_most(stays_untested).is_zero()));
+  }
+
+  /// The lot does not know which receipts an inspection covers in other lots.
+  [[nodiscard]] bool may_cover(const marked::mark& one) const {
     const bool spans_lots = inspected_.via.empty()
                                 ? inspected_.scope && inspected_.scope->left_before
                                 : one.from.batch != awaited_name(s_.ctx.plant(), s_.ctx.id());
-    return rejects_ && spans_lots && !awaits_decision(one);
+    return spans_lots && one.type == lot::StockType::quality_inspection && !awaits_decision(one);
   }
 
   /// A lot's first inspection is about all of it, if no stock is left to test.
@@ -256,15 +259,19 @@ bool took_unreleased(step& s, const std::string& fact) {
 bool may_link_unreleased(step& s, const lot::LinkT& link) {
   if (link.same_goods && any_needs_release(marks_that_may_return(s, link.serials))) return true;
   if (link.order.empty() || is_reported_input(link.report)) return false;
-  // A user can add an issue to its order afterwards.
-  if (const auto order = written_off_for(link.report))
+  if (const auto order = written_off_for(link.report)) {
+    // A user can add an issue to its order afterwards.
+    const auto issued = s.ctx.row<lot::MovementRowT>("movements", erp_issue_key(*order));
     return took_unreleased(s, stopped_key::loss(*order)) ||
-           took_unreleased(s, stopped_key::loss(no_erp_order));
-  // Missing stock is suspect only if the released stock that has left does not cover the link.
+           ((!issued || issued->quantity < link.quantity) &&
+            took_unreleased(s, stopped_key::loss(no_erp_order)));
+  }
+  // Missing stock is suspect only if the stock that has left cannot cover the link without it.
+  const auto spare = issued_or_lost(s.next) - link.quantity;
   return std::ranges::any_of(facts_noted(s, stopped_key::losses), [&](const auto& one) {
     const auto stopped = unreleased_in(one.second);
-    return stopped.is_positive() &&
-           (one.first != stopped_key::loss({}) || issued_or_lost(s.next) - stopped < link.quantity);
+    return one.first == stopped_key::loss({}) ? !spare.is_negative() && spare < stopped
+                                              : stopped.is_positive();
   });
 }
 
@@ -299,7 +306,10 @@ void hold_earlier_returns(step& s, const lot::DepartT& c) {
                                 c.shipment, c.item, c.report))](const lot::TakenMarksRowT& row) {
     return row.movement == key && any_needs_release(marks_in(row));
   };
-  if (!s.lines || std::ranges::none_of(s.lines->notes.taken, is_its_note)) return;
+  const bool predates_return = c.occurred_at.given() && c.occurred_at < s.next.last_return;
+  if (!predates_return || !c.serials.empty() || !s.lines ||
+      std::ranges::none_of(s.lines->notes.taken, is_its_note))
+    return;
   const auto is_unheld_return = [](const marked::line& one) {
     return one.type == lot::StockType::returns && one.all_holds().empty();
   };
@@ -321,7 +331,7 @@ decided_goods decide_stopped_goods(step& s, const lot::LotT& inspected,
     const bool is_use = stopped_key::is_use(fact);
     const auto order = is_use ? parts_of(fact)[1] : std::string();
     noted_marks renamed;
-    bool is_covered = false;
+    bool is_covered = false, may_be_covered = false;
     for (const auto& [kind, count] : marks) {
       const bool covers = has_stock ? verdict.covers(kind) : verdict.covers_with_lot(kind);
       // An order's use is still on the books, and is judged against the result when it posts.
@@ -330,12 +340,13 @@ decided_goods decide_stopped_goods(step& s, const lot::LotT& inspected,
       const auto now = covers ? verdict.result(kind, stays_stopped) : kind;
       if (needs_release(now) || !now.holds.empty()) renamed[now] += count;
       is_covered |= covers;
+      may_be_covered |= covers || verdict.may_cover(kind);
     }
+    if (may_be_covered && stopped_key::is_departure(fact) && c.decision == lot::Decision::reject)
+      out.rejected_departures.push_back(fact);
     if (!is_covered) continue;
     if (is_use && renamed.empty()) out.released_uses.push_back(fact);
     if (is_made_from(order)) out.repacked.insert(order.substr(made_from_prefix.size()));
-    if (stopped_key::is_departure(fact) && c.decision == lot::Decision::reject)
-      out.rejected_departures.push_back(fact);
     store_note(s, fact, std::move(renamed));
   }
   return out;

@@ -51,8 +51,10 @@ bool rejects_own_stock(step& s, const lot::LotT& inspected, const lot::FollowQua
   return is_released(s.next) || here < stock_total(s.next);
 }
 
-/// Holds the whole lot, unless the decision has put lines under the hold.
-void hold_rejected(step& s, const std::string& hold, const lot::DecideUsageT& c) {
+/// Holds the whole lot, unless the decision has put lines under the hold, or the hold only has to
+/// list its stock that has departed.
+void hold_rejected(step& s, const std::string& hold, const lot::DecideUsageT& c,
+                   bool has_no_stock) {
   lot::HoldEntryT entry;
   entry.hold = hold;
   entry.type = lot::HoldType::quality;
@@ -61,7 +63,7 @@ void hold_rejected(step& s, const std::string& hold, const lot::DecideUsageT& c)
   entry.placed_by = c.decided_by;
   entry.placed_at = s.ctx.now();
   entry.places = draft_of(s).held[entry.hold];
-  entry.own_stock_only = !entry.places.empty();
+  entry.own_stock_only = has_no_stock || !entry.places.empty();
   if (entry.own_stock_only) entry.quantity = std::make_unique<decimal>(quantity_in(entry.places));
   raise_hold(s, std::move(entry));
 }
@@ -155,8 +157,9 @@ made apply_decision(step& s, const lot::LotT inspected, const lot::DecideUsageT&
       event.concession ? std::make_unique<lot::ConcessionT>(*event.concession) : nullptr;
   notice.allowance = decide_portions(s, std::move(covered), event);
   const auto hold = hold_of(inspected, c.inspection);
-  const bool is_all_in_parts = own_stock && pool.empty() && goods.rejected_departures.empty();
-  const bool holds = rejects && !(followed && followed->reaches_stock) && !is_all_in_parts &&
+  const bool has_no_stock = own_stock && pool.empty();
+  const bool holds = rejects && !(followed && followed->reaches_stock) &&
+                     !(has_no_stock && goods.rejected_departures.empty()) &&
                      !s.ctx.has_row("holds", hold);
   lot::HoldEntryT kept;
   kept.hold = units_hold(c.inspection);
@@ -166,7 +169,7 @@ made apply_decision(step& s, const lot::LotT inspected, const lot::DecideUsageT&
   s.emit(std::move(event));
   record_lines(s);
   watch_concession(s);
-  if (holds) hold_rejected(s, hold, c);
+  if (holds) hold_rejected(s, hold, c, has_no_stock);
   // A hold on the whole lot lists all departures by itself.
   follow_decided_goods(s, goods, holds && find_hold(s, hold)->own_stock_only ? hold : "");
   hold_kept_units(s, c, std::move(kept));
