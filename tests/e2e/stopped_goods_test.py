@@ -257,12 +257,13 @@ class IssuedInputs(Case):
         self.repack(10, already_issued=True)
         self.assertEqual(self.s.ship("N", 10), "ok")
 
-    def test_the_source_and_the_new_lot_share_the_quantity_of_a_concession(self):
+    def test_repacking_does_not_multiply_the_quantity_of_a_concession(self):
         self.s.decide("I", "conditional", concession={"concession": "CN", "customer": "K"} | amount(20))
         self.assertEqual(self.s.ship(self.x, 5), "ok")
-        self.issue(20, location="IN")
-        self.repack(20, already_issued=True)
-        self.assertEqual([self.s.ship(*asked) == "ok" for asked in (("N", 1), (self.x, 16), (self.x, 15))], [False, False, True])
+        self.issue(40, location="IN")
+        for lot in "N", "N2":
+            self.repack(20, lot=lot, already_issued=True)
+        self.assertEqual([self.s.ship(*asked) == "ok" for asked in (("N", 1), ("N2", 1), (self.x, 5))], [False, False, True])
 
     def test_a_quantity_that_allows_all_pieces_allows_the_repacked_ones(self):
         self.s.decide("I", "conditional", concession={"concession": "CN", "customer": "K"} | amount(50))

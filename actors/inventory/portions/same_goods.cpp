@@ -76,13 +76,16 @@ void limit_goods(step& s, lot::FollowQualityT notice, const marked::mark_test& a
   if (!is_all_here) tell_parts(s, std::move(notice));
 }
 
-/// A loss or an ERP's issue is not counted against a concession's quantity. Such goods get only
-/// what the source cannot use for the stock that it still has.
+/// A loss or an ERP's issue is not counted against a concession's quantity. Such goods get some of
+/// it only if it allows all pieces, so that the source and its repacked lots cannot exceed it.
 decimal allowance_for(const step& s, const lot::LinkT& link, const lot::PortionT& portion) {
   const bool is_uncounted =
       !link.material.empty() && !link.order.empty() && issued_or_lost(s.next) >= link.quantity;
   if (!is_uncounted) return link.quantity;
   const auto staying = quantity_in(portion.places);
+  for (const auto& limit : portion.limits)
+    if (const auto& most = limit.concession->quantity; most && *most < staying + portion.left)
+      return {};
   return std::max(decimal(), within_allowance(portion, staying + link.quantity) - staying);
 }
 
