@@ -95,9 +95,17 @@ bool sending_refused(lot::StateT& state, const lot::SendingRefusedT& e) {
 }
 
 /// A lot that has only had stopped stock is released when it gets stock of a released lot. Its own
-/// stock keeps its type.
+/// stock keeps its type. That also ends a rejection that its source meant only for that stock.
 void end_quarantine(lot::StateT& state) {
-  if (plain_quality(state) != lot::Quality::quarantine || state.concession ||
+  const bool follows_rejection =
+      plain_quality(state) == lot::Quality::rejected && !held_whole(state) &&
+      std::ranges::all_of(state.lots,
+                          [](const lot::LotT& one) {
+                            return one.open || (!one.via.empty() && one.own_stock_only);
+                          }) &&
+      !state.lots.empty();
+  if ((plain_quality(state) != lot::Quality::quarantine && !follows_rejection) ||
+      state.concession ||
       std::ranges::any_of(state.stock, marked::is_usable, &lot::StockLineT::type))
     return;
   for (auto& one : state.lots)

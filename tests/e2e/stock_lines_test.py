@@ -373,6 +373,18 @@ class LooseStock(Case):
         self.s.transfer("X", other, 3)
         self.assertEqual([other.ship("X", quantity) for quantity in (4, 3)], ["batch.short_stock", "ok"])
 
+    def test_so_does_a_part_whose_only_stock_was_rejected(self):
+        other = Dock(cluster)
+        for receipt in "D1", "D2":
+            self.s.deliver(receipt, 10)
+        self.s.transfer("X", other, 5, stock=QI, receipt="D2")
+        self.s.accept("I1", "X", receipt="D1")
+        self.s.inspect("I2", "X", receipt="D2")
+        self.s.decide("I2", "reject")
+        eventually("the part is held", lambda: other.holds("X"))
+        self.s.transfer("X", other, 3)
+        self.assertEqual([other.ship("X", quantity) == "ok" for quantity in (4, 3)], [False, True])
+
     def test_a_part_keeps_back_what_a_decision_does_not_free(self):
         for stock, sent in (QI, 60), (BLOCKED, 100):
             s = Dock(cluster)
