@@ -242,6 +242,12 @@ class IssuedInputs(Case):
         self.repack(10, report="loss/1/8", already_issued=True)
         self.assertEqual(self.s.holds("N"), [])
 
+    def test_blocked_stock_that_comes_back_is_not_the_untested_stock_that_was_issued(self):
+        self.issue(10, stock=QI, location="IN")
+        self.issue(-10, stock=BLOCKED, location="IN")
+        self.repack(10, report="loss/1/8", already_issued=True)
+        self.assertEqual(self.held_as("N"), ["unreleased"])
+
     def test_missing_blocked_pieces_are_suspect_only_if_released_stock_does_not_cover_the_link(self):
         self.s.decide("I", "accept", quantities=[{"stock": BLOCKED} | amount(2)])
         self.issue(2, "count", stock=BLOCKED, location="IN")

@@ -227,9 +227,14 @@ void take_back_stopped_goods(step& s, const lot::EventUnion& event) {
   const auto fact = stopped_key::loss(erp_order_in(e->document));
   auto marks = marks_noted(s, fact);
   if (marks.empty()) return;
-  marked::line rest{.quantity = unreleased_in(marks) - e->quantity, .counts = std::move(marks)};
+  // Stock that is found, or comes back, accounts only for missing stock of its own type.
+  marked::line rest{.counts = marks};
+  std::erase_if(rest.counts, [e](const auto& one) { return one.first.type != e->stock; });
+  std::erase_if(marks, [e](const auto& one) { return one.first.type == e->stock; });
+  rest.quantity = unreleased_in(rest.counts) - e->quantity;
   rest.trim();
-  store_note(s, fact, std::move(rest.counts));
+  marks.merge(rest.counts);
+  store_note(s, fact, std::move(marks));
 }
 
 void note_untested_use(step& s, const lot::ConsumeT& c) {
