@@ -90,6 +90,14 @@ class reader : public json_walker {
     return no_field;
   }
 
+  /// A list for a repeated string goes into the string's sibling.
+  std::size_t field_for(const table_plan& plan, std::size_t at, simdjson::ondemand::value& value) {
+    json_type type{};
+    const bool is_list = value.type().get(type) == simdjson::SUCCESS && type == json_type::array;
+    const auto list = is_list ? find_unescaped(plan, plan.fields[at].list_name) : no_field;
+    return list == no_field ? at : list;
+  }
+
   bool read_table(const table_plan& plan, simdjson::ondemand::object& object, std::size_t depth,
                   flatbuffers::uoffset_t& out) {
     if (!enter(depth)) return false;
@@ -110,6 +118,7 @@ class reader : public json_walker {
         report("unknown field");
         if (!walk(field.value(), depth + 1)) return false;
       } else {
+        if (!plan.fields[at].list_name.empty()) at = field_for(plan, at, field.value());
         if (s_.slots[base + at].status != status::absent)
           return stop("request.duplicate_key",
                       "\"" + std::string(plan.fields[at].name) + "\" stands twice in an object");
@@ -141,6 +150,13 @@ class reader : public json_walker {
     json_type type{};
     if (!ok(value.type().get(type))) return false;
     if (!field.is_vector) return read_one(field, value, type, depth, out);
+    if (field.is_repeated && type == json_type::string) {
+      json_slot only;
+      if (!read_one(field, value, type, depth, only)) return false;
+      out.status = only.status;
+      if (findings_.empty()) out.offset = write_vector(s_.builder, field, {&only, 1});
+      return true;
+    }
     if (type != json_type::array) return walk(value, depth) && refuse(out, "must be an array");
     simdjson::ondemand::array array;
     if (!enter(depth) || !ok(value.get_array().get(array))) return false;

@@ -93,7 +93,13 @@ void write_property(const field_plan& field, const reflection::Field& from, bool
       .open('{')
       .key("allOf")
       .open('[');  // leaves room for what stands beside a $ref
-  if (field.is_vector) {
+  if (field.is_repeated) {
+    out.open('{').key("anyOf").open('[');
+    write_value(field, is_input, out);
+    out.open('{').pair("type", "array").key("items");
+    write_value(field, is_input, out);
+    out.close('}').close(']').close('}');
+  } else if (field.is_vector) {
     out.open('{').pair("type", "array").key("items");
     write_value(field, is_input, out);
     if (field.length_max != 0) out.pair("maxItems", std::int64_t{field.length_max});

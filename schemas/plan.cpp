@@ -131,6 +131,9 @@ class builder {
 
   static void describe_limits(const reflection::Field& field, field_plan& out) {
     out.is_id = has_attribute(field, "actor_id") || has_attribute(field, "reference");
+    out.is_repeated = has_attribute(field, "repeated");
+    if (out.is_repeated && !out.is_vector)
+      out.list_name = find_attribute(field, "repeated")->string_view();
     const bool names_unit = out.name == "unit" ||
                             (ends_with(out.name, "_unit") && out.name != "handling_unit") ||
                             has_attribute(field, "unit");

@@ -61,6 +61,8 @@ struct field_plan {
   std::vector<enum_option> options;
   std::vector<choice_option> choices;
   const table_plan* table = nullptr;
+  bool is_repeated = false;         // JSON may give one text or a list
+  std::string_view list_name = {};  // of a repeated string: the field that takes a list
 };
 
 /// A table's fields by id, without deprecated ones and union type fields.

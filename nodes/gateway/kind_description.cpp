@@ -8,6 +8,7 @@
 
 #include "nodes/common/json_text.hpp"
 #include "schemas/api/kind_rights.hpp"
+#include "schemas/plan.hpp"
 #include "schemas/text.hpp"
 
 namespace millrace::gateway {
@@ -34,6 +35,7 @@ void describe_field(const reflection::Schema& schema, const reflection::Field& f
   json_object o(out);
   o.text("name", field.name()->string_view()).text("type", field_type_name(schema, type));
   o.flag("required", field.required());
+  if (has_attribute(field, "repeated")) o.flag("repeated", true);
   std::string doc;
   if (field.documentation() != nullptr)
     for (const auto* line : *field.documentation()) doc += line->string_view();

@@ -97,8 +97,11 @@ result<json_value> assign_fields(json_value body, word_span words, const json_va
     const auto type = is_json ? "json" : type_of_argument(name, fields, example);
     const bool is_first = seen.insert(name).second;
     json_value value(text);
-    if (type == "list" && !text.starts_with('[')) {
+    const auto* field = find_named(fields, name);
+    const bool repeats = !is_first && field != nullptr && field->has("repeated");
+    if ((type == "list" || repeats) && !text.starts_with('[')) {
       value = is_first ? json_value::make_array() : *body.find(name);
+      if (!value.is_array()) value = json_value::array(1, value);
       value.push(text);
     } else if (!is_first) {
       return wrong_usage(name + " is given twice.");
