@@ -60,6 +60,7 @@ enum class feature : level_number {
   unplanned_items = 5,
   early_reversals = 5,
   stock_lines = 6,
+  scopes = 6,
   same_goods = 6,
   time_of_need = 6,
 };
@@ -125,6 +126,7 @@ inline constexpr std::array features{
     feature_note{
         feature::stock_lines,
         "a lot records which pieces may be where, and commands can name a pallet or a receipt"},
+    feature_note{feature::scopes, "standing holds on periods, equipment and lists"},
     feature_note{feature::same_goods,
                  "returns and repacked lots follow the quality of their source"},
     feature_note{feature::time_of_need, "stock is promised only if it is usable when it is needed"},

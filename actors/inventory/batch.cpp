@@ -20,6 +20,7 @@
 #include "actors/inventory/picture/promises.hpp"
 #include "actors/inventory/portions/decisions.hpp"
 #include "actors/inventory/records/movement_keys.hpp"
+#include "actors/inventory/scoped/scope_holds.hpp"
 #include "actors/inventory/unit_places.hpp"
 #include "actors/policy/plant_time.hpp"
 
@@ -154,6 +155,7 @@ made dispatch_facts(step& s, const lot::CommandUnion& c) {
   if (const auto* m = c.AsCorrectLocation()) return correct_location(s, *m);
   if (const auto* m = c.AsRecordPast()) return record_past(s, *m);
   if (const auto* m = c.AsLocate()) return locate(s, *m);
+  if (const auto* m = c.AsHeedScopes()) return heed_scopes(s, *m);
   return made::fault("a batch has no such command");
 }
 
@@ -316,7 +318,7 @@ made finished(step& s, const lot::StateT& before, made out,
     advance_expiry(s);
     hold_added_stock(s);
     heed_standing_holds(s);
-
+    if (command == nullptr || !command->AsHeedScopes()) hold_if_in_scope(s);
     hold_remaining_stock(s);
     hold_returned_goods(s);
     follow_lost_stock(s);

@@ -10,6 +10,7 @@
 #include "actors/inventory/lines/stored.hpp"
 #include "actors/inventory/packing/packing.hpp"
 #include "actors/inventory/portions/portions.hpp"
+#include "actors/inventory/scoped/lot_dates.hpp"
 #include "actors/inventory/units.hpp"
 
 namespace millrace::actors::batches {
@@ -348,6 +349,7 @@ void reserved_less(lot::StateT& state, const Event& e, timestamp at) {
 bool evolve_stock(lot::StateT& state, const lot::EventUnion& event, timestamp at) {
   state.searches.clear();
   if (const auto* e = event.AsSupplierLotAdded()) add_source(state, source_in(*e));
+  if (const auto* e = event.AsPastRecorded()) return evolve_past(state, *e, at);
   if (const auto* e = event.AsReceived()) return received(state, *e, at);
   if (const auto* e = event.AsProduced()) return produced(state, *e, at);
   if (const auto* e = event.AsProductionReversed()) return production_reversed(state, *e);
@@ -460,9 +462,8 @@ bool evolve_state(lot::StateT& state, const lot::EventUnion& event, timestamp at
     case Event::ShipmentReversed:
     case Event::DifferenceExplained:
     case Event::SupplierLotAdded:
-      return evolve_stock(state, event, at);
     case Event::PastRecorded:
-      return evolve_past(state, *event.AsPastRecorded(), at);
+      return evolve_stock(state, event, at);
     case Event::MovementPosted:
     case Event::MovementReversed:
     case Event::StockSent:
@@ -509,6 +510,7 @@ bool evolve_state(lot::StateT& state, const lot::EventUnion& event, timestamp at
     case Event::InputJudged:
     case Event::UseNoted:
     case Event::Located:
+    case Event::WorkNoted:
     case Event::MadeFromChanged:
       evolve_standing(state, event, at);
   }
@@ -521,6 +523,7 @@ result<void> apply(lot::StateT& state, const lot::EventUnion& event, timestamp a
   const bool is_followed = !state.portions.empty() || event.AsInspectionStarted() ||
                            std::ranges::any_of(state.lots, &lot::LotT::open);
   const auto stock_before = is_followed && !state.lined ? state.stock : decltype(state.stock)();
+  evolve_dates(state, event, at);
   if (!evolve_state(state, event, at))
     return error{"kind.fault", std::string("event ") + EnumNameEvent(event.type) +
                                    " contradicts the lot's stock"};

@@ -56,6 +56,7 @@ void join_closest(dated_stock& all) {
 
 void change_expiry(step& s, timestamp expires, dated_stock fresher, std::string reason) {
   lot::ExpiryChangedT event;
+  event.dated = in_force(s.ctx, feature::scopes);
   event.expires = expires;
   event.fresher = std::move(fresher);
   event.reason = std::move(reason);

@@ -14,6 +14,7 @@
 #include "actors/inventory/portions/decisions.hpp"
 #include "actors/inventory/portions/same_goods.hpp"
 #include "actors/inventory/records/movement_keys.hpp"
+#include "actors/inventory/scoped/scope_holds.hpp"
 #include "actors/inventory/stock_rules.hpp"
 #include "actors/inventory/units.hpp"
 #include "cluster/feature_level.hpp"
@@ -460,8 +461,11 @@ made produce(step& s, const lot::ProduceT& c) {
   event.indexed = s.any_size;
   event.in_plant_since = earlier_arrival(s, c.occurred_at, c.posting_date);
   event.places_units = !c.serials.empty() && in_force(s.ctx, feature::holds_follow_stock);
+  event.dated = in_force(s.ctx, feature::scopes);
+  if (event.dated) event.named_expiry = c.expires;
   const auto expires = event.expires;
   emit_with_inputs(s, std::move(event), c);
+  note_work(s, c.work.get());
   expect_early_uses(s);
   note_serials(s, c.serials);
   hold_output(s, c);

@@ -170,6 +170,7 @@ void put_received(const lot::StateT& state, evolution& evo, const lot::ReceivedT
     row.document = e.document;
     row.occurred_at = e.occurred_at.given() ? e.occurred_at : e.in_plant_since;
   }
+  if (e.dated_at.given() && e.dated_at != row.at) row.occurred_at = e.dated_at;
   add_customer_return(evo, e.customer, e.quantity);
   if (e.indexed) {
     row.expires = e.named_expiry;
@@ -180,6 +181,8 @@ void put_received(const lot::StateT& state, evolution& evo, const lot::ReceivedT
       evo.put_row("supplier_lots", key_of(e.supplier_lot, e.supplier), *row.source);
   }
   if (!e.receipt.empty()) evo.put_row("movements", movement_key::receipt(e.receipt), row);
+  if (e.receipt.empty() && e.dated_at.given())
+    evo.put_row("movements", movement_key::unnamed_receipt(evo.sequence()), row);
   for (const auto& unit : e.serials) {
     auto known = e.places_units ? evo.row<lot::SerialRowT>("serials", unit) : std::nullopt;
     // A consumption has overtaken the receipt, so the unit is not in stock.
@@ -254,6 +257,7 @@ void put_own_rows(const lot::StateT& state, const lot::EventUnion& event, evolut
   if (const auto* e = event.AsPastRecorded()) put_past_rows(state, *e, evo);
   if (const auto* e = event.AsPackingChanged()) put_packing(*e, evo);
   if (const auto* e = event.AsLinesChanged()) put_line_rows(*e, evo);
+  if (const auto* e = event.AsWorkNoted()) evo.put_row("work", e->record->order, *e->record);
 }
 
 }  // namespace
@@ -270,6 +274,7 @@ void put_rows(const lot::StateT& state, const lot::EventUnion& event, evolution&
     case lot::Event::PastRecorded:
     case lot::Event::PackingChanged:
     case lot::Event::LinesChanged:
+    case lot::Event::WorkNoted:
     case lot::Event::OutputLinked:
     case lot::Event::InputLinked:
     case lot::Event::OutputUnlinked:
@@ -280,7 +285,6 @@ void put_rows(const lot::StateT& state, const lot::EventUnion& event, evolution&
     case lot::Event::HoldReleased:
     case lot::Event::HoldLifted:
       return put_own_rows(state, event, evo);
-
     case lot::Event::Located:
     case lot::Event::NONE:
     case lot::Event::Announced:

@@ -243,6 +243,9 @@ std::optional<made> take_receipt(step& s, lot::ReceiveT c) {
   event.by = by_whom(s.ctx);
   event.indexed = s.any_size;
   event.named_expiry = c.expires;
+  if (const auto stated = stated_time(s, c.occurred_at, c.posting_date);
+      in_force(s.ctx, feature::scopes))
+    event.dated_at = stated.given() ? stated : s.ctx.now();
   event.in_plant_since = earlier_arrival(s, c.occurred_at, c.posting_date);
   event.places_units = !c.serials.empty() && in_force(s.ctx, feature::holds_follow_stock);
   if (!s.next.material.empty() && event.stock == lot::StockType::unrestricted &&

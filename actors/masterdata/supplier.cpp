@@ -8,6 +8,7 @@
 #include "actors/common/acted_before.hpp"
 #include "actors/common/custom_fields.hpp"
 #include "actors/common/waiters.hpp"
+#include "actors/masterdata/scope_search.hpp"
 #include "actors/masterdata/supplier_parts.hpp"
 #include "actors/policy/keep_owned.hpp"
 #include "cluster/feature_level.hpp"
@@ -324,6 +325,8 @@ decision<supplier::schema> supplier::decide(const schema::state& state,
       return suppliers::describe(s, *command.AsDescribe());
     case Command::CheckLot:
       return suppliers::check_lot(s, *command.AsCheckLot());
+    case Command::WorkFound:
+      return suppliers::work_found(s, *command.AsWorkFound());
     case Command::ListReceipts:
       return ctx.id() == any_supplier ? suppliers::receipts_listed(s, *command.AsListReceipts())
                                       : suppliers::list_receipts(s, *command.AsListReceipts());
@@ -334,7 +337,10 @@ decision<supplier::schema> supplier::decide(const schema::state& state,
 decision<supplier::schema> supplier::on_answer(const schema::state& state, const answer& a,
                                                context& ctx) {
   suppliers::step s{ctx, state, {}};
-  return a.tag.starts_with("find") ? suppliers::lots_found(s, a) : suppliers::batch_answered(s, a);
+  const auto what = a.tag.substr(0, a.tag.find('\x1f') + 1);
+  if (what == suppliers::scope_search_tag) return suppliers::scope_search_answered(s, a);
+  return what == "hold\x1f" || what == "lift\x1f" ? suppliers::batch_answered(s, a)
+                                                  : suppliers::lots_found(s, a);
 }
 
 decision<supplier::schema> supplier::on_continue(const schema::state& state, const continuation& c,

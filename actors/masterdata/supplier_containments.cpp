@@ -5,6 +5,7 @@
 #include <set>
 
 #include "actors/common/paging.hpp"
+#include "actors/masterdata/scope_search.hpp"
 #include "actors/masterdata/supplier_parts.hpp"
 #include "cluster/feature_level.hpp"
 #include "schemas/inventory/batch_kind.hpp"
@@ -64,7 +65,7 @@ std::optional<position> walk(step& s, const sp::ContainmentT& c, position from, 
 void tell_process(step& s, const std::string& containment) {
   const auto* c = find_containment(s.next, containment);
   const bool undo = c->lifting;
-  if (c->scanning || c->told) return;
+  if (c->scanning || c->told || is_searching_scopes(*c)) return;
   if (undo ? c->lifted < c->lift_asked : c->held + c->failed < c->asked) return;
   process::BatchesReportedT report;
   report.plant = s.ctx.plant();
@@ -72,6 +73,7 @@ void tell_process(step& s, const std::string& containment) {
   report.failed = undo ? static_cast<std::uint32_t>(c->failures.size()) : c->failed;
   report.failures = c->failures;
   report.undo = undo;
+  if (c->search) report.scopes = c->search->scopes;
   report.follow_hold = !undo && c->held != 0 && in_force(s.ctx, feature::plant_data);
   s.d.tell<process::schema>(containment, report, Lane::hold, home_of(c->hold.get()));
   sp::ProcessToldT told;
@@ -113,6 +115,7 @@ void ask_lift(step& s, const sp::ContainmentT& c, const std::string& batch) {
 /// One stretch of the walk: asks what has to be asked, and itself to go on where it stopped.
 void scan(step& s, const std::string& containment, position from, bool await_receipts = false) {
   const sp::ContainmentT c = *find_containment(s.next, containment);
+  if (c.hold && c.hold->scopes_only && !c.lifting) return ask_batches(s, containment, {}, true);
   if (c.hold) return c.lifting ? lift_page(s, containment, {}) : start_search(s, c);
   std::vector<std::string> batches;
   std::set<std::string> seen;
@@ -296,12 +299,15 @@ made contain(step& s, const sp::ContainT& c) {
     process::BatchesReportedT report;
     report.plant = s.ctx.plant();
     report.failed = 1;
+    report.scopes = static_cast<std::uint32_t>(c.scopes.size());
     report.failures = {"the id is in use for another hold on a supplier lot"};
     s.d.tell<process::schema>(c.containment, report, Lane::hold, home_of(c.hold.get()));
     return s.done();
   }
+  bool has_failed = false;
   if (const auto* open = find_containment(s.next, c.containment)) {
     if (open->lifting) return s.done();
+    has_failed = open->failed != 0;
     sp::FailuresClearedT again;
     again.containment = c.containment;
     // A search that is under way may end first, and has passed the lots that refused.
@@ -327,6 +333,7 @@ made contain(step& s, const sp::ContainT& c) {
     }
     return s.done();
   }
+  search_scopes(s, c, has_failed);
   scan(s, c.containment, {}, c.await_receipts);
   ask_systems(s, c.containment);
   return s.done();

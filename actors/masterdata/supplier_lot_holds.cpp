@@ -104,6 +104,7 @@ made lots_found(step& s, const answer& a) {
     millrace::supplier_containment::BatchesReportedT report;
     report.plant = s.ctx.plant();
     report.failed = 1;
+    if (c.search) report.scopes = c.search->scopes;
     report.failures = {"the lots could not be searched: " + std::string(a.code)};
     s.d.tell<millrace::supplier_containment::schema>(c.containment, report, Lane::hold,
                                                      c.hold->home);
@@ -140,7 +141,7 @@ made check_lot(step& s, const sp::CheckLotT& c) {
   const auto open = s.next.containments;
   for (const auto& one : open)
     if ((holds_receipt(one, c.supplier, c.supplier_lot) ||
-         (one.supplier_lots.empty() && !one.lifting &&
+         ((one.supplier_lots.empty() || one.search) && !one.lifting &&
           std::ranges::count(c.holds, one.containment) != 0)) &&
         is_to_ask(s, one, c.batch))
       ask_batches(s, one.containment, {c.batch}, !one.scanning);
@@ -175,8 +176,10 @@ bool is_held_by(step& s, const sp::ContainmentT& c, const std::string& batch) {
   const auto row = s.ctx.look_up_row<lot::schema, lot::HoldRowT>(batch, "holds", c.containment);
   if (!row || !row->entry || row->released_at.given()) return false;
   const auto& entry = *row->entry;
-  return entry.type == c.hold->type && entry.status != lot::HoldStatus::future && !entry.quantity &&
-         entry.serials.empty() && (entry.location.empty() || entry.location == c.hold->location) &&
+  const bool is_whole = !entry.quantity && entry.serials.empty();
+  return entry.type == c.hold->type && entry.status != lot::HoldStatus::future &&
+         (is_whole || (c.search && !entry.serials.empty())) &&
+         (entry.location.empty() || entry.location == c.hold->location) &&
          !entry.cleared_at.given();
 }
 

@@ -85,6 +85,9 @@ void in_containment(sp::ContainmentT& c, const sp::EventUnion& event, timestamp 
   if (const auto* e = event.AsSystemAnswered()) return system_answered(c, *e, at);
   if (event.AsProcessTold() != nullptr) {
     c.told = true;
+  } else if (const auto* advanced = event.AsSearchAdvanced()) {
+    c.search = std::make_unique<sp::ScopeSearchT>(*advanced->search);
+    c.told = false;
   } else if (const auto* begun = event.AsLiftBegun()) {
     c.lifting = c.scanning = true;
     c.told = false;
@@ -110,6 +113,7 @@ std::string_view containment_of(const sp::EventUnion& event) {
   if (const auto* e = event.AsProcessTold()) return e->containment;
   if (const auto* e = event.AsLiftBegun()) return e->containment;
   if (const auto* e = event.AsFailuresCleared()) return e->containment;
+  if (const auto* e = event.AsSearchAdvanced()) return e->containment;
   return {};
 }
 
@@ -155,6 +159,10 @@ void put_rows(const sp::StateT& state, const sp::EventUnion& event, evolution& e
     row.held = answered->held;
     row.code = answered->code;
     evo.put_row("contained_batches", batch_key(answered->containment, answered->batch), row);
+  } else if (const auto* search = event.AsSearchAdvanced(); search && !search->scopes.empty()) {
+    sp::ScopesRowT row;
+    row.scopes = search->scopes;
+    evo.put_row("scopes", search->containment, row);
   }
 }
 
@@ -210,6 +218,7 @@ void apply(sp::StateT& state, const sp::EventUnion& event, timestamp at) {
     case sp::Event::SystemAnswered:
     case sp::Event::ProcessTold:
     case sp::Event::LiftBegun:
+    case sp::Event::SearchAdvanced:
       if (auto* c = find(state, containment_of(event))) in_containment(*c, event, at);
       return;
     case sp::Event::ContainmentClosed:
@@ -255,7 +264,8 @@ bool holds_receipt(const millrace::supplier::ContainmentT& containment,
 bool holds_stock(const millrace::supplier::ContainmentT& containment,
                  const millrace::batch::StateT& batch) {
   const auto* scope = containment.hold.get();
-  return scope && !containment.lifting && containment.supplier_lots.empty() &&
+  return scope && !scope->scopes_only && !containment.lifting &&
+         containment.supplier_lots.empty() &&
          (scope->material.empty() || scope->material == batch.material) &&
          (scope->location.empty() || std::ranges::any_of(batch.stock, [&](const auto& line) {
             return line.location == scope->location;

@@ -37,6 +37,7 @@ made commission(const StateT&, const CommissionT& c, context& ctx) {
   made d;
   CommissionedT event;
   event.indexed = in_force(ctx, feature::plant_data);
+  event.dated = in_force(ctx, feature::scopes);
   event.region = c.region;
   event.time_zone = c.time_zone;
   event.name = c.name;
@@ -318,6 +319,7 @@ result<void> plant::evolve(schema::state& state, const schema::event& event, evo
     case Event::Commissioned: {
       const auto& e = *event.AsCommissioned();
       state.indexed = e.indexed;
+      state.dated = e.dated;
       state.region = e.region;
       state.time_zone = e.time_zone;
       state.name = e.name;

@@ -10,6 +10,7 @@
 #include "actors/production/order_lots.hpp"
 #include "actors/production/order_parts.hpp"
 #include "actors/production/production_confirmation.hpp"
+#include "actors/production/work/order_scopes.hpp"
 #include "cluster/feature_level.hpp"
 #include "schemas/production/planned_lot_kind.hpp"
 
@@ -255,6 +256,8 @@ made decide_command(const po::StateT& state, const po::CommandUnion& command, co
     case Command::ListOutputs:
       return list_outputs(state, command.AsListOutputs()->tag + '/' + std::string(ctx.from().from),
                           {}, ctx);
+    case Command::ReportWork:
+      return report_work(state, *command.AsReportWork(), ctx);
     case Command::NONE:
       break;
   }
@@ -269,13 +272,14 @@ decision<order::schema> order::decide(const schema::state& state, const schema::
   using namespace order_parts;
   auto d = with_bounded_lists(decide_command(state, command, ctx), state, ctx);
   note_planned_lot(d, state, command, ctx);
-  return d;
+  return with_work_told(std::move(d), state, ctx);
 }
 
 decision<order::schema> order::on_continue(const schema::state& state, const continuation& c,
                                            context& ctx) {
   using namespace order_parts;
   if (c.task == "recognise") return continue_recognition(c, ctx);
+  if (c.task == tell_work_task) return tell_work(state, c.cursor, ctx);
   const auto [task, subject] = split_local(c.task);
   if (task.starts_with("link_")) return continue_links(state, task, subject, c, ctx);
   if (task.starts_with("side_")) return continue_side_links(state, task, subject, c, ctx);
@@ -322,7 +326,7 @@ decision<order::schema> order::on_answer(const schema::state& state, const answe
   if (prefix == "reserve") return on_lot_reserved(state, subject, a, ctx);
   for (const auto kind : po::EnumValuesReportKind())
     if (prefix == po::EnumNameReportKind(kind) && slash != std::string_view::npos)
-      return on_movement_answer(state, kind, subject, a, ctx);
+      return with_work_told(on_movement_answer(state, kind, subject, a, ctx), state, ctx);
   return made::fault("an unexpected response");
 }
 

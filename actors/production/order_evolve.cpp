@@ -6,6 +6,7 @@
 
 #include "actors/production/order_parts.hpp"
 #include "actors/production/unreported_inputs.hpp"
+#include "actors/production/work/output_work.hpp"
 
 namespace millrace::actors {
 
@@ -297,6 +298,7 @@ result<void> order::evolve(schema::state& state, const schema::event& event, evo
                        is_late(report) || is_late(assigned);
   if (evolved && (!state.unreported.empty() || located || may_open_shortfall(event)))
     state.unreported = unreported_value(state, located);
+  if (evolved) scopes::evolve_work(state, event, evo.stamp());
   return evolved;
 }
 

@@ -167,6 +167,7 @@ made create(const po::StateT&, const po::CreateT& c, context& ctx) {
   auto plan = planned(c);
   plan.custom_fields = *std::move(fields);
   po::OrderCreatedT event;
+  event.dated = in_force(ctx, feature::scopes);
   event.over_delivery_percent = copy(c.over_delivery_percent);
   event.under_delivery_percent = copy(c.under_delivery_percent);
   if (const auto* m = ctx.look_up<material>(c.material)) {

@@ -16,6 +16,7 @@
 #include "actors/policy/rules.hpp"
 #include "actors/production/order_lots.hpp"
 #include "actors/production/order_parts.hpp"
+#include "actors/production/work/order_scopes.hpp"
 #include "cluster/feature_level.hpp"
 #include "schemas/inventory/batch_kind.hpp"
 
@@ -131,6 +132,7 @@ lot::ProduceT produce_of(const po::StateT& state, po::MovementT& m, context& ctx
   out.inputs = first_inputs(state, m, ctx);
   out.inputs_follow = m.inputs_follow;
   out.holds = holds_for_output(state, ctx);
+  out.work = work_for_output(state, m, ctx);
   return out;
 }
 

@@ -37,7 +37,13 @@ bool read_report(parked_flow& out, std::string_view command, bytes_view body) {
   }
   if (command != "report-production") return command.empty();
   out.what = flow_type::production;
-  out.output = unpack_table<Production>(body).batch;
+  const auto c = unpack_table<Production>(body);
+  out.output = c.batch;
+  out.product = c.material;
+  if constexpr (std::is_same_v<Production, millrace::order::ReportProductionT>) {
+    out.work.from = out.work.until = c.occurred_at;
+    out.work.equipment = c.equipment;
+  }
   return true;
 }
 
@@ -45,7 +51,10 @@ bool read_lot_fact(parked_flow& out, std::string_view id, std::string_view comma
                    bytes_view body) {
   if (command == "produce") {
     out.what = flow_type::production;
-    out.order = unpack_table<millrace::batch::ProduceT>(body).order;
+    const auto c = unpack_table<millrace::batch::ProduceT>(body);
+    out.order = c.order;
+    out.product = c.material;
+    out.work.from = out.work.until = c.occurred_at;
     out.output = id;
     return true;
   }
@@ -205,7 +214,11 @@ std::optional<parked_flow> parked_flow_of(std::string_view actor, std::string_vi
   } else if (kind_name == "order" && command == "confirm-operation") {
     out.order = id;
     out.what = flow_type::confirmation;
-    out.output = unpack_table<millrace::order::ConfirmOperationT>(body).output_batch;
+    const auto c = unpack_table<millrace::order::ConfirmOperationT>(body);
+    out.output = c.output_batch;
+    out.work.until = c.finished.given() ? c.finished : c.occurred_at;
+    out.work.from = c.started.given() ? c.started : out.work.until;
+    out.work.equipment = c.equipment;
     matters = true;
   } else if (kind_name == "order") {
     out.order = id;

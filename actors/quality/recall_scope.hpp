@@ -32,6 +32,8 @@ struct parked_flow {
   bool input_unknown = false;            // it is parked, and its plant has no lot `input`
   std::string input_material = {};       // of that lot, if the report is parked
   timestamp reported_at = {};
+  millrace::batch::WorkT work = {};  // the times and the equipment that it states
+  std::string product = {};          // of a production, if it names its material
 };
 
 /// nullopt if the command has no bearing on genealogy. `actor` is "kind/id".

@@ -7,10 +7,11 @@
 
 #include "actors/common/acted_before.hpp"
 #include "actors/common/draft.hpp"
+#include "actors/common/scope/scope.hpp"
 #include "actors/inventory/stock.hpp"
-#include "actors/masterdata/material.hpp"
 #include "actors/masterdata/supplier.hpp"
 #include "actors/policy/rules.hpp"
+#include "actors/quality/recall/hold_scope.hpp"
 #include "cluster/base/sha256.hpp"
 #include "cluster/feature_level.hpp"
 #include "cluster/lookups.hpp"
@@ -149,6 +150,7 @@ void contain_at(step& s, const std::string& plant) {
   out.severity = s.next.severity;
   out.placed_by = s.next.raised_by;
   if (s.next.hold) out.hold = std::make_unique<sp::SupplierLotHoldT>(*s.next.hold);
+  out.scopes = s.next.scopes;
   out.await_receipts = in_force(s.ctx, feature::plant_data);
   s.d.tell<sp::schema>(keeper_of(s.next), out, Lane::hold, plant);
 }
@@ -288,53 +290,50 @@ bool over(const pr::StateT& state) {
   return state.status == pr::Status::withdrawing || state.status == pr::Status::withdrawn;
 }
 
-std::optional<made> why_no_scope(step& s, const pr::PlaceHoldT& c, bool on_stock) {
-  const auto invalid = [](const char* why) { return made::refuse_with("request.invalid", why); };
-  if (!on_stock && trim_blanks(c.supplier_lot).empty())
-    return invalid("Name a supplier_lot, a material or a location.");
-  if (!on_stock) return std::nullopt;
-  if (!c.supplier_lot.empty() || !c.supplier.empty())
-    return invalid("A hold on a material or a location takes no supplier and no supplier_lot.");
-  if (!in_force(s.ctx, feature::quality_portions))
-    return made::refuse_with("command.unknown",
-                             "A hold on a material or a location needs feature level 5. Finish the "
-                             "cluster's upgrade first, and hold each lot meanwhile.");
-  if (s.ctx.plant() == enterprise_plant)
-    return c.location.empty() ? std::nullopt
-                              : std::optional(invalid("A location is held in its own plant."));
-  if (!c.material.empty() && s.ctx.look_up<material>(c.material) == nullptr)
-    return invalid("The material is not defined at this plant, so nothing would be held.");
-  return std::nullopt;
+/// The hold covers one more scope, and every plant searches for it.
+made widen(step& s, const pr::PlaceHoldT& c, const scopes::definition& wanted) {
+  if (const auto fits = check_widening(s.ctx, s.next, c, wanted); !fits)
+    return made::refuse_with(fits.error().code, fits.error().detail);
+  pr::WidenedT event;
+  event.scope = std::make_unique<scopes::definition>(wanted);
+  event.reason = c.reason;
+  event.by = who_of(s.ctx, c.person);
+  s.emit(std::move(event));
+  for (const auto& plant : plants_of(s.next)) ask_plant(s, plant);
+  arm(s, "reach", "containment.reach_timeout_s");
+  return settle(s);
 }
 
 made place_hold(step& s, const pr::PlaceHoldT& c) {
-  if (!in_force(s.ctx, feature::supplier_lot_holds))
-    return made::refuse_with("command.unknown",
-                             "A hold on a supplier lot needs feature level 4. Finish the cluster's "
-                             "upgrade first, and hold each lot meanwhile.");
-  pr::RequestedT event;
-  event.supplier = trim_blanks(c.supplier);
-  const bool on_stock = !c.material.empty() || !c.location.empty();
-  if (auto no = why_no_scope(s, c, on_stock)) return std::move(*no);
-  if (!on_stock) event.supplier_lots = {std::string(trim_blanks(c.supplier_lot))};
+  auto wanted = scope_to_hold(s.ctx, c);
+  if (!wanted) return made::refuse_with(wanted.error().code, wanted.error().detail);
   if (s.ctx.sequence() != 0) {
-    if (s.next.hold && !over(s.next) && s.next.hold->type == c.type &&
-        s.next.supplier == event.supplier && s.next.supplier_lots == event.supplier_lots &&
-        s.next.hold->material == c.material && s.next.hold->location == c.location)
-      return s.done();
-    return made::refuse(pr::Refusal::exists, "The id " + std::string(s.ctx.id()) +
-                                                 " has been used. A new hold needs a new id.");
+    const bool is_open = s.next.hold && !over(s.next) && s.next.hold->type == c.type;
+    if (is_open && has_scope(s.next, *wanted, c.location)) return s.done();
+    if (is_open && c.widen) return widen(s, c, *wanted);
+    return made::refuse(pr::Refusal::exists,
+                        "The id " + std::string(s.ctx.id()) +
+                            " has been used. A new hold needs a new id." +
+                            (is_open ? " To extend this one, set widen." : ""));
+  }
+  pr::RequestedT event;
+  event.hold = std::make_unique<sp::SupplierLotHoldT>();
+  event.hold->scopes_only = !is_single_name(*wanted);
+  if (event.hold->scopes_only) {
+    event.scopes = {std::move(*wanted)};
+  } else {
+    event.supplier_lots = wanted->supplier_lot;
+    if (!wanted->supplier.empty()) event.supplier = wanted->supplier.front();
+    if (!wanted->material.empty()) event.hold->material = wanted->material.front();
   }
   const std::string home(s.ctx.plant());
   event.reason = c.reason;
   event.raised_by = who_of(s.ctx, c.person);
   event.sender = sender_of(s.ctx);
   event.supplier_lot_hold = s.ctx.id();
-  event.hold = std::make_unique<sp::SupplierLotHoldT>();
   event.hold->supplier = event.supplier;
   event.hold->type = c.type;
   event.hold->home = home;
-  event.hold->material = c.material;
   event.hold->location = c.location;
   s.emit(std::move(event));
   ask_plant(s, home);
@@ -388,6 +387,7 @@ made hold_reported(step& s, const pr::BatchesReportedT& c) {
 
 made batches_reported(step& s, const pr::BatchesReportedT& c) {
   if (c.hold != pr::HoldProgress::none) return hold_reported(s, c);
+  if (!c.undo && c.scopes < s.next.scopes.size()) return s.done();  // crossed with a widening
   if (c.follow_hold && !over(s.next)) {
     note_hold(s, c.plant, pr::HoldProgress::asked);
     millrace::hold::ExtendT question;

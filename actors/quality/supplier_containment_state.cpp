@@ -72,6 +72,7 @@ void requested(pr::StateT& state, const pr::RequestedT& e, timestamp at) {
   state.alerted = e.alerted;
   state.unchecked = e.unchecked;
   state.supplier_lot_hold = e.supplier_lot_hold;
+  state.scopes = e.scopes;
   if (e.hold) state.hold = std::make_unique<millrace::supplier::SupplierLotHoldT>(*e.hold);
   state.asked_at = at;
   state.status = pr::Status::placing;
@@ -164,6 +165,11 @@ void take(pr::StateT& state, const pr::EventUnion& event, timestamp at) {
       state.status = pr::Status::withdrawn;
       state.withdrawn_at = at;
       state.doubt_causes.clear();
+      return;
+    case pr::Event::Widened:
+      state.scopes.push_back(*event.AsWidened()->scope);
+      state.status = pr::Status::placing;
+      state.contained_at = {};
       return;
     case pr::Event::DoubtsChanged:
       state.doubt_causes = event.AsDoubtsChanged()->causes;

@@ -197,9 +197,16 @@ result<json_value> api_session::post_once(const std::string& target, const json_
 
 result<json_value> api_session::get_pages(const std::string& target,
                                           std::initializer_list<std::string_view> joined) {
+  return read_pages({"GET", target}, joined);
+}
+
+result<json_value> api_session::read_pages(api_call call,
+                                           std::initializer_list<std::string_view> joined) {
+  const auto target = call.target;
   std::map<std::string, json_value::array> lists;
   for (std::string cursor;;) {
-    auto page = get(with_query(target, {{"cursor", cursor}}));
+    call.target = with_query(target, {{"cursor", cursor}});
+    auto page = send(call);
     if (!page) return page;
     for (const auto name : joined)
       if (const auto* list = page->find(name))

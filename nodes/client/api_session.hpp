@@ -57,6 +57,9 @@ class api_session {
   /// A view as one document: its last page, with the gaps and the `joined` lists of all pages.
   [[nodiscard]] result<json_value> get_pages(const std::string& target,
                                              std::initializer_list<std::string_view> joined);
+  /// The same for a view that is read with any method.
+  [[nodiscard]] result<json_value> read_pages(api_call call,
+                                              std::initializer_list<std::string_view> joined);
 
   /// Any call. Errors: as `get`.
   [[nodiscard]] result<json_value> send(const api_call& call);

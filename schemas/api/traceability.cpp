@@ -90,7 +90,15 @@ void declare_recall(description& out) {
       lots: {plant, batch}[] "May contain the material, although no link says so",
       reasons: string[] "Its entries of `incomplete`", remedy?,
       sign_at?: {plant, batch} "The lot at which explain-difference takes the doubt's id"})";
-  out.types["Recall"] = R"({supplier?, supplier_lot?, batches: {batch, serial?, plant,
+  out.types["Scope"] = R"({batch?: string[], serial?: string[], supplier_lot?: string[],
+      supplier?: string[], material?: string[], contains?: string[], equipment?: string[],
+      made?: string[] "Periods, such as 2026-12-23..2026-12-25", received?: string[],
+      expires?: string[]})";
+  out.types["RecallQuery"] = R"({batch? "Each field of a Scope can be repeated", serial?,
+      supplier_lot?, supplier?, material?, contains?, equipment?, made?, received?, expires?,
+      plant? "Default: all", hold? "Instead of a scope: all that this hold covers"})";
+  out.types["Recall"] =
+      R"({scopes: Scope[], unknown_parameters: string[], supplier?, supplier_lot?, batches: {batch, serial?, plant,
       material, quantity: DecimalString, unit?, carried: DecimalString, received: boolean,
       held: boolean, linked: boolean, balance?: Balance}[], shipments: {...ShippedItem, quantity: DecimalString,
         handling_units?: string[] "The outermost ones on which it left"}[],
@@ -106,11 +114,18 @@ void declare_recall(description& out) {
       parked: string[], received: integer, made_of_it: integer, next?, complete: boolean,
       incomplete: string[]})";
   out.add({.route = "GET /v1/views/recall",
-           .summary = "List the lots and shipments that contain a supplier lot, lot or unit",
+           .summary = "List the lots and shipments that contain the lots of a scope",
            .needs = access::read,
            .plants = scope::filtered,
-           .query = "supplier?, supplier_lot?, plant?, batch?, serial?, at?: Time, depth?: "
-                    "integer, ...Paging",
+           .query = "...RecallQuery, at?: Time, depth?: integer, ...Paging",
+           .response = "Recall",
+           .tag = "traceability"});
+  out.add({.route = "POST /v1/views/recall",
+           .summary = "Recall a scope that is too long for a URL",
+           .needs = access::read,
+           .plants = scope::filtered,
+           .query = "plant?, at?: Time, ...Paging",
+           .request = "Scope",
            .response = "Recall",
            .tag = "traceability"});
 }

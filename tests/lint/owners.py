@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Each rule of the lot, and each string that it stores, has one owner. This finds code that would become a second one."""
+"""Each rule of the lot and of the recall, and each string that the lot stores, has one owner. This finds code that would become a second one."""
 
 import re
 import sys
@@ -17,6 +17,7 @@ OWNERS = [
      [LOT + "replay/", LOT + "batch_evolve", LOT + "portions/portions_evolve.cpp"], "only old events may guess where stock went"),
     (r'"movements",\s*(actors::)?key_of\(|"(post|receipt|take|consume|output)\\x1f"', [], "use records/movement_keys.hpp"),
     (r'\bgone(\.(starts|ends)_with\(| [!=]= ")', [], "use common/unit_rows.hpp"),
+    (r'\.why = "|"explanations", \{\}', ["actors/"], "only actors/quality builds the reasons for doubts"),
 ]
 PREFIX_TESTS_MAX = 75  # in actors/; lower it when you remove one
 

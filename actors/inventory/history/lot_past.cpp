@@ -8,6 +8,7 @@
 #include "actors/inventory/history/past.hpp"
 #include "actors/inventory/made_from.hpp"
 #include "actors/inventory/picture/stock_picture.hpp"
+#include "actors/inventory/scoped/scope_holds.hpp"
 
 namespace millrace::actors::batches {
 
@@ -86,6 +87,7 @@ lot::PastRecordedT event_for(step& s, const lot::PastT& past) {
   event.material = s.next.material;
   event.unit = s.next.unit;
   event.alone = has_only_history(s.next);
+  event.dated = in_force(s.ctx, feature::scopes);
   event.past = std::make_unique<lot::PastT>(past);
   event.past->opening = opening_of(s);
   carry_stock(s, event);
@@ -171,6 +173,7 @@ made record_past(step& s, const lot::RecordPastT& c) {
   s.emit(std::move(event));
   hold_relocated_stock(s, put);
   heed_standing_holds(s);  // first, so that the added departures become its escapes
+  hold_if_in_scope(s);
   for (const auto& row : withdrawn)
     if (row.what == lot::PastKind::link)
       unlink_outputs(s, made_from_order(row.output), row.key, "the history was corrected", true);

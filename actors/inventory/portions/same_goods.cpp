@@ -13,6 +13,7 @@ void set_date(step& s, timestamp expires, const std::string* source, const std::
   auto notice = notice_of(s, lot::QualityChange::expiry);
   notice.expired_before = s.before.expires;
   lot::ExpiryChangedT event;
+  event.dated = in_force(s.ctx, feature::scopes);
   event.expires = notice.expires = expires;
   event.undated = source == nullptr;
   if (source != nullptr) event.dated_by = *source;

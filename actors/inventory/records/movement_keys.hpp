@@ -11,6 +11,10 @@ using part = std::string_view;
 
 inline std::string posting(part id) { return key_of("post", id); }
 inline std::string receipt(part id) { return key_of("receipt", id); }
+/// A receipt without an id, by the sequence number of its event (feature level 6).
+inline std::string unnamed_receipt(std::uint64_t sequence) {
+  return key_of("unnamed receipt", std::to_string(sequence));
+}
 inline std::string intake(part lot, part id) { return key_of("take", lot, id); }
 inline std::string consumption(part order, part report) { return key_of("consume", order, report); }
 inline std::string partial_return(part order, part report, part id) {
@@ -21,6 +25,10 @@ inline std::string never_issued(part order, part report, part id) {
 }
 inline std::string production(part order, part report) { return key_of("produce", order, report); }
 inline std::string output(part order) { return key_of("output", order); }
+inline std::string order_of_output(part key) {
+  const auto start = key.find('\x1f') + 1;
+  return std::string(key.substr(start, key.find('\x1f', start) - start));
+}
 inline std::string departure(part shipment, part item, part report) {
   return key_of("depart", shipment, item, report);
 }
@@ -62,6 +70,7 @@ inline constexpr const char* condemned = "condemned";
 
 inline constexpr const char* postings = "post\x1f";
 inline constexpr const char* receipts = "receipt\x1f";
+inline constexpr const char* unnamed_receipts = "unnamed receipt\x1f";
 inline constexpr const char* intakes = "take\x1f";
 inline constexpr const char* consumptions = "consume\x1f";
 inline constexpr const char* outputs = "output\x1f";

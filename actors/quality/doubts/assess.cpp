@@ -27,22 +27,35 @@ void name_recalled_stock(reasons& all, const genealogy_index& traced) {
 
 void append(reasons& to, reasons more) { std::ranges::move(more, std::back_inserter(to)); }
 
+timestamp start_in(records& known, const recall_evidence& evidence, const std::string& plant) {
+  const auto inputs = evidence.starts.find(plant);
+  return start_of_history(known, plant,
+                          inputs == evidence.starts.end() ? history_start() : inputs->second);
+}
+
 }  // namespace
 
 assessment assess(records& known, const recall_evidence& evidence) {
   const auto& traced = evidence.trace.index;
   const auto& ledger = evidence.trace.ledger;
-  auto receipts = evidence.receipts;
+  auto receipts = evidence.more_receipts;
+  if (!evidence.receipts.searched.empty()) receipts.push_back(evidence.receipts);
+  std::map<std::string, timestamp> starts;
   std::vector<std::string> searched;
-  for (auto& [plant, start] : receipts.searched) {
-    const auto inputs = evidence.starts.find(plant);
-    start = start_of_history(known, plant,
-                             inputs == evidence.starts.end() ? history_start() : inputs->second);
-    searched.push_back(plant);
-  }
+  for (auto& one : receipts)
+    for (auto& [plant, start] : one.searched) {
+      if (!starts.contains(plant)) {
+        starts[plant] = start_in(known, evidence, plant);
+        searched.push_back(plant);
+      }
+      start = starts[plant];
+    }
   const history_query history{traced, ledger, evidence.origin_count, evidence.starts, searched};
   auto past = unknown_pasts(known, history);
   append(past, unread_history(known, history));
+  for (const auto& [plant, from] : evidence.periods_from)
+    if (const auto start = start_in(known, evidence, plant); from < start)
+      past.push_back(period_before_history(history, plant, from, start));
 
   auto all = misnamed_outputs(known, evidence.trace);
   for (const auto& query : evidence.plants) {
@@ -57,9 +70,11 @@ assessment assess(records& known, const recall_evidence& evidence) {
 
   append(all, std::move(past));
   append(all, count_gains(known, traced, ledger));
-  append(all,
-         missed_receipts(known, receipts, [&](const lot_id& lot) { return traced.contains(lot); }));
-  if (!receipts.spellings.empty()) all.push_back(no_receipt(known, receipts));
+  for (const auto& one : receipts) {
+    append(all,
+           missed_receipts(known, one, [&](const lot_id& lot) { return traced.contains(lot); }));
+    if (!one.spellings.empty()) all.push_back(no_receipt(known, one));
+  }
   append(all, regraded_stock(known, traced, evidence.reports, evidence.trace.orders));
   auto met = evidence.met;
   for (auto& loss : held_losses(known, traced, ledger))
@@ -72,7 +87,7 @@ assessment assess(records& known, const recall_evidence& evidence) {
     all.push_back(std::move(one));
   }
   if (!known.suffices()) return {};
-  return {without_signed(known, std::move(all)), std::move(receipts.searched)};
+  return {without_signed(known, std::move(all)), std::move(starts)};
 }
 
 }  // namespace millrace::actors::doubts

@@ -19,7 +19,10 @@ struct recall_evidence {
   std::vector<unreported_query> plants = {};    // those in which recalled stock has been
   std::map<std::string, std::vector<suspect_output>> booked_in_erp = {};  // by plant
   return_query returns;
-  reasons met;  // while the trace was made and balanced
+  reasons met;                                     // while the trace was made and balanced
+  std::vector<receipt_search> more_receipts = {};  // of further supplier lots
+  /// Plants, with the start of a period of making or receipt. It may be open.
+  std::vector<std::pair<std::string, timestamp>> periods_from = {};
 };
 
 struct assessment {

@@ -162,6 +162,21 @@ reasons unread_history(records& known, const history_query& query) {
   return out;
 }
 
+reason period_before_history(const history_query& query, const std::string& plant, timestamp from,
+                             timestamp start) {
+  reason out{.why = "before_history", .plant = plant, .subject = from.to_string()};
+  const auto origins = std::span(query.traced.nodes()).first(query.origin_count);
+  if (const auto first = std::ranges::find(origins, plant, &genealogy_node::plant);
+      first != origins.end())
+    out.batch = first->batch;
+  out.text = "the period starts before the history of plant " + plant + ", which starts at " +
+             start.to_string() + "; look for its lots in the earlier records";
+  if (!out.batch.empty())
+    out.text += ", then sign explain-difference with doubt " + id_of(out) + " at lot " + plant +
+                '/' + out.batch;
+  return out;
+}
+
 reasons unknown_pasts(records& known, const history_query& query) {
   std::map<std::string, plant_history> plants;
   for (const auto& [plant, start] : query.starts) plants.try_emplace(plant, known, plant, start);

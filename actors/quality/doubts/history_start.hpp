@@ -26,6 +26,10 @@ struct history_query {
                                          const history_start& inputs);
 /// Imports that are under way, or that lack rows which may concern the traced lots.
 [[nodiscard]] reasons unread_history(records& known, const history_query& query);
+/// Lots that were made or received before `start` are unknown. The plant's first origin takes the
+/// signature.
+[[nodiscard]] reason period_before_history(const history_query& query, const std::string& plant,
+                                           timestamp from, timestamp start);
 /// One reason for each origin and plant. It names the stock with an unknown past that may have been
 /// made from the origin, by the bills of materials.
 [[nodiscard]] reasons unknown_pasts(records& known, const history_query& query);

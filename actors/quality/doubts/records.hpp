@@ -6,6 +6,7 @@
 //   while (!known.suffices());
 #pragma once
 
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -46,7 +47,23 @@ class records {
     std::function<bool(const item&)> keeps;
   };
 
-  enum class source : std::uint8_t { actor, rows, list, doubtful_orders, history };
+  struct exception {
+    std::string_view actor, command, code;
+    bytes_view body;
+  };
+
+  /// `row`: the one whose key is `value`. `receipts`: the lots that have received the supplier lot
+  /// `value`, each with the supplier as its data.
+  enum class source : std::uint8_t {
+    actor,
+    rows,
+    list,
+    doubtful_orders,
+    history,
+    row,
+    receipts,
+    exceptions
+  };
   struct query {
     source from;
     address where;
@@ -58,6 +75,7 @@ class records {
     std::function<bool(const item&)> keeps;
     items found = {};
     std::map<std::string, place_history> history = {};  // the one lot's, by its id
+    std::function<void(const exception&)> takes_exception = {};
 
     void add(item one) {
       if (!keeps || keeps(one)) found.push_back(std::move(one));
@@ -73,6 +91,11 @@ class records {
   /// The rows whose keys start with `prefix` and are longer.
   const items& rows(const address& where, const std::string& table, std::string prefix = {}) {
     return ask({source::rows, where, table, std::move(prefix)}).found;
+  }
+  /// Null if it does not exist.
+  const item* row(const address& where, const std::string& table, const std::string& key) {
+    const auto& found = ask({source::row, where, table, key}).found;
+    return found.empty() ? nullptr : &found.front();
   }
   /// Without `field`, all actors of the kind.
   const items& list(const std::string& plant, const std::string& kind, const std::string& field,
@@ -93,6 +116,22 @@ class records {
     return found.empty() ? nullptr : &found.begin()->second;
   }
 
+  /// For what is too large to keep: reads anew, and calls `take` once with each item. It may ask
+  /// for more.
+  void visit(query asked, std::function<void(const item&)> take) {
+    auto keeps = [visitor = std::move(take)](const item& one) { return visitor(one), false; };
+    wanted_.push_back(&visited_.emplace_back(std::move(asked), answer{std::move(keeps)}));
+  }
+  void visit_exceptions(const std::string& plant, std::function<void(const exception&)> take) {
+    wanted_.push_back(&visited_.emplace_back(query{source::exceptions, {plant, {}, {}}},
+                                             answer{{}, {}, {}, std::move(take)}));
+  }
+  /// Forgets everything. No read may be wanted or under way.
+  void clear() {
+    all_.clear();
+    visited_.clear();
+  }
+
   /// The searches since the last `take_wanted` had all that they asked for.
   [[nodiscard]] bool suffices() const { return wanted_.empty(); }
   /// Fill each answer before the next search. They stay where they are.
@@ -109,6 +148,7 @@ class records {
   }
 
   std::map<query, answer> all_;
+  std::deque<entry> visited_;
   std::vector<entry*> wanted_;
 };
 

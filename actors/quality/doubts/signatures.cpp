@@ -9,7 +9,7 @@ namespace {
 using signature = millrace::batch::ExplanationRowT;
 
 bool is_signed(records& known, const reason& one) {
-  if (one.why->ends < ends_by::doubt) return false;
+  if (one.why->ends < ends_by::doubt || one.batch.empty()) return false;
   const auto has = [&](const lot_id& lot, auto field, const std::string& value,
                        timestamp evidence) {
     return std::ranges::any_of(

@@ -3,12 +3,13 @@
 
 #include <mutex>
 
+#include "actors/common/other_sites.hpp"
 #include "nodes/adapters/kit/plant_lot.hpp"
 
 namespace millrace::connectors {
 
 /// Starts the customer of a departure to another site of the company. A recall reports it as a gap.
-inline constexpr std::string_view other_site_prefix = "site/";
+inline constexpr std::string_view other_site_prefix = actors::other_site_prefix;
 
 /// Declared by a connector that implements `input::read_blocks`.
 [[nodiscard]] setting verify_interval_setting();

@@ -7,7 +7,7 @@
 #include "actors/common/row_keys.hpp"
 #include "actors/common/written_off_inputs.hpp"
 #include "actors/inventory/records/movement_keys.hpp"
-#include "actors/quality/doubts/doubt.hpp"
+#include "actors/quality/doubts/unread.hpp"
 #include "nodes/adapters/kit/erp_commands.hpp"
 
 namespace millrace::connectors {
@@ -212,12 +212,11 @@ bool is_reported_at_site(translation& t, const std::string& lot) {
   const auto explanations = t.rows("batch", lot, "explanations");
   return std::ranges::any_of(t.rows("batch", lot, "shipped"), [&](const json_value& left) {
     const auto quantity = decimal::parse(left.text("quantity"));
-    const auto doubt = actors::doubts::id_of({.why = "other_site",
-                                              .plant = t.endpoint().plant,
-                                              .batch = lot,
-                                              .order = left.text("shipment"),
-                                              .subject = left.text("customer"),
-                                              .quantity = quantity ? *quantity : decimal()});
+    batch::ShippedRowT row;
+    row.shipment = left.text("shipment");
+    row.customer = left.text("customer");
+    row.quantity = quantity ? *quantity : decimal();
+    const auto doubt = id_of(actors::doubts::sent_to_other_site({t.endpoint().plant, lot}, row));
     const auto explains = [&](const json_value& one) {
       return one.text("order") == left.text("shipment") || one.text("doubt") == doubt;
     };

@@ -7,6 +7,7 @@
 #include "nodes/cli/everyday/actions.hpp"
 #include "nodes/cli/everyday/quality_verbs.hpp"
 #include "nodes/cli/everyday/recall_hold.hpp"
+#include "nodes/cli/everyday/recall_query.hpp"
 #include "nodes/cli/everyday/terminal.hpp"
 #include "nodes/cli/plant_parts.hpp"
 #include "nodes/client/environment.hpp"
@@ -34,6 +35,8 @@ struct everyday_options {
   recall_hold hold;
   std::string xlsx;
   bool backward = false;
+  std::vector<std::string> lots;
+  std::map<std::string, std::vector<std::string>> scope;
 
   [[nodiscard]] query_parameters parameters() const {
     query_parameters out(query.begin(), query.end());
@@ -139,10 +142,13 @@ result<int> run_trace(api_session& api, const everyday_options& o) {
   return show_genealogy(api, origin->path("batches") + unit, {query.begin(), query.end()});
 }
 
-result<int> run_drill(const everyday_options& o) {
-  auto request = json_value::make_object({{"wait_s", o.drill.wait_s}});
-  for (const auto& [name, value] : o.parameters())
-    if (!value.empty()) request.set(name, value);
+result<int> run_drill(const everyday_options& o, const query_parameters& query) {
+  auto request = scope_body(query);
+  const auto lists = request;
+  for (const auto& [name, values] : lists.members())
+    if (values.items().size() == 1) request.set(name, values.items().front());  // for older nodes
+  request.set("wait_s", o.drill.wait_s);
+  if (!o.session.plant.empty()) request.set("plant", o.session.plant);
   request.set("systems", json_value::array(o.drill.systems.begin(), o.drill.systems.end()));
   auto patient = o.session;
   patient.timeout_s += o.drill.wait_s;
@@ -172,22 +178,53 @@ void add_drill_options(CLI::App& recall, everyday_options& o) {
   verify->needs(recall.add_option("--key", o.drill.key, "public Ed25519 key (PEM)")->needs(verify));
 }
 
+/// One lot names the plant. Several are sent as PLANT/LOT.
+result<query_parameters> recall_scope_of(everyday_options& o) {
+  auto query = scope_in_words(o.words);
+  if (!query) return query;
+  for (const auto& [field, values] : o.scope)
+    for (const auto& value : values)
+      if (auto ok = add_scope_value(*query, field, value); !ok) return ok.error();
+  for (const auto& word : o.lots) {
+    const auto origin = parse_actor_name(word, o.session.plant);
+    if (!origin) return origin.error();
+    if (o.lots.size() == 1) o.session.plant = origin->plant;
+    query->emplace_back("batch", (o.lots.size() == 1 ? "" : origin->plant + '/') + origin->id);
+  }
+  if (query->empty())
+    return wrong_usage("Give a supplier lot, a lot with --lot PLANT/LOT, or fields of a scope.");
+  query->emplace_back("plant", o.session.plant);
+  return query;
+}
+
 result<int> run_recall(api_session& api, everyday_options o) {
   if (!o.drill.verify.empty()) return verify_recall_drill(api, o.drill.verify, o.drill.key);
-  if (!o.subject.empty()) {
-    const auto origin = parse_actor_name(o.subject, o.session.plant);
-    if (!origin) return origin.error();
-    o.session.plant = origin->plant;
-    o.query["batch"] = origin->id;
-  } else if (o.query["supplier_lot"].empty()) {
-    return wrong_usage("Give a supplier lot, or a lot with --lot PLANT/LOT.");
-  }
+  auto query = recall_scope_of(o);
+  if (!query) return query.error();
   if (o.backward || !o.xlsx.empty()) {
-    o.query["direction"] = o.backward ? "up" : "down";
-    return show_trace_records(api, o.parameters(), o.xlsx);
+    query->emplace_back("direction", o.backward ? "up" : "down");
+    return show_trace_records(api, *query, o.xlsx);
   }
-  if (!o.hold.id.empty()) return hold_recalled_lots(api, o.parameters(), o.hold);
-  return o.drill.run ? run_drill(o) : show_recall(api, "recall", o.parameters());
+  if (!o.hold.id.empty()) return hold_recalled_lots(api, *query, o.hold);
+  return o.drill.run ? run_drill(o, *query) : show_recall(api, "recall", *query);
+}
+
+void add_scope_options(CLI::App& recall, everyday_options& o) {
+  recall.add_option("scope", o.words,
+                    "supplier lots, or FIELD=VALUE for the fields below; @FILE reads a list");
+  recall.add_option("--lot", o.lots, "PLANT/LOT")->allow_extra_args(false);
+  for (const auto& [field, meaning] :
+       {std::pair<std::string, const char*>{"batch", "a lot, in any plant"},
+        {"serial", "only this unit"},
+        {"supplier_lot", "the supplier's lot number"},
+        {"supplier", "only receipts from this supplier"},
+        {"material", "all lots of this material"},
+        {"contains", "lots into which this material went"},
+        {"equipment", "the outputs of work on this line"},
+        {"made", "a period, such as 2026-12-23..2026-12-25"},
+        {"received", "a period"},
+        {"expires", "a period"}})
+    recall.add_option("--" + field, o.scope[field], meaning)->allow_extra_args(false);
 }
 
 void add_view_commands(const everyday_builder& builder) {
@@ -209,16 +246,9 @@ void add_view_commands(const everyday_builder& builder) {
       ->excludes(origin);
 
   auto& recall = builder.add(
-      "recall",
-      "List the lots and customers that a supplier lot or lot reached, with a mass balance",
+      "recall", "List the lots and customers that products, dates, lots or a line have reached",
       [&o](api_session& api) { return run_recall(api, o); });
-  auto* by_supplier_lot =
-      recall.add_option("supplier_lot", o.query["supplier_lot"], "the supplier's lot number");
-  auto* by_lot = recall.add_option("--lot", o.subject, "PLANT/LOT instead of a supplier lot")
-                     ->excludes(by_supplier_lot);
-  recall.add_option("--supplier", o.query["supplier"], "only receipts from this supplier")
-      ->excludes(by_lot);
-  recall.add_option("--serial", o.query["serial"], "one unit of the lot")->needs(by_lot);
+  add_scope_options(recall, o);
   add_drill_options(recall, o);
   auto* hold = recall
                    .add_option("--hold", o.hold.id,
@@ -228,7 +258,7 @@ void add_view_commands(const everyday_builder& builder) {
   hold->needs(recall.add_option("--reason", o.hold.reason, "of the hold")->needs(hold));
   recall.add_option("--type", o.hold.type, "of the hold")->capture_default_str()->needs(hold);
   recall.add_flag("--backward", o.backward, "trace the lot to its suppliers' lots")
-      ->needs(by_lot)
+      ->needs("--lot")
       ->excludes("--drill", "--hold");
   recall
       .add_option("--xlsx", o.xlsx,

@@ -206,7 +206,7 @@ json_value verbs_of_kind(const json_value& described) {
   if (described.text("kind") == "order")
     add("timeline", "Shows the history across systems and what the order waits for.");
   if (described.text("kind") == "hold") {
-    add("preview", "Shows what a hold would stop, for PLANT/LOT or supplier_lot=NUMBER.");
+    add("preview", "Shows what a hold would stop, for PLANT/LOT or the fields of a scope.");
     add("show", "Shows the hold with all its plants, lots and systems. PLANT/ is optional.");
     add("preview-release", "Shows what `release` would do.");
     out.push(supplier_lot_verb("place"));

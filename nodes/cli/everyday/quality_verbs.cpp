@@ -41,7 +41,7 @@ void print_section(const json_value& document, const std::string& list, const st
 void print_whole_hold(const json_value& view) {
   terminal::record(members_named(
       view, {"hold", "status", "problems", "type", "reason", "supplier", "supplier_lot", "material",
-             "location", "placed_by", "placed_at", "waits_for"}));
+             "location", "covers", "placed_by", "placed_at", "waits_for"}));
   if (!value_at(view, "/complete").truth())
     terminal::line("This hold may not reach everything. The reasons are at the end.");
   print_section(view, "parts", "Plants", {"plant", "status", "lots", "recall"});
@@ -126,7 +126,7 @@ result<int> preview_hold_release(api_session& api, word_span words) {
     terminal::record(members_named(*preview, {"hold", "authority"}));
     print_section(*preview, "held", "Held now", {"plant", "lots"});
     print_section(*preview, "steps", "Would release",
-                  {"plant", "supplier_lot", "material", "location", "batch"});
+                  {"plant", "supplier_lot", "material", "location", "covers", "batch"});
     note_release_effects(*preview);
   }
   return terminal::report_gaps(*preview);
@@ -152,7 +152,7 @@ result<int> release_whole_hold(api_session& api, word_span words, const std::str
     step.set("accepted", obstacle.empty());
     if (!obstacle.empty())
       gaps.emplace_back(step.text("batch") + step.text("supplier_lot") + step.text("material") +
-                        step.text("location") + " in " + step.text("plant") +
+                        step.text("location") + step.text("covers") + " in " + step.text("plant") +
                         " is not released: " + obstacle);
   }
   plan->set("steps", steps).set("complete", gaps.empty()).set("incomplete", gaps);
@@ -163,8 +163,9 @@ result<int> release_whole_hold(api_session& api, word_span words, const std::str
                    : steps.empty() ? "Nothing is left to release."
                                    : "The release is accepted for every plant. `millrace hold "
                                      "show` says when the systems have followed.");
-    terminal::section("Steps", steps,
-                      {"plant", "supplier_lot", "material", "location", "batch", "accepted"});
+    terminal::section(
+        "Steps", steps,
+        {"plant", "supplier_lot", "material", "location", "covers", "batch", "accepted"});
     note_release_effects(*plan);
   }
   return terminal::report_gaps(*plan);

@@ -8,6 +8,7 @@
 #include "actors/policy/rules.hpp"
 #include "cluster/base/sha256.hpp"
 #include "nodes/cli/everyday/arguments.hpp"
+#include "nodes/cli/everyday/recall_query.hpp"
 #include "nodes/cli/everyday/terminal.hpp"
 #include "nodes/common/exit_codes.hpp"
 
@@ -19,19 +20,22 @@ class hold_placer {
   hold_placer(api_session& api, const recall_hold& hold) : api_(api), hold_(hold) {}
 
   /// `enterprise` covers every plant, also those that are commissioned later.
-  void hold_supplier_lot(const json_value& recall) {
-    std::set<std::string> plants;
-    for (const auto& one : value_at(recall, "/searched").items()) plants.insert(one.text("plant"));
+  void hold_scope(std::set<std::string> plants, const json_value& scope) {
     if (const std::string all(actors::enterprise_plant); plants.contains(all)) plants = {all};
-    auto body = fields().set("supplier_lot", recall.text("supplier_lot"));
-    if (recall.has("supplier")) body.set("supplier", recall.text("supplier"));
+    auto body = fields();
+    for (const auto& [name, values] : scope.members())  // older nodes take no lists
+      body.set(name, values.items().size() == 1 ? values.items().front() : values);
     for (const auto& plant : plants) {
       const auto path = actor_name{plant, hold_.id}.path("supplier-containments");
-      send(path, body, {{"plant", plant}, {"supplier_lot", recall.text("supplier_lot")}},
-           [&](const json_value& state) {
-             return !state.has("withdrawn_by") &&
-                    value_at(state, "/supplier_lots/0").text() == recall.text("supplier_lot");
-           });
+      auto sent = place(path, body);
+      if (!sent && sent.error().code == "supplier_containment.exists")
+        sent = place(path, json_value(body).set("widen", true));
+      auto step = json_value::make_object({{"plant", plant}});
+      if (body.text("supplier_lot").empty())
+        step.set("scope", true);
+      else
+        step.set("supplier_lot", body.text("supplier_lot"));
+      note(std::move(step), sent, is_decided(sent));
     }
   }
 
@@ -39,14 +43,25 @@ class hold_placer {
     const auto path = actor_name{lot.text("plant"), lot.text("batch")}.path("batches");
     if (!sent_.insert(path).second) return;
     auto body = fields().set("hold", hold_.id);
-    if (lot.has("serial")) body.set("serials", json_value::array(1, lot.text("serial")));
-    send(path, body, {{"plant", lot.text("plant")}, {"batch", lot.text("batch")}},
-         [&](const json_value& state) {
-           return std::ranges::any_of(value_at(state, "/holds").items(), [&](const auto& one) {
-             return one.text("hold") == hold_.id && !one.has("cleared_at") &&
-                    (lot.has("serial") || value_at(one, "/serials").items().empty());
-           });
-         });
+    auto scope = json_value::make_object({{"batch", json_value::array(1, lot.text("batch"))}});
+    if (lot.has("serial")) {
+      body.set("serials", json_value::array(1, lot.text("serial")));
+      scope.set("serial", json_value::array(1, lot.text("serial")));
+    }
+    const auto sent = place(path, body);
+    const auto found = api_.get(path);
+    const auto holds = found ? value_at(*found, "/state/holds").items() : json_value::array();
+    const auto open = std::ranges::find_if(holds, [this](const json_value& one) {
+      return one.text("hold") == hold_.id && !one.has("cleared_at");
+    });
+    const auto units = open == holds.end() ? json_value() : value_at(*open, "/serials");
+    const bool has_hold = open != holds.end() &&
+                          (units.items().empty() ||
+                           std::ranges::count(units.items(), json_value(lot.text("serial"))) != 0);
+    // A lot takes a hold only once, so further units join it as a scope.
+    if (!sent && open != holds.end() && !has_hold) return hold_scope({lot.text("plant")}, scope);
+    note(json_value::make_object({{"plant", lot.text("plant")}, {"batch", lot.text("batch")}}),
+         sent, is_decided(sent) || has_hold);
   }
 
   [[nodiscard]] const json_value::array& steps() const { return steps_; }
@@ -57,20 +72,21 @@ class hold_placer {
     return json_value::make_object({{"type", hold_.type}, {"reason", hold_.reason}});
   }
 
-  /// A rejection is no failure if the actor has the hold already.
-  void send(const std::string& path, const json_value& body,
-            const std::map<std::string, std::string>& names,
-            const std::function<bool(const json_value& state)>& has_hold) {
-    const auto sent =
-        api_.post(path + "/place-hold", body, "qms, ops", '-' + sha256_hex(path).substr(0, 12));
-    const auto found = api_.get(path);
-    const bool held = (sent && !sent->has("exception") && !sent->has("transaction")) ||
-                      (found && has_hold(value_at(*found, "/state")));
-    auto& step = steps_.emplace_back(json_value::make_object({{"held", held}}));
-    for (const auto& [name, value] : names) step.set(name, value);
+  result<json_value> place(const std::string& path, const json_value& body) {
+    const auto key = sha256_hex(body.has("widen") ? path + "/widen" : path).substr(0, 12);
+    return api_.post(path + "/place-hold", body, "qms, ops", '-' + key);
+  }
+
+  static bool is_decided(const result<json_value>& sent) {
+    return sent && !sent->has("exception") && !sent->has("transaction");
+  }
+
+  void note(json_value step, const result<json_value>& sent, bool held) {
+    steps_.push_back(step.set("held", held));
     if (held) return;
     failures_.emplace_back(
-        step.text(step.has("batch") ? "batch" : "supplier_lot") + " in " + step.text("plant") +
+        (step.has("scope") ? "the scope" : step.text("batch") + step.text("supplier_lot")) +
+        " in " + step.text("plant") +
         " is not held: " + (sent ? "the command is not decided yet" : sent.error().detail));
   }
 
@@ -80,17 +96,49 @@ class hold_placer {
   json_value::array steps_, failures_;
 };
 
+/// The plants in which the recall has looked for its scope.
+result<std::set<std::string>> plants_of(api_session& api, const json_value& recall,
+                                        const std::string& named) {
+  if (!named.empty()) return std::set{named};
+  std::set<std::string> out;
+  for (const auto& one : value_at(recall, "/searched").items()) out.insert(one.text("plant"));
+  if (!out.empty()) return out;
+  const auto all = api.get("/v1/plants");
+  if (!all) return all.error();
+  for (const auto& one : value_at(*all, "/items").items()) out.insert(one.text("plant"));
+  return out;
+}
+
+/// One lot or unit is held at that lot, and anything else by a standing hold.
+result<void> hold_origins(api_session& api, hold_placer& placer, const query_parameters& query,
+                          const json_value& recall) {
+  const auto scope = scope_body(query);
+  std::string named;
+  for (const auto& [name, value] : query)
+    if (name == "plant") named = value;
+  const auto is_one = [](const auto& field) {
+    return (field.key == "batch" || field.key == "serial") && field.value.items().size() == 1;
+  };
+  if (!named.empty() && scope.has("batch") && std::ranges::all_of(scope.members(), is_one)) {
+    for (const auto& lot : value_at(recall, "/batches").items())
+      if (value_at(lot, "/received").truth()) placer.hold_lot(lot);
+    return {};
+  }
+  auto plants = plants_of(api, recall, named);
+  if (!plants) return plants.error();
+  placer.hold_scope(std::move(*plants), scope);
+  return {};
+}
+
 }  // namespace
 
 result<int> hold_recalled_lots(api_session& api, const query_parameters& query,
                                const recall_hold& hold) {
-  const auto recall = api.get_pages(with_query("/v1/views/recall", query), {"batches"});
+  const auto recall = api.read_pages(recall_call("recall", query), {"batches"});
   if (!recall) return recall.error();
   if (!recall->has("doubts")) return wrong_usage("This node is too old for --hold. Upgrade it.");
   hold_placer placer(api, hold);
-  if (recall->has("supplier_lot")) placer.hold_supplier_lot(*recall);
-  for (const auto& lot : value_at(*recall, "/batches").items())
-    if (value_at(lot, "/received").truth() && !recall->has("supplier_lot")) placer.hold_lot(lot);
+  if (const auto ok = hold_origins(api, placer, query, *recall); !ok) return ok.error();
   // A hold is placed on a lot only once, so a lot with several such units is held whole.
   const auto hold_whole = [&placer](const json_value& lot) {
     placer.hold_lot(
@@ -99,7 +147,8 @@ result<int> hold_recalled_lots(api_session& api, const query_parameters& query,
   for (const auto& lot : value_at(*recall, "/batches").items())
     if (!value_at(lot, "/linked").truth()) hold_whole(lot);
   for (const auto& doubt : value_at(*recall, "/doubts").items())
-    std::ranges::for_each(value_at(doubt, "/lots").items(), hold_whole);
+    if (doubt.text("cause") != "lot_undecided")  // the standing hold takes those
+      std::ranges::for_each(value_at(doubt, "/lots").items(), hold_whole);
 
   auto gaps = placer.failures();  // and what the recall could not read, so that it named no lots
   for (const auto& doubt : value_at(*recall, "/doubts").items())
@@ -114,7 +163,7 @@ result<int> hold_recalled_lots(api_session& api, const query_parameters& query,
   if (api.wants_json()) {
     terminal::json(out);
   } else {
-    terminal::table(placer.steps(), {"plant", "supplier_lot", "batch", "held"});
+    terminal::table(placer.steps(), {"plant", "supplier_lot", "batch", "scope", "held"});
     terminal::note("`millrace hold show " + hold.id +
                    "` says what the hold has reached, and what is still in doubt.");
   }

@@ -7,6 +7,7 @@
 
 #include "nodes/cli/everyday/actions.hpp"
 #include "nodes/cli/everyday/everyday_errors.hpp"
+#include "nodes/cli/everyday/recall_query.hpp"
 #include "nodes/cli/everyday/terminal.hpp"
 
 namespace millrace::cli {
@@ -108,9 +109,9 @@ result<int> show_genealogy(api_session& api, const std::string& path,
 result<int> show_recall(api_session& api, const std::string& view, const query_parameters& query) {
   return print_view(
       api,
-      api.get_pages(with_query("/v1/views/" + view, query),
-                    {"batches", "shipments", "possible_batches", "possible_shipments", "edges",
-                     "orders", "allocations", "handling_units", "returns"}),
+      api.read_pages(recall_call(view, query),
+                     {"batches", "shipments", "possible_batches", "possible_shipments", "edges",
+                      "orders", "allocations", "handling_units", "returns"}),
       {{"batches",
         "",
         {"plant", "batch", "serial", "material", "quantity", "unit", "received", "linked", "held"}},
@@ -152,8 +153,8 @@ result<int> show_recall(api_session& api, const std::string& view, const query_p
 
 result<int> show_trace_records(api_session& api, const query_parameters& query,
                                const std::string& file) {
-  const auto target = with_query("/v1/views/trace-records", query);
-  const auto view = api.get(target);
+  auto call = recall_call("trace-records", query);
+  const auto view = api.send(call);
   if (file.empty() || !view)
     return print_view(
         api, view,
@@ -161,7 +162,8 @@ result<int> show_trace_records(api_session& api, const query_parameters& query,
           "",
           {"event", "at", "plant", "batch", "material", "quantity", "unit", "supplier",
            "supplier_lot", "input_batch", "input_quantity", "document"}}});
-  const auto book = api.exchange({.target = target + "&format=xlsx"});
+  call.target = with_query(call.target, {{"format", "xlsx"}});
+  const auto book = api.exchange(call);
   if (!book || book->status != 200) return document_of(book).error();
   if (!(std::ofstream(file, std::ios::binary) << book->body << std::flush))
     return wrong_usage(file + " cannot be written.");

@@ -4,6 +4,7 @@
 
 #include "actors/production/unreported_inputs.hpp"
 #include "nodes/gateway/domain/lot_places.hpp"
+#include "nodes/gateway/domain/supplier_receipts.hpp"
 
 namespace millrace::gateway {
 namespace {
@@ -61,15 +62,32 @@ void read_record(read_group& reads, const records::query& asked, records::answer
       return read_doubtful_orders(reads, where.plant, asked.value, answer);
     case records::source::history:
       return read_place_history(reads, where, answer.history);
+    case records::source::row:
+      return reads.row(where, asked.name, asked.value, [&answer](const row_view& r) {
+        answer.add({r.key, r.row});
+      });
+    case records::source::receipts:
+      return find_receipts(reads, {where.plant, {}, asked.value},
+                           [&answer](const std::string& lot, const std::string& supplier) {
+                             answer.add({lot, bytes(supplier.begin(), supplier.end())});
+                           });
+    case records::source::exceptions:
+      return reads.exceptions(where.plant, [&answer](const exception_view& x) {
+        answer.takes_exception({x.actor, x.command, x.code, x.body});
+      });
   }
 }
 
 }  // namespace
 
+void read_wanted(read_group& reads, records& known) {
+  for (auto* wanted : known.take_wanted()) read_record(reads, wanted->first, wanted->second);
+}
+
 void feed_search(read_group& reads, records& known, const std::function<void()>& search) {
   search();
   if (known.suffices()) return;
-  for (auto* wanted : known.take_wanted()) read_record(reads, wanted->first, wanted->second);
+  read_wanted(reads, known);
   reads.after([&reads, &known, search] { feed_search(reads, known, search); });
 }
 

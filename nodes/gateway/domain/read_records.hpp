@@ -6,6 +6,8 @@
 
 namespace millrace::gateway {
 
+/// Adds the reads that `known` wants now. It must live until `reads` has run.
+void read_wanted(read_group& reads, actors::doubts::records& known);
 /// Calls `search` now, and again after each round of reads until `known` suffices. That is so when
 /// `reads` has run. `known` must live until then.
 void feed_search(read_group& reads, actors::doubts::records& known,

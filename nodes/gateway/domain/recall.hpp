@@ -1,4 +1,4 @@
-// Everything that contains material from a supplier lot, a lot or a unit.
+// Everything that contains material from the lots of a scope.
 // The recall, the hold preview and the view of a hold share this trace.
 #pragma once
 
@@ -52,6 +52,7 @@ struct hold_reach {
   std::set<actors::lot_id> reached;   // all its lots, also those that are released
   std::set<std::string> unavailable;  // plants that are neither read nor named in a reason
   bool waits_for_inputs = false;
+  std::vector<actors::recall::plant_scope> scopes = {};
 };
 
 using recall_handler = std::function<void(recall_result)>;
@@ -61,6 +62,12 @@ using recall_handler = std::function<void(recall_result)>;
 [[nodiscard]] recall_origin supplier_lot_in(const target& query);
 /// Reads the same parameters, or else plant, batch and serial. Error: request.invalid.
 [[nodiscard]] result<recall_origin> recall_origin_in(const target& query);
+/// Calls `then` on the call's thread, or fails the call. Takes at, limit and cursor from the query.
+/// The result has no `origins` and `consumers`.
+void run_recall(core& g, const call_ptr& c, actors::recall::question asked, recall_handler then);
+/// Fails the call if the lot's plant or the lot is named and does not exist.
+void with_known_lot(core& g, const call_ptr& c, const actors::lot_id& lot,
+                    const std::function<void()>& then);
 /// Calls `then` on the call's thread, or fails the call, also if the lot `from` does not exist.
 /// Takes at, limit and cursor from the query.
 void trace_recall(core& g, const call_ptr& c, const recall_origin& from, recall_handler then);

@@ -4,6 +4,7 @@
 #include "actors/quality/doubts/misfits.hpp"
 #include "actors/quality/doubts/receipts.hpp"
 #include "actors/quality/doubts/signatures.hpp"
+#include "actors/quality/doubts/unread.hpp"
 #include "nodes/gateway/domain/doubted_backflushes.hpp"
 #include "nodes/gateway/domain/missing_outputs.hpp"
 #include "nodes/gateway/domain/old_lot_numbers.hpp"
@@ -67,7 +68,7 @@ void find_unreported_outputs(const std::shared_ptr<read_group>& reads, unreporte
     auto suspects = doubts::suspect_outputs(known, *asked);
     unbooked->add_suspects(suspects);
     auto out = doubts::unlinked_suspects(known, asked->plant, std::move(suspects));
-    for (const auto& name : *unreadable) out.push_back({.why = "quarantined", .subject = name});
+    std::ranges::move(doubts::unreadable_actors(*unreadable), std::back_inserter(out));
     return out;
   };
   reads->collect_unreadable(*unreadable);

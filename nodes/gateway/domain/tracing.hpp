@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "actors/inventory/genealogy_page.hpp"
+#include "actors/quality/recall/question.hpp"
 #include "nodes/gateway/core.hpp"
 
 namespace millrace::gateway {
@@ -29,12 +30,7 @@ struct trace_options {
 class tracing : public std::enable_shared_from_this<tracing> {
  public:
   /// What has left of a lot, where `with_shipments`.
-  struct shipped {
-    actors::lot_id lot;
-    millrace::batch::ShippedRowT row;
-    bool unnamed = false;      // it is of a unit, and nobody said which units have left
-    std::uint32_t number = 0;  // of the row in its lot
-  };
+  using shipped = actors::recall::departure;
   /// May move from its arguments.
   using then = std::function<void(actors::genealogy_result&, std::vector<shipped>&)>;
   /// Gets each lot that was read, with its place in the nodes.

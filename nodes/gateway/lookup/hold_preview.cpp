@@ -1,4 +1,4 @@
-// GET /v1/views/hold-preview: what a hold on a lot, a unit or a supplier lot would stop.
+// GET /v1/views/hold-preview: what a hold on a scope would stop.
 // It extends the recall by the grants that would be revoked and the systems that would not be told.
 #include <algorithm>
 
@@ -6,10 +6,11 @@
 #include "actors/inventory/hold_impact.hpp"
 #include "actors/inventory/made_from.hpp"
 #include "actors/platform/onboarding.hpp"
+#include "actors/quality/doubts/unread.hpp"
 #include "cluster/api/bindings.hpp"
 #include "nodes/adapters/delivery_rules.hpp"
 #include "nodes/gateway/domain/read_group.hpp"
-#include "nodes/gateway/domain/recall.hpp"
+#include "nodes/gateway/domain/recall_request.hpp"
 #include "nodes/gateway/endpoints/endpoint_routes.hpp"
 #include "nodes/gateway/lookup/lookup_routes.hpp"
 #include "nodes/services/endpoints/endpoint_service.hpp"
@@ -72,7 +73,7 @@ bool leaves_out_holds(const std::string& mapping_text) {
 
 class hold_preview : public std::enable_shared_from_this<hold_preview> {
  public:
-  hold_preview(call_ptr c, recall_origin from, recall_result found)
+  hold_preview(call_ptr c, recall_request from, recall_result found)
       : call_(std::move(c)), from_(std::move(from)), found_(std::move(found)) {}
 
   void start(core& g) {
@@ -170,8 +171,8 @@ class hold_preview : public std::enable_shared_from_this<hold_preview> {
   }
 
   void respond() {
-    for (const auto& site : unavailable_) found_.add({.why = "grants_unread", .plant = site});
-    if (!found_.unlinked.empty()) found_.add({.why = "links_unposted"});
+    for (auto& one : actors::doubts::unpreviewed(unavailable_, !found_.unlinked.empty()))
+      found_.add(std::move(one));
     std::string out;
     {
       json_object o(out);
@@ -237,7 +238,7 @@ class hold_preview : public std::enable_shared_from_this<hold_preview> {
   }
 
   call_ptr call_;
-  recall_origin from_;
+  recall_request from_;
   recall_result found_;
   std::map<actors::lot_id, previewed_lot> lots_;
   std::map<std::string, previewed_plant> plants_;
@@ -246,17 +247,16 @@ class hold_preview : public std::enable_shared_from_this<hold_preview> {
 };
 
 void get_hold_preview(core& g, const call_ptr& c) {
-  const auto from = recall_origin_in(c->target);
-  if (!from || c->target.has("at"))
-    return c->fail({"request.invalid",
-                    "A hold preview takes either supplier_lot, or plant and batch. It cannot show "
-                    "an earlier time."});
+  if (c->target.has("at"))
+    return c->fail({"request.invalid", "A hold preview cannot show an earlier time."});
   for (const auto* field : {"quantity", "location", "operation", "serials"})
     if (c->target.has(field))
       return c->fail({"request.invalid", std::string("A hold preview does not take ") + field +
                                              ". Preview the whole lot, or one unit with serial."});
-  trace_compact_recall(g, c, *from, [&g, c, origin = *from](recall_result found) {
-    std::make_shared<hold_preview>(c, origin, std::move(found))->start(g);
+  read_recall_request(g, c, {"depth", "limit", "cursor"}, [&g, c](const recall_request& request) {
+    run_recall(g, c, request.asked, [&g, c, request](recall_result found) {
+      std::make_shared<hold_preview>(c, request, std::move(found))->start(g);
+    });
   });
 }
 
@@ -270,15 +270,23 @@ void add_hold_preview_route(route_table& routes) {
                quantity?: DecimalString "The part of the reservation that would be revoked"}[],
       allocations: {plant, shipment, item, customer, batch, quantity: DecimalString}[],
       not_notified: {plant, system}[]})");
-  routes.add(
-      {.route = "GET /v1/views/hold-preview",
-       .summary = "Preview what a hold on a lot, unit or supplier lot would stop",
-       .needs = api::access::read,
-       .plants = api::scope::filtered,
-       .query = "plant?, batch?, serial?, supplier?, supplier_lot?, limit?: integer, cursor?",
-       .response = "HoldPreview",
-       .label = "list"},
-      get_hold_preview);
+  routes.add({.route = "GET /v1/views/hold-preview",
+              .summary = "Preview what a hold on a scope would stop",
+              .needs = api::access::read,
+              .plants = api::scope::filtered,
+              .query = "...RecallQuery, limit?: integer, cursor?",
+              .response = "HoldPreview",
+              .label = "list"},
+             get_hold_preview);
+  routes.add({.route = "POST /v1/views/hold-preview",
+              .summary = "Preview a hold on a scope that is too long for a URL",
+              .needs = api::access::read,
+              .plants = api::scope::filtered,
+              .query = "plant?, limit?: integer, cursor?",
+              .request = "Scope",
+              .response = "HoldPreview",
+              .label = "list"},
+             get_hold_preview);
 }
 
 }  // namespace millrace::gateway

@@ -5,7 +5,8 @@
 #include "actors/inventory/stock.hpp"
 #include "actors/masterdata/supplier_parts.hpp"
 #include "actors/policy/rules.hpp"
-#include "nodes/gateway/domain/recall.hpp"
+#include "actors/quality/doubts/unread.hpp"
+#include "nodes/gateway/domain/recall_request.hpp"
 #include "nodes/gateway/quality/acknowledgers.hpp"
 #include "nodes/gateway/quality/doubt_json.hpp"
 #include "nodes/gateway/quality/hold_search.hpp"
@@ -65,6 +66,12 @@ json_value lot_json(const held_lot& one, const actors::doubts::plant_systems& kn
                                              : m.committed ? "held"
                                                            : "waiting"},
                                   {"systems", std::move(systems)}});
+}
+
+json_value scopes_json(const std::vector<actors::scopes::definition>& all) {
+  auto out = json_value::make_array();
+  for (const auto& one : all) out.push(scope_json(one));
+  return out;
 }
 
 json_value informed_json(const std::string& site, const millrace::hold::CustomerRowT& row) {
@@ -235,14 +242,24 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
 
   /// Only a lot knows which of its units the hold covers.
   void read_held_units() {
-    if (!runs_recall()) return respond();
+    if (!runs_recall() && call_->target.get("units") != "true") return respond();
     const auto reads = new_reads();
     for (auto& one : lots_) {
-      if (!is_traced(one)) continue;
+      if (!(is_traced(one) || one.was_origin()) || !may_read(one.plant) ||
+          unavailable_.contains(one.plant))
+        continue;
       const auto take = [this, &one](const batch::HoldEntryT& entry) {
         if (entry.hold == id())
           one.serials = entry.cleared_at.given() ? entry.cleared_units : entry.serials;
       };
+      if (!is_traced(one)) {
+        reads->row({one.plant, "batch", one.member.batch}, "holds", id(),
+                   [take](const row_view& r) {
+                     if (const auto stored = unpack_table<batch::HoldRowT>(r.row); stored.entry)
+                       take(*stored.entry);
+                   });
+        continue;
+      }
       reads->actor({one.plant, "batch", one.member.batch}, [this, take, group = reads.get()](
                                                                const actor_view& v) {
         const auto state = unpack_table<batch::StateT>(v.state);
@@ -265,23 +282,12 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
   /// `enforced` speaks only of the lots that links lead to. A recall of them knows what else may
   /// contain the material.
   void read_gaps() {
-    for (const auto& part : whole_.parts) {
-      if (part.supplier_lot.empty() || !part.in_force() || !may_read(part.plant)) continue;
-      const auto [entry, is_new] = supplier_lots_.try_emplace(
-          {part.supplier == actors::any_supplier ? "" : part.supplier, part.supplier_lot},
-          part.plant);
-      if (!is_new || part.plant == actors::enterprise_plant) entry->second.clear();
-    }
-    run_next_recall();
-  }
-
-  /// One for each supplier lot, because plants can hold different ones under one id.
-  void run_next_recall() {
+    if (!runs_recall()) return respond();
     hold_reach reach;
-    if (!supplier_lots_.empty()) {
-      const auto next = supplier_lots_.extract(supplier_lots_.begin());
-      reach.receipts = {{next.mapped(), {}}, next.key().first, next.key().second};
-    }
+    for (const auto& part : whole_.parts)
+      for (const auto& given : part.scopes)
+        if (part.in_force() && may_read(part.plant))
+          reach.scopes.push_back(actors::recall::scope_in_plant(given, part.plant));
     for (const auto& one : lots_) {
       reach.reached.insert({one.plant, one.member.batch});
       if (!is_traced(one)) continue;
@@ -289,12 +295,12 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
       for (const auto& serial : one.serials)
         reach.held.push_back({one.plant, one.member.batch, serial});
     }
-    if (reach.held.empty() && reach.receipts.supplier_lot.empty()) return respond();
+    if (reach.held.empty() && reach.scopes.empty()) return respond();
     reach.unavailable = unavailable_;
     reach.waits_for_inputs = call_->target.get("fresh") == "true";
     find_hold_doubts(g_, call_, std::move(reach), [self = shared_from_this()](const auto& found) {
       self->reasons_.insert(self->reasons_.end(), found.begin(), found.end());
-      self->supplier_lots_.empty() ? self->respond() : self->run_next_recall();
+      self->respond();
     });
   }
 
@@ -307,8 +313,10 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
       set_time(out, "enforced_at", part.enforced_at);
       set_time(out, "released_at", part.released_at);
     }
-    if (part.covers != hold_part::role::lots)
+    if (part.covers != hold_part::role::lots) {
+      if (may_read(part.plant)) out.set("scopes", scopes_json(part.scopes));
       return out.set("quality_event", part.covers == hold_part::role::quality_event);
+    }
     out.set("systems", proofs_[part.plant]);
     if (whole_.may_count_lots(call_->who, part.plant))
       out.set("lots", std::ranges::count(lots_, part.plant, &held_lot::plant));
@@ -316,13 +324,14 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
   }
 
   void add_unread_parts() {
-    for (const auto& site : unavailable_)
-      reasons_.push_back({.why = "plant_unavailable", .plant = site});
+    std::set<std::string> forbidden;
     for (const auto& part : whole_.parts)
       if (may_read(part.plant))
         reasons_.insert(reasons_.end(), part.unproven.begin(), part.unproven.end());
       else
-        reasons_.push_back({.why = "plant_forbidden", .plant = part.plant});
+        forbidden.insert(part.plant);
+    std::ranges::move(actors::doubts::unread_parts(unavailable_, forbidden),
+                      std::back_inserter(reasons_));
   }
 
   void add_lots(json_value& out) {
@@ -339,6 +348,8 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
       if (one.was_origin())
         origins.push_back(
             json_value::make_object({{"plant", one.plant}, {"batch", one.member.batch}}));
+      if (one.was_origin() && !one.serials.empty())
+        origins.back().set("serials", json_texts(one.serials));
       ++at;
     }
     out.set("lots", std::move(page)).set("origins", std::move(origins));
@@ -357,6 +368,11 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
     std::ranges::stable_sort(whole_.parts, {}, &hold_part::plant);
     for (const auto& part : whole_.parts)
       (part.covers == hold_part::role::lots ? parts : containments).push_back(part_json(part));
+    json_value::array covered;
+    for (const auto& one : containments)
+      if (const auto* own = one.find("scopes"))
+        std::ranges::copy(own->items(), std::back_inserter(covered));
+    out.set("scopes", std::move(covered));
     out.set("authority", authority()).set("parts", std::move(parts));
     for (auto& one : escaped_)
       set_text(one, "unit", units_[{one.text("plant"), one.text("batch")}]);
@@ -418,6 +434,8 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
         add(process, "location", part.location);
       else if (may_read(part.plant) && !part.material.empty())
         add(process, "material", part.material);
+      else if (may_read(part.plant) && part.supplier_lot.empty())
+        add(process, "covers", actors::scopes::text_of(part.scopes.front()));
       else if (may_read(part.plant))
         add(process, "supplier_lot", part.supplier_lot);
       else
@@ -474,8 +492,6 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
   std::set<std::string> unavailable_;
   std::map<std::string, actors::doubts::plant_systems> systems_;
   actors::doubts::reasons reasons_;
-  /// The plant to search, or empty for all, by supplier and supplier lot.
-  std::map<std::pair<std::string, std::string>, std::string> supplier_lots_;
   std::vector<held_lot> lots_;
   json_value::array escaped_, customers_, decisions_;
   std::map<std::string, std::string> withdrawn_by_;                   // by plant
@@ -518,10 +534,12 @@ void add_hold_view_routes(route_table& routes) {
       recall?: boolean, enforced_at?: Time, released_at?: Time})");
   routes.type("WholeHold", R"({...HoldSummary, authority "The system that may release it",
       parts: {...HoldPart, lots?: integer, systems: HoldProof[]}[],
-      containments: {...HoldPart, quality_event: boolean}[] "These hold later receipts",
+      containments: {...HoldPart, quality_event: boolean, scopes?: Scope[]}[]
+        "These hold later receipts and outputs",
+      scopes: Scope[],
       lots: {plant, batch, material, origin: boolean, status: `waiting`|`held`|`released`,
              systems: {system, status, document?, reason?}[]}[] "One page, origins first",
-      origins: {plant, batch}[],
+      origins: {plant, batch, serials?: string[] "Absent with reasons=false"}[],
       escaped: {plant, shipment, batch, quantity: DecimalString, unit?, customer?, at?: Time}[],
       customers: {plant, customer, informed_at: Time, by, returned?: DecimalString, unit?,
                   note?}[] "Those that were informed",
@@ -535,6 +553,7 @@ void add_hold_view_routes(route_table& routes) {
               .plants = api::scope::filtered,
               .query = R"(plant? "Selects among unrelated holds with this id",
                 reasons?: boolean "With false, the view does not search for gaps",
+                units?: boolean "With true, origins have their serials even with reasons=false",
                 fresh?: boolean "With true, the inputs first catch up, as for a recall", ...Paging)",
               .response = "WholeHold",
               .tag = "quality",
@@ -547,7 +566,7 @@ void add_hold_view_routes(route_table& routes) {
               .query = "plant?",
               .response = R"({hold, authority,
                 steps: {plant, path "POST a reason here; to a batch also `hold`", batch?,
-                        supplier_lot?, material?, location?}[],
+                        supplier_lot?, material?, location?, covers?}[],
                 held: {plant, lots: integer}[], other_holds: {plant, batch, holds: string[]}[],
                 recall: boolean "A recall is open, and stays so",
                 complete: boolean "The steps end the hold in every plant", incomplete: string[]})",

@@ -7,9 +7,11 @@
 #include "nodes/audit/drill_file.hpp"
 #include "nodes/common/wall_clock.hpp"
 #include "nodes/gateway/domain/read_group.hpp"
+#include "nodes/gateway/domain/recall_request.hpp"
 #include "nodes/gateway/domain/spellings.hpp"
 #include "nodes/gateway/quality/drill_report.hpp"
 #include "nodes/gateway/quality/quality_routes.hpp"
+#include "nodes/gateway/quality/whole_hold.hpp"
 #include "nodes/gateway/upkeep/upkeep.hpp"
 #include "nodes/services/secrets/secret_store.hpp"
 #include "schemas/quality/recall_drill_kind.hpp"
@@ -19,8 +21,10 @@ namespace millrace::gateway {
 namespace {
 
 constexpr std::int64_t drill_wait_s_default = 20, drill_wait_s_max = 45;
-constexpr std::array<std::string_view, 5> drill_subject_fields{"supplier_lot", "supplier", "plant",
-                                                               "batch", "serial"};
+
+bool is_subject_field(std::string_view name) {
+  return name == "plant" || actors::scopes::field_named(name) != nullptr;
+}
 
 bool is_stock_system(const json_value& name) {
   return name.text() == "erp" || name.text() == "wms" || name.text() == "mes";
@@ -36,9 +40,9 @@ result<void> check_drill_request(const json_value& body) {
       if (!value.is_array() || value.items().size() > 3 ||
           !std::ranges::all_of(value.items(), is_stock_system))
         fault = "takes a list of erp, wms and mes";
-    } else if (std::ranges::count(drill_subject_fields, name) == 0) {
+    } else if (!is_subject_field(name)) {
       fault = "unknown field";
-    } else if (!value.is_string()) {
+    } else if (!value.is_string() && (name == "plant" || !value.is_array())) {
       fault = "not a string";
     }
     if (!fault.empty())
@@ -61,17 +65,21 @@ result<std::optional<std::string>> drill_key_of(const core& g) {
 
 class recall_drill : public std::enable_shared_from_this<recall_drill> {
  public:
-  recall_drill(core& g, call_ptr c, json_value asked, std::optional<std::string> key)
-      : g_(g), call_(std::move(c)), asked_(std::move(asked)), key_(std::move(key)) {}
+  recall_drill(core& g, call_ptr c, json_value asked, actors::scopes::definition scope,
+               std::optional<std::string> key)
+      : g_(g),
+        call_(std::move(c)),
+        asked_(std::move(asked)),
+        scope_(std::move(scope)),
+        key_(std::move(key)) {}
 
   void trace(const std::string& cursor = {}) {
-    auto path = "/v1/views/recall?cursor=" + encode_segment(cursor);
-    for (const auto name : drill_subject_fields)
-      if (asked_.has(name))
-        path += '&' + std::string(name) + '=' + encode_segment(asked_.text(name));
+    const auto path = "/v1/views/recall?cursor=" + encode_segment(cursor) +
+                      "&plant=" + encode_segment(asked_.text("plant"));
     const auto post = [c = call_](const std::function<void()>& task, auto) { c->later(task); };
     internal_caller{g_, call_->who, post}.send(
-        "GET", path, {}, [self = shared_from_this()](const http::response& r) { self->take(r); });
+        "POST", path, scope_json(scope_).dump(),
+        [self = shared_from_this()](const http::response& r) { self->take(r); });
   }
 
  private:
@@ -144,8 +152,11 @@ class recall_drill : public std::enable_shared_from_this<recall_drill> {
 
   json_value make_report() {
     auto subject = json_value::make_object();
-    for (const auto name : drill_subject_fields)
-      if (!asked_.text(name).empty()) subject.set(name, asked_.text(name));
+    if (!asked_.text("plant").empty()) subject.set("plant", asked_.text("plant"));
+    for (const auto& field : actors::scopes::fields)
+      if (const auto& values = scope_.*field.values; !values.empty())
+        subject.set(field.name,
+                    values.size() == 1 ? json_value(values.front()) : json_texts(values));
     const auto now = wall_clock();
     const auto took_ms = elapsed_ms();
     const auto& by = call_->who.who;
@@ -215,11 +226,13 @@ class recall_drill : public std::enable_shared_from_this<recall_drill> {
   [[nodiscard]] std::unique_ptr<millrace::recall_drill::StateT> summary(std::uint32_t parts) const {
     const auto& report = *response_.find("report");
     auto out = std::make_unique<millrace::recall_drill::StateT>();
-    out->supplier_lot = asked_.text("supplier_lot");
-    out->supplier = asked_.text("supplier");
+    const auto only = [](const auto& values) { return values.size() == 1 ? values.front() : ""; };
+    out->supplier_lot = only(scope_.supplier_lot);
+    out->supplier = only(scope_.supplier);
     out->plant = asked_.text("plant");
-    out->batch = asked_.text("batch");
-    out->serial = asked_.text("serial");
+    out->batch = only(scope_.batch);
+    out->serial = only(scope_.serial);
+    if (!g_.in_force || g_.in_force(feature::scopes)) out->covers = actors::scopes::text_of(scope_);
     out->by = report.text(report.has("on_behalf_of") ? "on_behalf_of" : "by");
     out->started_at = *timestamp::parse(report.text("started_at"));
     out->duration_ms = static_cast<std::uint32_t>(report.find("duration_ms")->integer());
@@ -232,6 +245,7 @@ class recall_drill : public std::enable_shared_from_this<recall_drill> {
   core& g_;
   call_ptr call_;
   json_value asked_, response_;
+  actors::scopes::definition scope_;
   std::optional<std::string> key_;
   json_value::array lots_, shipments_, gaps_, parked_;
   std::int64_t traced_ms_ = 0;
@@ -250,17 +264,24 @@ void post_recall_drill(core& g, const call_ptr& c) {
     return c->fail({"command.not_authorised",
                     "A drill starts stock reconciliations, so it needs a token for one of: " +
                         system_names(run.owners) + '.'});
+  auto scope = scope_in(*body);
+  if (!scope) return c->fail(scope.error());
   auto key = drill_key_of(g);
   if (!key) return c->fail(key.error());
-  std::make_shared<recall_drill>(g, c, std::move(*body), std::move(*key))->trace();
+  std::make_shared<recall_drill>(g, c, std::move(*body), std::move(*scope), std::move(*key))
+      ->trace();
 }
 
 }  // namespace
 
 void add_recall_drill_route(route_table& routes) {
+  routes.type("DrillSubject", R"({plant?, batch?: string|string[], serial?: string|string[],
+      supplier_lot?: string|string[], supplier?: string|string[], material?: string|string[],
+      contains?: string|string[], equipment?: string|string[], made?: string|string[],
+      received?: string|string[], expires?: string|string[]})");
   routes.type("RecallDrill", R"({recall_drill: integer "The version of the format",
       drill "The correlation id of its commands in the journal",
-      subject: {supplier_lot?, supplier?, plant?, batch?, serial?}, by, on_behalf_of?,
+      subject: DrillSubject, by, on_behalf_of?,
       started_at: Time, finished_at: Time, trace_ms: integer, duration_ms: integer,
       batches: {batch, serial?, plant, material, quantity: DecimalString, unit?,
                 carried: DecimalString, received: boolean, held: boolean, linked: boolean,
@@ -277,7 +298,7 @@ void add_recall_drill_route(route_table& routes) {
               .summary = "Run a recall without a hold, compare each system's stock and sign it",
               .needs = api::access::write,
               .plants = api::scope::filtered,
-              .request = R"({supplier_lot?, supplier?, plant?, batch?, serial?,
+              .request = R"({...DrillSubject,
                 systems?: (`erp`|`wms`|`mes`)[] "Default: all that are connected",
                 wait_s?: integer "For the systems' reports; 1 to 45, default 20"})",
               .response = R"({report: RecallDrill, signed: boolean,

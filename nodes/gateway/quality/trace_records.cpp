@@ -5,15 +5,17 @@
 #include "actors/inventory/history/history_import.hpp"
 #include "actors/inventory/made_from.hpp"
 #include "actors/inventory/records/movement_keys.hpp"
+#include "actors/quality/doubts/unread.hpp"
+#include "actors/quality/recall/hold_scope.hpp"
 #include "nodes/common/wall_clock.hpp"
-#include "nodes/gateway/domain/recall.hpp"
+#include "nodes/gateway/domain/recall_request.hpp"
 #include "nodes/gateway/quality/quality_routes.hpp"
 #include "nodes/gateway/quality/trace_workbook.hpp"
 #include "nodes/gateway/quality/traced_fields.hpp"
-#include "nodes/gateway/upkeep/internal_call.hpp"
 #include "nodes/health/cluster_json.hpp"
 #include "schemas/masterdata/material_generated.h"
 #include "schemas/platform/plant_generated.h"
+#include "schemas/time_zone.hpp"
 
 namespace millrace::gateway {
 namespace {
@@ -29,25 +31,41 @@ json_value record_with(std::initializer_list<std::pair<std::string_view, std::st
 }
 std::string time_text(timestamp at) { return at.given() ? at.to_string() : ""; }
 
+std::string subject_of(const recall_request& request) {
+  const auto& [lot, supplier, supplier_lot] = request.single;
+  if (!lot.batch.empty())
+    return (lot.serial.empty() ? "Lot " : "Serial " + lot.serial + " in lot ") + lot.batch +
+           " in " + lot.plant;
+  const auto hold = request.hold.text("hold");
+  if (request.scopes.size() == 1 && !supplier_lot.empty() &&
+      actors::is_single_name(request.scopes.front()))
+    return (hold.empty() ? "Supplier lot " : "Hold " + hold + " on supplier lot ") + supplier_lot;
+  std::string covered;
+  for (const auto& one : request.scopes)
+    covered += (covered.empty() ? "" : ", and on ") + actors::scopes::text_of(one);
+  if (hold.empty()) return "Lots with " + covered;
+  return "Hold " + hold + (covered.empty() ? "" : " on " + covered);
+}
+
 class trace_records : public std::enable_shared_from_this<trace_records> {
  public:
   trace_records(core& g, call_ptr c) : g_(g), call_(std::move(c)) {}
 
-  void start() {
-    const auto& query = call_->target;
-    if (query.has("hold")) return read_hold(std::string(query.get("hold")));
-    const auto from = recall_origin_in(query);
-    if (!from) return call_->fail(from.error());
-    const auto& lot = from->lot;
-    if (lot.batch.empty()) recalled_ = *from;
-    head_.set("subject", lot.batch.empty()
-                             ? "Supplier lot " + from->supplier_lot
-                             : (lot.serial.empty() ? "Lot " : "Serial " + lot.serial + " in lot ") +
-                                   lot.batch + " in " + lot.plant);
-    if (!is_backward()) {
-      subjects_ = {*from};
-      return trace_next();
-    }
+  void start(const recall_request& request) {
+    const auto& lot = request.single.lot;
+    recalled_ = request.single;
+    head_ = record_with({{"subject", subject_of(request)},
+                         {"placed_by", request.hold.text("placed_by")},
+                         {"placed_at", request.hold.text("placed_at")},
+                         {"reason", request.hold.text("reason")}});
+    for (const auto& gap : health::items(request.hold, "incomplete")) gaps_.insert(gap.text());
+    if (is_backward())
+      for (const auto& name : request.asked.unknown_parameters)
+        gaps_.insert(text_of(actors::doubts::unknown_parameter(name)));
+    else
+      return run_recall(g_, call_, request.asked, [self = shared_from_this()](const auto& found) {
+        self->take_recall(found);
+      });
     if (lot.batch.empty())
       return call_->fail({"request.invalid", "A backward trace starts at a plant's own lot."});
     const auto walk = std::make_shared<tracing>(
@@ -72,52 +90,19 @@ class trace_records : public std::enable_shared_from_this<trace_records> {
 
   [[nodiscard]] bool is_backward() const { return call_->target.get("direction") == "up"; }
 
-  void read_hold(const std::string& id) {
-    const auto post = [c = call_](const std::function<void()>& task, auto) { c->later(task); };
-    const auto path = "/v1/views/holds/" + encode_segment(id) +
-                      "?limit=1&reasons=false&plant=" + encode_segment(call_->target.get("plant"));
-    internal_caller{g_, call_->who, post}.send(
-        "GET", path, {}, [self = shared_from_this(), id](const http::response& r) {
-          const auto view = json_value::parse(r.body);
-          if (!view) return self->call_->fail(view.error());
-          if (r.status != 200) return self->call_->fail({view->text("code"), view->text("detail")});
-          auto subject = "Hold " + id;
-          for (const auto& one : health::items(*view, "origins"))
-            self->subjects_.push_back({{one.text("plant"), one.text("batch")}, {}, {}});
-          if (view->has("supplier_lot")) {
-            self->recalled_ = {{}, view->text("supplier"), view->text("supplier_lot")};
-            self->subjects_.push_back(self->recalled_);
-            subject += " on supplier lot " + view->text("supplier_lot");
-          }
-          for (const auto& gap : health::items(*view, "incomplete")) self->gaps_.insert(gap.text());
-          self->head_ = record_with({{"subject", subject},
-                                     {"placed_by", view->text("placed_by")},
-                                     {"placed_at", view->text("placed_at")},
-                                     {"reason", view->text("reason")}});
-          self->trace_next();
-        });
+  void take_recall(const recall_result& found) {
+    for (const auto& one : found.reasons)
+      if (one.why != "more_pages") gaps_.insert(text_of(one));
+    for (const auto& input : found.inputs)
+      if (!input.may_miss.empty())
+        limits_.insert("Endpoint " + input.endpoint + " of " + input.plant + " can miss " +
+                       input.may_miss + '.');
+    take(found.traced, found.shipments, {});
+    take(found.possible, found.possible_shipments, "May be affected");
+    read_details();
   }
 
-  void trace_next() {
-    std::erase_if(subjects_, [this](const auto& one) {
-      return lots_.contains({one.lot.plant, one.lot.batch});
-    });
-    if (subjects_.empty()) return read_details();
-    const auto from = subjects_.back();
-    subjects_.pop_back();
-    trace_compact_recall(g_, call_, from, [self = shared_from_this()](const recall_result& found) {
-      for (const auto& one : found.reasons)
-        if (one.why != "more_pages") self->gaps_.insert(text_of(one));
-      for (const auto& input : found.inputs)
-        if (!input.may_miss.empty())
-          self->limits_.insert("Endpoint " + input.endpoint + " of " + input.plant + " can miss " +
-                               input.may_miss + '.');
-      self->take(found.traced, found.shipments, {});
-      self->take(found.possible, found.possible_shipments, "May be affected");
-      self->trace_next();
-    });
-  }
-
+  /// Lots that an earlier call has taken keep their records.
   void take(const actors::genealogy_result& traced, const std::vector<tracing::shipped>& shipments,
             const std::string& remark) {
     std::set<lot_key> earlier;
@@ -205,6 +190,31 @@ class trace_records : public std::enable_shared_from_this<trace_records> {
     });
   }
 
+  /// A link has the time of its booking, so the order's reports say when the lot was made.
+  void read_output_times(read_group& reads) {
+    std::set<lot_key> orders;
+    for (const auto& record : records_)
+      if (const auto site = record.text("plant"), id = record.text("document");
+          record.has("input_batch") && is_actor_id(id) && orders.insert({site, id}).second)
+        reads.rows({site, "order", id}, "productions", {}, [this, site, id](const row_view& r) {
+          const auto m = unpack_table<order::ProductionRowT>(r.row).movement;
+          if (m && m->status != order::MovementStatus::reversed)
+            outputs_[{site, id, m->batch}].emplace_back(m->occurred_at, m->posting_date);
+        });
+  }
+
+  /// Of the lot's first output that states a time; empty if none does.
+  std::string time_of_output(const json_value& record) {
+    const auto site = record.text("plant");
+    timestamp first;
+    for (const auto& [stated, day] :
+         outputs_[{site, record.text("document"), record.text("batch")}]) {
+      const auto at = stated.given() ? result<timestamp>(stated) : start_of_day(day, zones_[site]);
+      if (at && (!first.given() || *at < first)) first = *at;
+    }
+    return time_text(first);
+  }
+
   void read_details() {
     if (lots_.size() > recorded_lots_max)
       return call_->fail({"request.too_large",
@@ -227,6 +237,7 @@ class trace_records : public std::enable_shared_from_this<trace_records> {
                    record.text("customer"), [&known = entry->second](const row_view& r) {
                      known = *unpack_table<history_import::CustomerRowT>(r.row).customer;
                    });
+    read_output_times(*reads);
     for (const auto& record : records_) {
       const auto* kind = record.text("event") == "shipment" ? "shipment" : "order";
       fields_.read(g_, *reads, {record.text("plant"), kind, record.text("document")});
@@ -253,7 +264,8 @@ class trace_records : public std::enable_shared_from_this<trace_records> {
                                   {record.text("input_plant"), record.text("input_batch")});
       const auto made = lot.outputs.empty() ? lot.outputs.end() : std::prev(lot.outputs.end());
       record = record_with(
-          {{"input_material", input.text("material")},
+          {{"at", time_of_output(record)},
+           {"input_material", input.text("material")},
            {"input_description", input.text("description")},
            {"quantity",
             record.has("serial") ? "1" : (lot.state.arrived - lot.state.counted).to_string()},
@@ -335,7 +347,8 @@ class trace_records : public std::enable_shared_from_this<trace_records> {
   call_ptr call_;
   json_value head_;
   recall_origin recalled_;  // if it is a supplier lot
-  std::vector<recall_origin> subjects_;
+  /// By plant, order and lot: `occurred_at` and `posting_date` of each production.
+  std::map<std::array<std::string, 3>, std::vector<std::pair<timestamp, std::string>>> outputs_;
   std::map<lot_key, traced_lot> lots_;
   std::map<lot_key, std::string> descriptions_;
   std::map<lot_key, history_import::CustomerT> customers_;
@@ -344,6 +357,13 @@ class trace_records : public std::enable_shared_from_this<trace_records> {
   std::set<std::string> gaps_, limits_, unavailable_;
   traced_fields fields_;
 };
+
+void serve_trace_records(core& g, const call_ptr& c) {
+  read_recall_request(g, c, {"direction", "format", "at", "depth", "limit"},
+                      [&g, c](const recall_request& request) {
+                        std::make_shared<trace_records>(g, c)->start(request);
+                      });
+}
 
 }  // namespace
 
@@ -365,13 +385,23 @@ void add_trace_records_route(route_table& routes) {
                          "a backward trace",
               .needs = api::access::read,
               .plants = api::scope::filtered,
-              .query = "supplier_lot?, supplier?, plant?, batch?, serial?, hold?, direction?: "
-                       "`up`|`down`, format?: `json`|`xlsx`",
+              .query = "...RecallQuery, direction?: `up`|`down`, format?: `json`|`xlsx`",
               .response = "TraceRecords",
               .other_responses = {{200, "bytes", tables::workbook_media_type}},
               .tag = "traceability",
               .label = "list"},
-             [](core& g, const call_ptr& c) { std::make_shared<trace_records>(g, c)->start(); });
+             serve_trace_records);
+  routes.add({.route = "POST /v1/views/trace-records",
+              .summary = "List the records of a scope that is too long for a URL",
+              .needs = api::access::read,
+              .plants = api::scope::filtered,
+              .query = "plant?, format?: `json`|`xlsx`",
+              .request = "Scope",
+              .response = "TraceRecords",
+              .other_responses = {{200, "bytes", tables::workbook_media_type}},
+              .tag = "traceability",
+              .label = "list"},
+             serve_trace_records);
 }
 
 }  // namespace millrace::gateway

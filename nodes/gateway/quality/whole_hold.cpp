@@ -6,6 +6,7 @@
 #include <tuple>
 #include <utility>
 
+#include "actors/quality/recall/hold_scope.hpp"
 #include "cluster/decision.hpp"
 #include "schemas/quality/supplier_containment_generated.h"
 
@@ -68,6 +69,7 @@ void take_containment(hold_part& out, const millrace::supplier_containment::Stat
   if (state.supplier_lots.size() == 1) out.supplier_lot = state.supplier_lots.front();
   if (state.hold) out.material = state.hold->material;
   if (state.hold) out.location = state.hold->location;
+  out.scopes = actors::scopes_of(state);
   out.waits_for = state.waits_for;
   for (const auto& step : state.steps)
     if (step.batches != 0) out.reached.insert(step.plant);
@@ -240,6 +242,7 @@ json_value whole_hold::summary(const identity& client,
   if (first.placed_at.given()) out.set("placed_at", first.placed_at.to_string());
   std::set<std::string> plants, awaited, skipped, readable;
   json_value::array by_plant;
+  std::string covers;
   for (const auto& one : parts) {
     if (one.covers == hold_part::role::lots) plants.insert(one.plant);
     if (!client.may_access(one.plant)) continue;
@@ -252,7 +255,10 @@ json_value whole_hold::summary(const identity& client,
     if (!one.supplier.empty()) out.set("supplier", one.supplier);
     if (!one.material.empty()) out.set("material", one.material);
     if (!one.location.empty()) out.set("location", one.location);
+    for (const auto& given : one.scopes)
+      covers += (covers.empty() ? "" : " | ") + actors::scopes::text_of(given);
   }
+  if (!covers.empty()) out.set("covers", covers);
   out.set("doubt_causes", json_texts(doubt_causes_of(*this, client)));
   out.set("plants", json_texts(plants)).set("waits_for", json_texts(awaited));
   return out.set("not_notified", json_texts(skipped)).set("by_plant", std::move(by_plant));

@@ -4,6 +4,7 @@
 
 #include <set>
 
+#include "actors/common/scope/scope.hpp"
 #include "actors/quality/doubts/systems.hpp"
 #include "cluster/api/engine.hpp"
 #include "nodes/common/json_value.hpp"
@@ -29,6 +30,7 @@ struct hold_part {
   std::vector<System> not_notified;
   std::vector<std::string> doubt_causes;  // as the last review found them
   actors::doubts::reasons unproven;       // why its plant's systems may no longer have the hold
+  std::vector<actors::scopes::definition> scopes = {};  // of a standing hold or a quality event
 
   /// Takes what is known about the systems of its plant.
   void judge(const actors::doubts::plant_systems& systems);

@@ -68,6 +68,7 @@ void bind_business_data(route_table& routes) {
   routes.bind("GET /v1/rules/history", get_rule_history);
   routes.bind("POST /v1/rules/dry-run", post_rules_dry_run);
   routes.bind("GET /v1/views/recall", get_recall);
+  routes.bind("POST /v1/views/recall", get_recall);
   for (const auto& view : views())
     routes.bind("GET /v1/views/" + std::string(view.name) +
                     (view.name == "supervisor" ? "/{work_center}" : ""),

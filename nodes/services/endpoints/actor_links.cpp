@@ -43,6 +43,7 @@ bool may_spread_hold(const millrace::batch::State& lot) {
 void add_held_sources(const millrace::supplier::State& source, actor_links& out) {
   if (source.containments() == nullptr) return;
   for (const auto* one : *source.containments()) {
+    if (one->search() != nullptr) out.is_complete = false;  // its scopes are rows
     const auto* numbers = one->supplier_lots();
     if (flatbuffers::VectorLength(numbers) > 0) {
       for (const auto* number : *numbers) out.held_sources.emplace_back(trim_blanks(number->str()));

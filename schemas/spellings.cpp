@@ -1,5 +1,5 @@
 // Each spelling costs a look-up, so a long number is varied only in the ways that people type it.
-#include "nodes/gateway/domain/spellings.hpp"
+#include "schemas/spellings.hpp"
 
 #include <utf8proc.h>
 
@@ -9,7 +9,7 @@
 
 #include "schemas/text.hpp"
 
-namespace millrace::gateway {
+namespace millrace {
 namespace {
 
 constexpr std::size_t varied_letters_max = 5, padded_groups_max = 4;
@@ -106,4 +106,4 @@ std::set<std::string> spellings_of(const std::string& number) {
   return out;
 }
 
-}  // namespace millrace::gateway
+}  // namespace millrace

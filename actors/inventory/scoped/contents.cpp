@@ -1,0 +1,121 @@
+// Finds which pieces of a lot contain a material. Rework can link lots in a circle, so the search
+// first reads all ancestors, and then passes findings down until nothing changes.
+#include <map>
+
+#include "actors/inventory/scoped/lot_evidence.hpp"
+#include "actors/inventory/units.hpp"
+
+namespace millrace::actors::scopes {
+namespace {
+
+namespace lot = millrace::batch;
+
+class content_search {
+ public:
+  content_search(const names& components, lot_reader& reader)
+      : components_(components), reader_(reader) {}
+
+  contents of(const lot_id& id) {
+    static_cast<void>(reach(id, {}));
+    for (std::size_t n = 0; n < lots_.size(); ++n) read(n, id.plant);
+    for (bool has_changed = true; has_changed;) {
+      has_changed = false;
+      for (auto edge = edges_.rbegin(); edge != edges_.rend(); ++edge)
+        has_changed |= pass(lots_[edge->input].has, edge->link, lots_[edge->output].has);
+    }
+    return std::move(lots_.front().has);
+  }
+
+ private:
+  struct ancestor {
+    lot_id id;
+    std::string material;
+    contents has = {};
+  };
+  struct input_link {
+    std::size_t input, output;
+    lot::LinkT link;
+  };
+
+  std::size_t reach(const lot_id& id, const std::string& material_id) {
+    const auto [entry, is_new] = positions_.try_emplace(id, lots_.size());
+    if (is_new) lots_.push_back({id, material_id});
+    return entry->second;
+  }
+
+  void read(std::size_t n, const std::string& home) {
+    const auto id = lots_[n].id;
+    const auto* state = reader_.lot(id);
+    if (state != nullptr) lots_[n].material = state->material;
+    if (n != 0 && has(components_, lots_[n].material)) {
+      lots_[n].has.whole = verdict::in;
+      return;
+    }
+    const bool lacks_inputs = state == nullptr || state->opening_stock || state->counted_in ||
+                              (state->inputs == 0 && state->order.empty());
+    if (lacks_inputs && plans_component(state == nullptr ? home : id.plant, lots_[n].material))
+      lots_[n].has.whole = verdict::undecided;
+    if (state == nullptr) return;
+    for (const auto& row : reader_.work(id, *state))
+      for (const auto& name : row.unreported)
+        if (has(components_, name)) lots_[n].has.whole = verdict::undecided;
+    for (auto& row : reader_.inputs(id, *state)) {
+      if (!row.link || row.removed_at.given()) continue;
+      const auto& link = *row.link;
+      const auto input =
+          reach({link.plant.empty() ? id.plant : link.plant, link.batch}, link.material);
+      edges_.push_back({input, n, link});
+    }
+  }
+
+  /// By the bills of materials, at any depth. An unknown material may contain anything.
+  bool plans_component(const std::string& plant, const std::string& product) {
+    if (reader_.material(plant, product) == nullptr) return true;
+    std::set<std::string> seen{product};
+    for (names open{product}; !open.empty();) {
+      const auto* known = reader_.material(plant, open.back());
+      open.pop_back();
+      if (known == nullptr) continue;
+      for (const auto& revision : known->revisions)
+        for (const auto& line : revision.components) {
+          auto allowed = line.alternatives;
+          allowed.push_back(line.material);
+          for (const auto& name : allowed) {
+            if (has(components_, name)) return true;
+            if (seen.insert(name).second) open.push_back(name);
+          }
+        }
+    }
+    return false;
+  }
+
+  /// True if the output has gained something.
+  static bool pass(const contents input, const lot::LinkT& link, contents& output) {
+    const auto before = std::pair(output.whole, output.units.size());
+    const auto add = [&output](const names& units) {
+      if (units.empty()) output.whole = verdict::in;
+      output.units.insert(units.begin(), units.end());
+    };
+    if (input.whole == verdict::in) add(link.output_serials);
+    if (input.whole == verdict::undecided) output.whole = std::max(output.whole, input.whole);
+    for (const auto& unit : input.units)
+      if (const auto units =
+              across(link.serials, link.output_serials, link.other_units ? "" : unit))
+        add(*units);
+    return before != std::pair(output.whole, output.units.size());
+  }
+
+  const names& components_;
+  lot_reader& reader_;
+  std::vector<ancestor> lots_;
+  std::map<lot_id, std::size_t> positions_;
+  std::vector<input_link> edges_;
+};
+
+}  // namespace
+
+contents contents_of(const names& components, lot_reader& reader, const lot_id& id) {
+  return content_search(components, reader).of(id);
+}
+
+}  // namespace millrace::actors::scopes

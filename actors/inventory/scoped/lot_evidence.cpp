@@ -1,0 +1,190 @@
+// An ERP books an output as a receipt, and links its inputs with made-from. So a receipt without a
+// supplier counts as work on the lot once the lot has such a report.
+#include "actors/inventory/scoped/lot_evidence.hpp"
+
+#include "actors/inventory/records/movement_keys.hpp"
+#include "schemas/text.hpp"
+
+namespace millrace::actors::scopes {
+namespace {
+
+namespace lot = millrace::batch;
+
+class arrivals {
+ public:
+  arrivals(const scope& asked, lot_reader& reader, const lot::StateT& state, lot_evidence& to)
+      : reader_(reader), state_(state), id_{asked.plant, to.id}, zone_(asked.zone), to_(to) {}
+
+  void collect() {
+    if (state_.inputs != 0)
+      for (const auto& [key, row] : reader_.rows(id_, "made_from", {}))
+        is_linked_ |= !unpack_table<lot::MadeFromRowT>(row).reversed;
+    is_linked_ |= state_.past && state_.past->made;
+    const bool is_only_made = state_.dated && !state_.entries;
+    if (!is_only_made) add_receipts();
+    if (state_.past) add_history();
+    add_sources_without_receipt();
+    if (made_from_.given()) add_work(span_of(made_from_, made_until_), true, false);
+  }
+
+ private:
+  void add_work(const span& when, bool is_exact, bool shows_equipment = true) {
+    auto& one = to_.work.emplace_back();
+    one.from = when.from;
+    one.until = when.until;
+    one.exact = is_exact;
+    one.shows = shows_equipment ? lot::WorkEvidence::both : lot::WorkEvidence::time;
+  }
+
+  void add_output(const span& when) {
+    add_work(when, false);
+    // Between two outputs, the lot was certainly being made.
+    if (first_output_.given() && (when.from > first_output_ || last_output_ > when.until)) {
+      made_from_ = std::min(first_output_, when.until);
+      made_until_ = std::max(last_output_, when.from);
+    }
+    first_output_ = first_output_.given() ? std::min(first_output_, when.until) : when.until;
+    last_output_ = std::max(last_output_, when.from);
+  }
+
+  void add(const std::string& supplier, const std::string& supplier_lot, const span& when) {
+    const bool has_source = !supplier.empty() || !supplier_lot.empty();
+    if (is_linked_ && !has_source) return add_output(when);
+    to_.receipts.push_back({std::string(trim_blanks(supplier)),
+                            std::string(trim_blanks(supplier_lot)), when, has_source});
+  }
+
+  /// Opening stock and found stock arrived at an unknown time before their report.
+  [[nodiscard]] span time_of(timestamp stated, timestamp booked) const {
+    if (booked == state_.received_at && (state_.opening_stock || state_.counted_in))
+      return span_of({}, booked);
+    return stated.given() ? instant_or_day(stated, zone_) : span_of(booked, booked);
+  }
+
+  void add_receipts() {
+    bool has_first = state_.dated, has_last = state_.dated || !state_.last_arrival.given();
+    for (const auto* prefix : {movement_key::receipts, movement_key::unnamed_receipts})
+      for (const auto& [key, body] : reader_.rows(id_, "movements", prefix)) {
+        const auto row = unpack_table<lot::MovementRowT>(body);
+        has_first |= row.at == state_.received_at;
+        has_last |= row.at == state_.last_arrival || row.occurred_at == state_.last_arrival;
+        const bool is_return = !row.lines.empty() && row.lines[0].type == lot::StockType::returns;
+        const bool repeats_history =
+            state_.past && state_.past->has_origin && row.quantity <= state_.past->opening;
+        if (row.reversed || is_return || repeats_history) continue;
+        add(row.source ? row.source->supplier : state_.supplier,
+            row.source ? row.source->supplier_lot : state_.supplier_lot,
+            time_of(row.occurred_at, row.at));
+      }
+    // Below feature level 6, a receipt without an id left no row.
+    const bool began_otherwise = state_.past || !state_.order.empty() || !state_.root.empty() ||
+                                 !state_.returned.empty() || (state_.inputs != 0 && !is_linked_);
+    const auto first = time_of(state_.in_plant_since, state_.received_at);
+    if (!has_first && !began_otherwise) add(state_.supplier, state_.supplier_lot, first);
+    if (has_last) return;
+    const bool has_one_source = state_.sources.empty();
+    for (const auto from : {state_.last_arrival, std::min(first.until, state_.last_arrival)})
+      add(has_one_source ? state_.supplier : "", has_one_source ? state_.supplier_lot : "",
+          span_of(from, state_.last_arrival));
+  }
+
+  void add_history() {
+    for (const auto& [key, body] : reader_.rows(id_, "past", {})) {
+      const auto row = unpack_table<lot::PastRowT>(body);
+      const auto when =
+          row.at.given() ? instant_or_day(row.at, zone_) : span_of({}, state_.received_at);
+      if (row.what == lot::PastKind::output) add_output(when);
+      if (row.what == lot::PastKind::receipt)
+        to_.receipts.push_back({row.partner, row.supplier_lot, when});
+    }
+    if (const auto& past = *state_.past; past.has_movements && !past.has_origin)
+      to_.receipts.push_back(
+          {past.supplier, past.supplier_lot,
+           span_of({}, past.first_at.given() ? past.first_at : state_.received_at)});
+  }
+
+  /// A part has the source of its lot. add-supplier-lot names a source for any of the receipts.
+  void add_sources_without_receipt() {
+    std::unique_ptr<span> any;
+    std::set<std::pair<std::string, std::string>> known{{}};
+    for (const auto& one : to_.receipts) {
+      known.emplace(one.supplier, one.supplier_lot);
+      if (!any) any = std::make_unique<span>(*one.when);
+      *any = span_of(std::min(any->from, one.when->from), std::max(any->until, one.when->until));
+    }
+    const auto add_source = [&](std::string_view supplier, std::string_view supplier_lot) {
+      const auto [source, is_new] = known.emplace(trim_blanks(supplier), trim_blanks(supplier_lot));
+      if (is_new)
+        to_.receipts.push_back(
+            {source->first, source->second, any ? std::optional(*any) : std::nullopt});
+    };
+    add_source(state_.supplier, state_.supplier_lot);
+    if (state_.sources.empty()) return;
+    for (const auto& [key, body] : reader_.rows(id_, "supplier_lots", {})) {
+      const auto row = unpack_table<lot::SupplierLotRowT>(body);
+      add_source(row.supplier, row.supplier_lot);
+    }
+  }
+
+  lot_reader& reader_;
+  const lot::StateT& state_;
+  lot_id id_;
+  const std::string& zone_;
+  lot_evidence& to_;
+  bool is_linked_ = false;
+  timestamp first_output_, last_output_, made_from_, made_until_;
+};
+
+void add_expiries(const scope& asked, lot_reader& reader, const lot::StateT& state,
+                  lot_evidence& to) {
+  constexpr std::int64_t day_ms = 86'400'000;
+  const auto add = [&to](timestamp at) {
+    if (at.given()) to.expiries.push_back(span_of(at, at));
+  };
+  to.expiries = state.other_expiries;
+  if (!state.undated) add(state.expires);
+  for (const auto& one : state.fresher) add(one.expires);
+  if (state.past) add(state.past->expires);
+  if (state.dated || state.past || !state.root.empty()) return;
+  // Below feature level 6, a lot forgot the date that set-expiry replaced.
+  const auto known = to.expiries.size();
+  for (const auto& [key, row] :
+       reader.rows({asked.plant, to.id}, "movements", movement_key::receipts))
+    add(unpack_table<lot::MovementRowT>(row).expires);
+  const auto* product = reader.material(asked.plant, state.material);
+  if (to.expiries.size() == known && product != nullptr && product->shelf_life_days != 0)
+    to.likely_expiry = (state.in_plant_since.given() ? state.in_plant_since : state.received_at)
+                           .plus_ms(day_ms * product->shelf_life_days);
+}
+
+void add_units(const scope& asked, lot_reader& reader, const lot::StateT& state, lot_evidence& to) {
+  const auto& wanted = asked.given.serial;
+  if (decimal::from_units(std::ssize(wanted)) > state.arrived) {
+    for (const auto& [unit, row] : reader.rows({asked.plant, to.id}, "serials", {}))
+      if (has(wanted, unit)) to.units.insert(unit);
+    return;
+  }
+  for (const auto& unit : wanted)
+    if (reader.has_unit({asked.plant, to.id, unit})) to.units.insert(unit);
+}
+
+}  // namespace
+
+judgement judge_lot(const scope& asked, lot_reader& reader, const std::string& id,
+                    const lot::StateT& state) {
+  if (!may_name(asked, id, state.erp_id, state.material)) return {};
+  lot_evidence found{id, state.erp_id, state.material};
+  if (asked.asks_receipts() || asked.asks_work()) arrivals(asked, reader, state, found).collect();
+  if (asked.asks_work())
+    for (const auto& row : reader.work({asked.plant, id}, state))
+      found.work.insert(found.work.end(), row.work.begin(), row.work.end());
+  if (!asked.expires.empty()) add_expiries(asked, reader, state, found);
+  if (!asked.given.serial.empty()) add_units(asked, reader, state, found);
+  found.has.whole = verdict::in;  // the inputs are followed only if nothing else rules the lot out
+  auto out = judge(asked, found);
+  if (asked.given.contains.empty() || (out.lot.is == verdict::out && out.units.empty())) return out;
+  found.has = contents_of(asked.given.contains, reader, {asked.plant, id});
+  return judge(asked, found);
+}
+
+}  // namespace millrace::actors::scopes

@@ -1,0 +1,195 @@
+// An undecided lot is held too: quality can release it, but cannot call back a shipment.
+#include "actors/inventory/scoped/scope_holds.hpp"
+
+#include "actors/common/row_keys.hpp"
+#include "actors/inventory/scoped/lot_evidence.hpp"
+#include "actors/masterdata/standing_scopes.hpp"
+#include "actors/policy/plant_time.hpp"
+
+namespace millrace::actors::batches {
+namespace {
+
+/// The lot's rows as this decision leaves them.
+class rows_after_decision final : public evolution {
+ public:
+  explicit rows_after_decision(step& s) : ctx_(s.ctx) {
+    for (const auto& event : s.d.events) {
+      ++events_;
+      put_rows(s.next, event, *this);
+    }
+  }
+
+  [[nodiscard]] std::uint64_t sequence() const override { return ctx_.sequence() + events_; }
+  [[nodiscard]] timestamp stamp() const override { return ctx_.now(); }
+  void erase_row(std::string_view table, std::string_view key) override {
+    changed_[std::string(table)][std::string(key)].reset();
+  }
+
+  keyed_rows<bytes> scan(const std::string& table, const std::string& prefix) {
+    const auto& changed = changed_[table];
+    auto out = ctx_.scan_rows(table, prefix, {}, SIZE_MAX);
+    std::erase_if(out, [&](const auto& one) { return changed.contains(one.first); });
+    for (auto one = changed.lower_bound(prefix), end = changed.lower_bound(prefix + '\xff');
+         one != end; ++one)
+      if (one->second) out.emplace_back(one->first, *one->second);
+    return out;
+  }
+
+ private:
+  void put_row_raw(std::string_view table, std::string_view key, bytes body) override {
+    changed_[std::string(table)][std::string(key)] = std::move(body);
+  }
+  std::optional<bytes> row_raw(std::string_view table, std::string_view key) override {
+    const auto& changed = changed_[std::string(table)];
+    const auto found = changed.find(std::string(key));
+    return found == changed.end() ? ctx_.row_bytes(table, key) : found->second;
+  }
+
+  context& ctx_;
+  std::uint64_t events_ = 0;
+  std::map<std::string, std::map<std::string, std::optional<bytes>>> changed_;
+};
+
+/// Lots of other plants, and those beyond the limit, are judged by their bills of materials.
+class own_lot_reader final : public scopes::lot_reader {
+ public:
+  explicit own_lot_reader(step& s) : s_(s), rows_(s) {}
+
+  const lot::StateT* lot(const lot_id& id) override {
+    constexpr std::size_t look_ups_max = 2'000;
+    if (is_own(id)) return &s_.next;
+    if (id.plant != s_.ctx.plant() || look_ups_ > look_ups_max) return nullptr;
+    const auto* state = s_.ctx.look_up_state<lot::schema>(id.batch);
+    look_ups_ += 1 + (state == nullptr ? 0 : state->inputs);
+    return look_ups_ > look_ups_max ? nullptr : state;
+  }
+  const millrace::material::StateT* material(const std::string&, const std::string& id) override {
+    return s_.ctx.look_up<actors::material>(id);
+  }
+  keyed_rows<bytes> rows(const lot_id&, const std::string& table,
+                         const std::string& prefix) override {
+    return rows_.scan(table, prefix);
+  }
+  bool has_unit(const lot_id& unit) override {
+    return rows_.row<lot::SerialRowT>("serials", unit.serial).has_value();
+  }
+  std::vector<lot::GenealogyUpRowT> inputs(const lot_id& id, const lot::StateT& state) override {
+    if (is_own(id)) return own_rows<lot::GenealogyUpRowT>("genealogy_up");
+    std::vector<lot::GenealogyUpRowT> out;
+    for (std::uint32_t number = 1; number <= state.inputs; ++number)
+      add_row_of(id, "genealogy_up", number_key(number), out);
+    return out;
+  }
+  std::vector<lot::WorkRowT> work(const lot_id& id, const lot::StateT& state) override {
+    if (is_own(id)) return own_rows<lot::WorkRowT>("work");
+    std::vector<lot::WorkRowT> out;
+    if (!state.order.empty()) add_row_of(id, "work", state.order, out);
+    return out;
+  }
+
+ private:
+  [[nodiscard]] bool is_own(const lot_id& id) const {
+    return id.plant == s_.ctx.plant() && id.batch == s_.ctx.id();
+  }
+  template <class Row>
+  std::vector<Row> own_rows(const std::string& table) {
+    std::vector<Row> out;
+    for (const auto& [key, body] : rows_.scan(table, {})) out.push_back(unpack_table<Row>(body));
+    return out;
+  }
+  template <class Row>
+  void add_row_of(const lot_id& id, std::string_view table, const std::string& key,
+                  std::vector<Row>& to) {
+    if (auto row = s_.ctx.look_up_row<lot::schema, Row>(id.batch, table, key))
+      to.push_back(std::move(*row));
+  }
+
+  step& s_;
+  rows_after_decision rows_;
+  std::size_t look_ups_ = 0;
+};
+
+bool brings_new_stock(const lot::EventUnion& event) {
+  const auto* receipt = event.AsReceived();
+  return event.AsProduced() || (receipt && receipt->stock != lot::StockType::returns);
+}
+
+bool brings_evidence(const lot::EventUnion& event) {
+  return event.AsReceived() || event.AsProduced() || event.AsTakenIn() || event.AsAnnounced() ||
+         event.AsPastRecorded() || event.AsSupplierLotAdded() || event.AsReferenceSet() ||
+         event.AsExpiryChanged() || event.AsInputLinked() || event.AsMadeFromChanged() ||
+         event.AsWorkNoted();
+}
+
+/// The units that the scopes cover; none for the whole lot. Nothing if the lot is out of them all.
+std::optional<serials> covered_by(step& s, own_lot_reader& reader, const scope_hold& standing) {
+  const std::string plant(s.ctx.plant()), id(s.ctx.id());
+  const auto zone = plant_time_zone(s.ctx);
+  std::set<std::string> units;
+  for (const auto& given : standing.scopes) {
+    const auto found = scopes::judge_lot({given, plant, zone}, reader, id, s.next);
+    if (found.lot.is != scopes::verdict::out) return serials();
+    units.insert(found.units.begin(), found.units.end());
+  }
+  return units.empty() ? std::nullopt : std::optional(serials(units.begin(), units.end()));
+}
+
+void hold_covered_stock(step& s, std::string_view searching) {
+  const auto holds = holds_with_scopes(s.ctx, false);
+  if (holds.empty() || s.next.material.empty()) return;
+  const bool has_new_stock = std::ranges::any_of(s.d.events, brings_new_stock);
+  own_lot_reader reader(s);
+  millrace::supplier::CheckLotT check;
+  for (const auto& standing : holds) {
+    const auto& id = standing.hold->containment;
+    const auto* open = find_hold(s, id);
+    const bool was_released = open ? open->cleared_at.given() : s.ctx.has_row("holds", id);
+    const bool is_origin = open && is_active(*open) && comes_from(*open, s.ctx.id(), {});
+    const bool is_held = is_origin && !is_part(*open);
+    if ((was_released && !has_new_stock) || (is_held && id != searching)) continue;
+    const auto units = covered_by(s, reader, standing);
+    if (!units) continue;
+    check.holds.push_back(id);
+    const auto is_named = [open](const std::string& unit) {
+      return std::ranges::count(open->serials, unit) != 0;
+    };
+    if (is_held || (is_origin && !units->empty() && std::ranges::all_of(*units, is_named)))
+      continue;
+    lot::HoldEntryT entry;
+    entry.hold = id;
+    entry.type = standing.hold->hold->type;
+    entry.source = "supplier/" + std::string(any_supplier);
+    entry.reason = standing.hold->reason;
+    entry.placed_by = standing.hold->placed_by;
+    entry.serials = *units;
+    raise_hold(s, std::move(entry));
+  }
+  check.batch = s.ctx.id();
+  if (!check.holds.empty()) s.d.tell<millrace::supplier::schema>(any_supplier, check, Lane::hold);
+}
+
+}  // namespace
+
+void note_work(step& s, const lot::WorkRowT* record) {
+  if (record == nullptr) return;
+  const auto known = s.ctx.row<lot::WorkRowT>("work", record->order);
+  if (known ? pack_table(*known) == pack_table(*record)
+            : record->work.empty() && record->unreported.empty())
+    return;
+  lot::WorkNotedT event;
+  event.record = std::make_unique<lot::WorkRowT>(*record);
+  s.emit(std::move(event));
+}
+
+void hold_if_in_scope(step& s) {
+  if (std::ranges::any_of(s.d.events, brings_evidence) && in_force(s.ctx, feature::scopes))
+    hold_covered_stock(s, {});
+}
+
+made heed_scopes(step& s, const lot::HeedScopesT& c) {
+  note_work(s, c.work.get());
+  hold_covered_stock(s, c.hold);
+  return s.done();
+}
+
+}  // namespace millrace::actors::batches
