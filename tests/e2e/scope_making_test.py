@@ -1,0 +1,144 @@
+"""The field `made`: a period in the plant's local time, and lots whose time of making is not known."""
+
+import unittest
+
+from recall_workbook import records
+from scope_case import Scopes, causes, customers, lots
+from scope_shop import days, dec, now
+from shop import line
+
+CHRISTMAS = {"material": ["BUN", "ROLL"], "made": days(23, 25)}
+
+
+class Making(Scopes):
+    def test_the_workbook_has_the_day_of_the_work(self):
+        self.shop.deliver("F", dec(1), supplier="MILL", supplier_lot="X")
+        self.shop.start("O", "BUN", line("FLOUR"))
+        self.shop.use("O", "F", "FLOUR", occurred_at=dec(23, "10:00"))
+        self.shop.output("O", "B", dec(23))
+        self.shop.sell("B", "K1", at=dec(24))
+        self.cli("recall", "X", "--plant", self.plant, "--xlsx", "days.xlsx")
+        self.assertEqual([(row["Event"], row["Date"]) for row in records(self.cluster.directory / "days.xlsx")],
+                         [("receipt", "2025-12-01"), ("transformation", "2025-12-23"), ("shipment", "2025-12-24")])
+
+    def test_a_sold_out_lot_is_recalled_with_its_customers(self):
+        for lot, day, material in ("SOLD", 24, "BUN"), ("ROLLS", 24, "ROLL"), ("CAKES", 24, "CAKE"), ("EARLY", 20, "BUN"):
+            self.shop.make(lot, dec(day), material)
+            self.shop.sell(lot, f"K-{lot}")
+        self.assertEqual(customers(self.assert_recalls("SOLD ROLLS", **CHRISTMAS)), ["K-ROLLS", "K-SOLD"])
+
+    def test_days_are_local_and_both_ends_count(self):
+        times = {"A": dec(22, "22:59"), "B": dec(22, "23:00"), "C": dec(22, "23:30"), "D": "2025-12-25T22:59:59.999Z",
+                 "E": dec(25, "23:00"), "F": dec(25, "23:30")}
+        for lot, at in times.items():
+            self.shop.make(lot, at, "ROLL" if lot == "C" else "BUN")
+        self.assert_recalls("B C D", **CHRISTMAS)
+        periods = {"2025-12-23": "B C", "2025-12-26..": "E F", "2025-12-23T00:00..2025-12-23T00:30": "B C",
+                   "2025-12-22T23:30:00Z..2025-12-25T23:00:00Z": "C D E", "2025-12-23T01:30:00+02:00..2025-12-25": "C D"}
+        for period, expected in periods.items():
+            with self.subTest(period):
+                self.assert_recalls(expected, made=period)
+        self.assert_recalls("A E F", made=["2025-12-22", "2025-12-26"])
+        self.assertEqual(lots(self.view(made="..2025-12-22")), ["A"])
+
+    def test_a_day_has_25_hours_when_summer_time_ends(self):
+        for lot, at in {"A": "25T21:59", "B": "25T22:00", "C": "26T22:59", "D": "26T23:00"}.items():
+            self.shop.make(lot, f"2025-10-{at}:00Z")
+        self.assert_recalls("B C", made="2025-10-26")
+
+    def test_a_lot_with_one_output_in_the_period_is_recalled_whole(self):
+        for lot, times in {"FORWARD": (dec(22, "21:00"), dec(23, "02:00")), "BACKWARD": (dec(23, "02:00"), dec(22, "21:00"))}.items():
+            self.shop.start(lot, quantity=20)
+            for at in times:
+                self.shop.output(lot, lot, at)
+        self.shop.make("ROLLS", dec(20), "ROLL")
+        self.assertEqual([one["quantity"] for one in self.assert_recalls("FORWARD BACKWARD", **CHRISTMAS)["batches"]], ["20", "20"])
+        self.assert_recalls("FORWARD BACKWARD", made="2025-12-22")
+
+    def test_work_in_the_period_counts_for_a_later_output(self):
+        self.shop.make("ROLLS", dec(20), "ROLL")
+        for order, day in ("IN", 25), ("OUT", 26):
+            self.shop.start(order)
+            self.shop.work(order, dec(day, "20:00"), dec(day + 1, "04:00"))
+            self.shop.output(order, order, dec(day + 1, "05:00"))
+        self.assert_recalls("IN", **CHRISTMAS)
+
+    def test_a_long_order_has_only_some_lots_in_the_period(self):
+        self.shop.start("O", quantity=40)
+        for day in 21, 24, 27:
+            self.shop.work("O", dec(day, "06:00"), dec(day, "11:00"))
+            self.shop.output("O", f"B{day}", dec(day))
+        self.assert_recalls("B24", made=days(23, 25))
+
+    def test_parts_and_repacked_goods_are_recalled_as_descendants(self):
+        self.shop.make("B", dec(24))
+        self.shop.make("ROLLS", dec(20), "ROLL")
+        self.shop.split("B", "PART")
+        self.shop.repack("BOXED", "B", dec(28))
+        self.assert_recalls("B PART BOXED", **CHRISTMAS)
+
+    def test_a_part_was_made_when_its_source_was(self):
+        self.shop.make("B", dec(24))
+        self.shop.split("B", "PART")
+        found = self.view(batch="PART", made=days(23, 25))
+        self.assertIn("PART", lots(found) + lots(found, "possible_batches"))
+
+    def test_a_split_or_transfer_makes_nothing_but_repacking_does(self):
+        other, since = self.new_shop(), now()
+        self.shop.make("B", dec(20))
+        self.shop.split("B", "PART")
+        self.shop.split("B", "MOVED", command="transfer-plant", plant=other.plant)
+        self.shop.repack("BOXED", "B", now())
+        self.assert_recalls("BOXED", made=f"{since}..")
+        self.plant = other.plant
+        self.assert_recalls("", made=f"{since}..")
+
+    def test_a_report_without_a_time_lies_between_the_release_and_its_arrival(self):
+        self.shop.make("FIRST", dec(1), "ROLL")
+        before = now()
+        self.shop.start("O")
+        between = now()
+        self.shop.output("O", "B", None)
+        after = now()
+        self.assert_recalls("", "B", made=f"{before}..{between}")
+        self.assert_recalls("", "B", made=f"{between}..")
+        self.assert_recalls("B", made=f"{before}..{after}")
+        self.assert_recalls("", made=f"2025-12-02..{before}")
+        self.assert_recalls("", made=f"{after}..")
+        self.assertTrue(self.cli_recall(f"made={before}..{between}", "--hold", self.hold, "--reason", "Glass", code=(0, 1))["all_held"])
+        self.assert_stock(held="B", free="FIRST")
+
+    def test_a_posting_date_is_a_whole_local_day(self):
+        self.shop.make("FIRST", dec(1), "ROLL")
+        self.shop.make("B", None, posting_date="2025-12-23")
+        self.shop.sell("B", "K1", 5)
+        self.assert_recalls("B", made="2025-12-23")
+        self.assertEqual(customers(self.assert_recalls("", "B", made="2025-12-23T14:00.."), "possible_shipments"), ["K1"])
+        self.assert_recalls("", "B", made="2025-12-22..2025-12-23T00:30")
+        self.assert_recalls("", made=["2025-12-22", "2025-12-24"])
+
+    def test_a_signature_ends_the_doubt_about_an_undecided_lot(self):
+        self.shop.make("FIRST", dec(1), "ROLL")
+        self.shop.make("B", None, posting_date="2025-12-23")
+        [doubt] = self.view(made="2025-12-23T14:00..")["doubts"]
+        body = {"explanation": "E", "reason": "Made in the morning", "signature": {"meaning": "approval", "reason": "Checked"}}
+        self.shop.send("qms", f"batches/{doubt['sign_at']['batch']}/explain-difference", body | {"doubt": doubt["id"]})
+        self.assert_recalls("", made="2025-12-23T14:00..")
+        self.assert_recalls("", "B", made="2025-12-22..2025-12-23T11:00")
+
+    def test_nothing_says_when_bought_stock_was_made(self):
+        self.shop.make("FIRST", dec(1), "ROLL")
+        self.shop.deliver("BOUGHT", dec(27), "BUN", supplier="ACME")
+        self.assert_recalls("", "BOUGHT", material="BUN", made=days(23, 25))
+        self.assert_recalls("", made=days(23, 28))
+
+    def test_a_period_before_the_opening_stock_is_before_the_history(self):
+        self.shop.deliver("OPENING", dec(24), opening_stock=True)
+        self.shop.make("B", dec(25))
+        found = self.view(material="BUN", made=days(23, 25))
+        self.assertEqual((lots(found), causes(found)), (["B"], ["before_history"]))
+        self.assert_recalls("B", material="BUN", made="2025-12-25")
+
+
+if __name__ == "__main__":
+    unittest.main()
