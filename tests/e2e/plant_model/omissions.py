@@ -62,7 +62,7 @@ LEFT_OUT = {
     "orders/create serials": ASSIGNED,
     "orders/* operations.*_time": TIMES,
     "orders/* operations.description": TIMES,
-    "orders/* operations.work_center": TIMES,
+    "orders/change operations.work_center": "It sets the work center as `orders/create` does, which is generated.",
     "orders/confirm-operation labour": TIMES,
     "orders/confirm-operation machine_time": TIMES,
     "orders/* components.scrap_percent": ONE_UNIT,

@@ -9,7 +9,7 @@ from actions import ACTIONS
 from api import api_of
 from millrace_cluster import PROGRAM
 from omissions import COLLECTIONS, LEFT_OUT
-from player import Deliveries, setup_of
+from player import Deliveries, Scopes, setup_of
 from rounds import play_round
 
 SEEDS_MAX = 1200
@@ -37,7 +37,7 @@ class Coverage(unittest.TestCase):
         seeds = [seed for seed in range(SEEDS_MAX) if setup_of(seed).nodes == 1]
         favoured = itertools.cycle(FAVOURED)
         while missing and seeds:
-            tasks = seeds[:24] + [Deliveries(seed) for seed in seeds[:9]]
+            tasks = seeds[:24] + [kind(seed) for kind in (Deliveries, Scopes) for seed in seeds[:9]]
             with favouring(next(favoured)):
                 sent = set().union(*(outcome.emitted for outcome in play_round(PROGRAM, 1, 3, tasks, steps=200)))
             self.assertEqual([entry for entry in sent & offered() if reasons_for(*entry)], [], "these are not left out")

@@ -7,17 +7,21 @@ import random
 
 import delivery_ending
 import ending
+import scope_history
+import scope_plan
+import scope_recalls
 from delivery_history import STYLES, DeliveryHistory
 from history import Failed, History
 from script import Choices, Script, Setup, Skip, Step
 
 ROLES = """receiving warehouse production assembly repacking shipping departures holds inspection nonconformance accounting faults
-    endpoints decisions planned_lots pallets delivery_warehouse delivery_quality delivery_shipping"""
+    endpoints decisions planned_lots pallets delivery_warehouse delivery_quality delivery_shipping scope_warehouse"""
 for role in ROLES.split():
     importlib.import_module(role)  # registers its actions
 
 Deliveries = collections.namedtuple("Deliveries", "seed")  # stands for the seed's deliveries history
-DELIVERY_STEPS_PERCENT = 60
+Scopes = collections.namedtuple("Scopes", "seed")  # and for its scopes history
+DELIVERY_STEPS_PERCENT, SCOPE_STEPS_PERCENT = 60, 40
 
 
 @dataclasses.dataclass
@@ -30,7 +34,8 @@ class Outcome:
     tally: collections.Counter = dataclasses.field(default_factory=collections.Counter)
 
     def name(self):
-        return f"{self.seed}-deliveries" if self.script.setup.deliveries else str(self.seed)
+        setup = self.script.setup
+        return f"{self.seed}{'-deliveries' if setup.deliveries else '-scopes' if setup.scopes else ''}"
 
     def kinds(self):
         return list(dict.fromkeys(failure.kind for failure in self.failures))
@@ -47,8 +52,14 @@ def delivery_setup_of(seed):
     return Setup(deliveries=STYLES[seed % 3], plants=rng.choice((1, 2)), page_size=rng.choice((200, 2)), covered_stock=rng.random() < 0.7)
 
 
+def scope_setup_of(seed):
+    rng = random.Random(f"scopes {seed}")
+    return Setup(scopes=scope_history.STYLES[seed % 3 > 0], plants=rng.choice((1, 1, 2)), page_size=rng.choice((200, 2)),
+                 zone=rng.choice(scope_history.ZONES))
+
+
 async def take_step(h, name, choices, done):
-    h.details = choices.flag("details", 0.25)
+    h.details = not h.setup.scopes and choices.flag("details", 0.25)
     h.step_number = h.tally.step = choices.step_number
     step = Step(name, choices.made)
     done.append(step)
@@ -82,6 +93,12 @@ async def generate(h, seed, steps, done):
         await take_step(h, name, Choices(routine, rng, number=len(done) + 1), done)
 
 
+async def generate_scopes(h, seed, steps, done):
+    rng = random.Random(seed)
+    for name in scope_plan.action_names(h, seed, steps, done):
+        await take_step(h, name, Choices(h.setup.is_routine(), rng, number=len(done) + 1), done)
+
+
 async def replay(h, steps, done):
     for number, step in enumerate(steps, 1):
         if offered(h, h.actions[step.action]):
@@ -89,19 +106,25 @@ async def replay(h, steps, done):
 
 
 async def play(site, task, steps=100):
-    """`task` is a seed, a Deliveries or a Script."""
+    """`task` is a seed, a Deliveries, a Scopes or a Script."""
     if isinstance(task, Script):
         seed, setup = None, task.setup
     elif isinstance(task, Deliveries):
         seed, setup, steps = task.seed, delivery_setup_of(task.seed), steps * DELIVERY_STEPS_PERCENT // 100
+    elif isinstance(task, Scopes):
+        seed, setup, steps = task.seed, scope_setup_of(task.seed), steps * SCOPE_STEPS_PERCENT // 100
     else:
         seed, setup = task, setup_of(task)
-    kind, end = (DeliveryHistory, delivery_ending.end) if setup.deliveries else (History, ending.end)
+    kind, draw, end = History, generate, ending.end
+    if setup.deliveries:
+        kind, end = DeliveryHistory, delivery_ending.end
+    elif setup.scopes:
+        kind, draw, end = scope_history.ScopeHistory, generate_scopes, scope_recalls.end
     h, done, failures = kind(site, site.new_name(), setup), [], ()
     h.setup = dataclasses.replace(h.setup, upgrades=not site.upgraded)
     try:
         await h.commission()
-        await (replay(h, task.steps, done) if seed is None else generate(h, seed, steps, done))
+        await (replay(h, task.steps, done) if seed is None else draw(h, seed, steps, done))
         h.transcript.append(Step("end", {}))
         await end(h)
     except Failed as failed:

@@ -11,7 +11,7 @@ import time
 
 import tally
 from millrace_cluster import PROGRAM
-from player import Deliveries, setup_of
+from player import Deliveries, Scopes, setup_of
 from script import Script, Step
 from shrink import shrink
 from rounds import play_round
@@ -23,8 +23,8 @@ def options():
     parser = argparse.ArgumentParser(prog="./mill plant-model", description=__doc__)
     parser.add_argument("--seeds", type=int, default=1, help="number of seeds")
     parser.add_argument("--seed", type=int, help="the first seed; new ones by default")
-    parser.add_argument("--steps", type=int, default=100, help="of a plant history; a deliveries history has fewer")
-    parser.add_argument("--only", choices=("deliveries", "plant"), help="play only this kind of history")
+    parser.add_argument("--steps", type=int, default=100, help="of a plant history; the other kinds have fewer")
+    parser.add_argument("--only", choices=("deliveries", "plant", "scopes"), help="play only this kind of history")
     parser.add_argument("--program", default=PROGRAM, help="the binary to test")
     parser.add_argument("--previous", help="the binary to upgrade from; millrace_previous beside the program by default")
     parser.add_argument("--replay", type=pathlib.Path, metavar="FILE", help="play this script instead")
@@ -50,16 +50,18 @@ def plant_rounds(seeds):
             yield from ((nodes, upgrades, mine[start: start + size]) for start in range(0, len(mine), size))
 
 
-def delivery_rounds(seeds):
-    tasks, size = [Deliveries(seed) for seed in seeds if not setup_of(seed).upgrades], HISTORIES_PER_CLUSTER[1]
+def single_node_rounds(tasks):
+    size = HISTORIES_PER_CLUSTER[1]
     return [(1, False, tasks[start: start + size]) for start in range(0, len(tasks), size)]
 
 
 def rounds(seeds, only):
-    if only != "deliveries":
+    if only in (None, "plant"):
         yield from plant_rounds(seeds)
-    if only != "plant":
-        yield from delivery_rounds(seeds)
+    if only in (None, "deliveries"):
+        yield from single_node_rounds([Deliveries(seed) for seed in seeds if not setup_of(seed).upgrades])
+    if only in (None, "scopes"):
+        yield from single_node_rounds(list(map(Scopes, seeds)))
 
 
 def play_seeds(args, seeds):

@@ -33,9 +33,11 @@ class Setup:
     retires_erp: bool = False  # an ERP that has lost its output may be declared gone
     deliveries: str = ""  # the style of a deliveries history, which has its own actions: names, quantities or routine
     covered_stock: bool = False  # the value of the rule `inspection.stops`; only in a deliveries history
+    scopes: str = ""  # the style of a scopes history, which has its own actions: routine or rough
+    zone: str = "UTC"  # of the plants; only in a scopes history
 
     def is_routine(self):
-        return self.routine or self.deliveries == "routine"
+        return self.routine or "routine" in (self.deliveries, self.scopes)
 
 
 @dataclasses.dataclass

@@ -12,8 +12,11 @@ PLACES, GOOD_STOCK = "places and types match the floor", "good stock can ship"
 SAFETY = (SUSPECTS, ESCAPES, ENFORCED, LIMITS, RECALLS, PALLETS, MISSING_SYSTEM, QUANTITIES, ERP_STOCK)
 DELIVERY_GRANTS, DELIVERY_BOOKS = "deliveries: a grant is safe", "deliveries: stock matches"
 DELIVERY_MOVES, DELIVERY_GOOD_STOCK = "deliveries: unheld stock can move", "deliveries: good stock can ship"
-SAFETY += (DELIVERY_GRANTS, DELIVERY_BOOKS)
-CHECKS = (*SAFETY, PLACES, GOOD_STOCK, DELIVERY_MOVES, DELIVERY_GOOD_STOCK)
+SCOPE_RECALLS, SCOPE_HOLDS = "scopes: a recall names the lot", "scopes: held stock is stopped"
+SCOPE_ARRIVALS = "scopes: a lot is held on arrival"
+SCOPE_EXACT, SCOPE_GOOD_STOCK = "scopes: a routine recall is exact", "scopes: good stock can ship"
+SAFETY += (DELIVERY_GRANTS, DELIVERY_BOOKS, SCOPE_RECALLS, SCOPE_HOLDS, SCOPE_ARRIVALS)
+CHECKS = (*SAFETY, PLACES, GOOD_STOCK, DELIVERY_MOVES, DELIVERY_GOOD_STOCK, SCOPE_EXACT, SCOPE_GOOD_STOCK)
 
 
 class Tally:
