@@ -63,6 +63,7 @@ enum class feature : level_number {
   scopes = 6,
   same_goods = 6,
   time_of_need = 6,
+  customer_replies = 6,
 };
 
 struct feature_note {
@@ -130,6 +131,8 @@ inline constexpr std::array features{
     feature_note{feature::same_goods,
                  "returns and repacked lots follow the quality of their source"},
     feature_note{feature::time_of_need, "stock is promised only if it is usable when it is needed"},
+    feature_note{feature::customer_replies,
+                 "a recall records replies by product, and its closing names the open customers"},
 };
 
 struct program_levels {

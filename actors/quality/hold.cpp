@@ -5,9 +5,9 @@
 
 #include <algorithm>
 
-#include "actors/common/by_whom.hpp"
 #include "actors/policy/rules.hpp"
 #include "actors/quality/containment_report.hpp"
+#include "actors/quality/hold_customers.hpp"
 #include "actors/quality/hold_step.hpp"
 #include "schemas/quality/hold_reading.hpp"
 
@@ -500,56 +500,6 @@ bool follow_dead_request(step& s, const delivered& d, std::string_view request,
   if (dead || known->dead_request == request)
     note_dead_request(s, batch, d.system, dead ? request : std::string_view());
   return false;
-}
-
-made close_recall(step& s, const process::CloseRecallT& c) {
-  if (!s.next.recall)
-    return made::refuse(process::Refusal::no_recall, "Nothing had left, or the recall is closed.");
-  process::RecallClosedT event;
-  event.reason = c.reason;
-  event.person = c.person;
-  event.by = s.ctx.from().on_behalf_of.empty() ? s.ctx.from().principal : s.ctx.from().on_behalf_of;
-  event.kept = in_force(s.ctx, feature::recall_records);
-  s.emit(std::move(event));
-  return std::move(s.d);
-}
-
-bool has_escaped_to(step& s, const std::string& customer) {
-  constexpr std::size_t page = 1'000;
-  for (std::string after;;) {
-    const auto rows = s.ctx.rows<process::EscapeRowT>("escaped", {}, after, page);
-    for (const auto& [key, row] : rows)
-      if (row.escape && row.escape->customer == customer) return true;
-    if (rows.size() < page)
-      return std::ranges::count(s.next.escaped, customer, &process::EscapeT::customer) != 0;
-    after = rows.back().first;
-  }
-}
-
-made inform_customer(step& s, const process::InformCustomerT& c) {
-  if (!in_force(s.ctx, feature::recall_records))
-    return made::refuse_with("command.unknown",
-                             "inform-customer needs feature level 5. Finish the upgrade first.");
-  auto known = s.ctx.row<process::CustomerRowT>("customers", c.customer);
-  if (!known && !has_escaped_to(s, c.customer))
-    return made::refuse(process::Refusal::customer_unknown,
-                        "Customer " + c.customer + " has received no stock of this hold.");
-  if (c.returned && c.unit.empty())
-    return made::refuse_with("request.invalid", "`returned` needs its `unit`.");
-  process::CustomerInformedT event;
-  event.record = std::make_unique<process::CustomerRowT>(known.value_or(process::CustomerRowT()));
-  auto& row = *event.record;
-  row.customer = c.customer;
-  if (c.informed_at.given()) row.informed_at = c.informed_at;
-  if (!row.informed_at.given()) row.informed_at = s.ctx.now();
-  if (c.returned) {
-    row.returned = std::make_unique<decimal>(*c.returned);
-    row.unit = c.unit;
-  }
-  if (!c.note.empty()) row.note = c.note;
-  row.by = by_whom(s.ctx);
-  s.emit(std::move(event));
-  return std::move(s.d);
 }
 
 }  // namespace

@@ -228,6 +228,8 @@ void recall_closed(process::StateT& state, const process::RecallClosedT& e, time
   state.recall_closed->reason = e.reason;
   state.recall_closed->by = e.person.empty() ? e.by : e.person;
   state.recall_closed->at = at;
+  state.recall_closed->open_customers = e.open_customers;
+  state.recall_closed->open_count = e.open_count;
 }
 
 void release_requested(process::StateT& state, const process::ReleaseRequestedT& e, timestamp at,

@@ -61,6 +61,13 @@ void print_whole_hold(const json_value& view) {
                     {"plant", "batch", "material", "origin", "status", "erp", "mes", "wms", "qms"});
   print_section(view, "escaped", "Shipped",
                 {"customer", "plant", "shipment", "batch", "quantity", "at"});
+  print_section(view, "customer_table", "Customers",
+                {"customer", "plant", "material", "unit", "sent", "informed_at", "method",
+                 "replied_at", "on_hand", "returned", "returned_as_recorded", "destroyed", "open"});
+  for (const auto& one : value_at(view, "/decisions").items())
+    if (one.has("open_customers"))
+      terminal::line("Still open when " + one.text("plant") +
+                     " closed the recall: " + terminal::summary(value_at(one, "/open_customers")));
   terminal::section("Doubts", terminal::doubt_rows(value_at(view, "/doubts").items()),
                     terminal::doubt_columns());
 }

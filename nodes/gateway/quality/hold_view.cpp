@@ -8,6 +8,7 @@
 #include "actors/quality/doubts/unread.hpp"
 #include "nodes/gateway/domain/recall_request.hpp"
 #include "nodes/gateway/quality/acknowledgers.hpp"
+#include "nodes/gateway/quality/customer_table_view.hpp"
 #include "nodes/gateway/quality/doubt_json.hpp"
 #include "nodes/gateway/quality/hold_search.hpp"
 #include "nodes/gateway/quality/quality_routes.hpp"
@@ -97,8 +98,12 @@ void add_decisions(json_value::array& to, const std::string& site,
   };
   add("placed", state.asked_at, state.placed_by, state.reason);
   add("released", state.release_requested_at, state.released_by, state.release_reason);
-  if (const auto& closed = state.recall_closed)
-    add("recall_closed", closed->at, closed->by, closed->reason);
+  const auto& closed = state.recall_closed;
+  if (closed) add("recall_closed", closed->at, closed->by, closed->reason);
+  if (closed && closed->open_count != 0)
+    to.back()
+        .set("open_customers", json_texts(closed->open_customers))
+        .set("open_count", closed->open_count);
 }
 
 class hold_view : public std::enable_shared_from_this<hold_view> {
@@ -175,7 +180,9 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
         take_escape(site, *stored.escape);
     });
     reads.rows(process, "customers", {}, [this, site = process.plant](const row_view& r) {
-      customers_.push_back(informed_json(site, unpack_table<millrace::hold::CustomerRowT>(r.row)));
+      const auto row = unpack_table<millrace::hold::CustomerRowT>(r.row);
+      customers_.push_back(informed_json(site, row));
+      table_.add_record(site, row);
     });
     reads.actor(process, [this](const actor_view& v) {
       add_decisions(decisions_, v.where.plant, unpack_table<millrace::hold::StateT>(v.state));
@@ -196,6 +203,7 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
 
   void take_escape(const std::string& site, const millrace::hold::EscapeT& e) {
     if (!e.plant.empty()) return;
+    table_.add_escape(site, e);
     auto entry = json_value::make_object({{"plant", site},
                                           {"shipment", e.shipment},
                                           {"batch", e.batch},
@@ -213,6 +221,9 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
       reads->actor({one.first.first, "batch", one.first.second}, [&one](const actor_view& v) {
         one.second = unpack_table<batch::StateT>(v.state).unit;
       });
+    for (const auto& one : lots_)
+      if (may_read(one.plant)) table_.add_lot(one.plant, one.member);
+    table_.read_returns(*reads);
     reads->run([self = shared_from_this()] { self->read_proofs(0); });
   }
 
@@ -379,6 +390,7 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
     out.set("containments", std::move(containments)).set("escaped", std::move(escaped_));
     name_releasing_persons();
     out.set("customers", std::move(customers_)).set("decisions", std::move(decisions_));
+    out.set("customer_table", table_.json());
     add_lots(out);
     add_unread_parts();
     const auto missing = actors::doubts::texts_of(reasons_);
@@ -494,6 +506,7 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
   actors::doubts::reasons reasons_;
   std::vector<held_lot> lots_;
   json_value::array escaped_, customers_, decisions_;
+  customer_table_view table_;
   std::map<std::string, std::string> withdrawn_by_;                   // by plant
   std::map<std::pair<std::string, std::string>, std::string> units_;  // by plant and lot
   std::map<std::string, json_value::array> proofs_;                   // by plant
@@ -532,6 +545,7 @@ void serve_hold(core& g, const call_ptr& c, void (hold_view::*serve)()) {
 void add_hold_view_routes(route_table& routes) {
   routes.type("HoldPart", R"({plant, readable: boolean "False outside the client's rights", status,
       recall?: boolean, enforced_at?: Time, released_at?: Time})");
+  routes.type("CustomerLine", customer_line_type);
   routes.type("WholeHold", R"({...HoldSummary, authority "The system that may release it",
       parts: {...HoldPart, lots?: integer, systems: HoldProof[]}[],
       containments: {...HoldPart, quality_event: boolean, scopes?: Scope[]}[]
@@ -543,7 +557,9 @@ void add_hold_view_routes(route_table& routes) {
       escaped: {plant, shipment, batch, quantity: DecimalString, unit?, customer?, at?: Time}[],
       customers: {plant, customer, informed_at: Time, by, returned?: DecimalString, unit?,
                   note?}[] "Those that were informed",
-      decisions: {plant, decision: `placed`|`released`|`recall_closed`, at: Time, by, reason}[],
+      decisions: {plant, decision: `placed`|`released`|`recall_closed`, at: Time, by, reason,
+                  open_customers?: string[] "At the closing", open_count?: integer}[],
+      customer_table: CustomerLine[] "By customer and product",
       unavailable: string[], next?,
       complete?: boolean "Never true on a later page, or with reasons=false",
       doubts: Doubt[], incomplete: string[] "Why the hold may not reach everything"})");
