@@ -1,7 +1,7 @@
 # Which tests `./mill test` leaves to `./mill test --all`, and how CTest schedules them. A new test is in the quick
 # suite. If it starts the program and needs more than a few seconds of processor time, it usually belongs here.
 set(LONG_TESTS  # the slowest first, because CTest starts them in this order
-  input_limits_test console_pages_test console_quality_test console_connect_test console_history_test
+  input_limits_test console_pages_test console_quality_test console_connect_test console_history_test console_recall_test
   tryton_users_test erp_life_cycle_test simulation plant_model_coverage_test custom_connector_test tryton_connector_test
   simulation_mutants simulation_cluster_mutants plant_model_test opcua_connector_test simulation_cluster simulation_members
   simulation_failover sql_feed_test workbook_limits_test custom_kind_test recall_views_test monitoring_test lost_disk_test

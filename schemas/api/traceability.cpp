@@ -89,6 +89,7 @@ void declare_recall(description& out) {
       plant?, material?, quantity?: DecimalString, unit?, from?: Time, until?: Time,
       lots: {plant, batch}[] "May contain the material, although no link says so",
       reasons: string[] "Its entries of `incomplete`", remedy?,
+      subject? "The exception, endpoint or name that it is about",
       sign_at?: {plant, batch} "The lot at which explain-difference takes the doubt's id"})";
   out.types["Scope"] = R"({batch?: string[], serial?: string[], supplier_lot?: string[],
       supplier?: string[], material?: string[], contains?: string[], equipment?: string[],

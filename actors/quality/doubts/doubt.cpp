@@ -62,6 +62,8 @@ std::string filled(std::string_view text, const reason& one) {
 void add_reason(doubt& to, const reason& one) {
   if (!to.texts.insert(text_of(one)).second) return;  // a report can be met at several stages
   to.lots.insert(one.lots.begin(), one.lots.end());
+  if (to.texts.size() == 1) to.subject = one.subject;
+  if (to.subject != one.subject) to.subject.clear();
   if (to.plant != one.plant) to.plant.clear();
   if (to.material != one.material) to.material.clear();
   if (to.unit != one.unit) to.unit.clear();

@@ -48,7 +48,8 @@ struct doubt {
   std::set<lot_id> lots = {};
   std::set<std::string> texts = {};
   std::string remedy = {};
-  lot_id sign_at = {};  // empty if no signature settles it
+  lot_id sign_at = {};       // empty if no signature settles it
+  std::string subject = {};  // of its reasons; empty if they differ in it
 };
 
 /// The same in every recall that has this doubt.

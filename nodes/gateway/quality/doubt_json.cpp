@@ -15,6 +15,7 @@ json_value doubt_json(const actors::doubts::doubt& one) {
       {{"id", one.id}, {"cause", one.why->code}, {"class", name_of(one.why->type)}});
   if (!one.plant.empty()) out.set("plant", one.plant);
   if (!one.material.empty()) out.set("material", one.material);
+  if (!one.subject.empty()) out.set("subject", one.subject);
   if (!one.unit.empty()) out.set("quantity", one.quantity.to_string()).set("unit", one.unit);
   if (one.when.from.given()) out.set("from", one.when.from.to_string());
   if (one.when.to.given()) out.set("until", one.when.to.to_string());

@@ -12,14 +12,15 @@ interface Props {
 
 type Named = Props & { name: string };
 const UNFOLDED_MAX = 6;
+const INPUT_TYPES = ["password", "datetime-local"];
 
 /** In a long form, the optional fields without a value are folded away. */
-export function ObjectFields({ schema, draft, onChange, required }: Props) {
+export function ObjectFields({ schema, draft, onChange, required, unfolded }: Props & { unfolded?: boolean }) {
   const values = isFields(draft) ? draft : {};
   const fields = Object.entries(schema.properties ?? {});
   const [folded] = useState(() => {
     const rest = fields.map(([name]) => name).filter((name) => !schema.required?.includes(name) && !(name in values));
-    return fields.length > UNFOLDED_MAX && rest.length < fields.length ? rest : [];
+    return !unfolded && fields.length > UNFOLDED_MAX && rest.length < fields.length ? rest : [];
   });
   const render = ([name, field]: [string, Schema]) => (
     <Field
@@ -128,7 +129,7 @@ function Input({ name, schema, draft = "", required, onChange }: Named) {
         (multiline ? (
           <textarea {...control} rows={10} spellcheck={false} />
         ) : (
-          <input {...control} type={schema.format === "password" ? "password" : "text"} autocomplete="off" />
+          <input {...control} type={INPUT_TYPES.find((type) => type === schema.format) ?? "text"} autocomplete="off" />
         ))}
       {hint && <small id={`${id}-hint`}>{hint}</small>}
     </div>

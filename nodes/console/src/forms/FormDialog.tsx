@@ -17,6 +17,8 @@ export interface Form {
   intro?: ComponentChildren;
   schema?: Schema;
   initial?: unknown;
+  /** Shows all fields of a long form. */
+  unfolded?: boolean;
   danger?: boolean;
   /** Returns the confirmation to show. After an error, the form stays open. */
   submit: (fields: Fields) => Promise<string>;
@@ -81,7 +83,7 @@ function FormDialog({ form }: { form: Form }) {
       <form onSubmit={submit}>
         <h2 id="form-title">{form.title}</h2>
         {form.intro && <div class="stack muted">{form.intro}</div>}
-        <ObjectFields schema={schema} draft={draft} onChange={setDraft} required />
+        <ObjectFields schema={schema} draft={draft} onChange={setDraft} required unfolded={form.unfolded} />
         <footer>
           {outcome}
           <div class="row end">

@@ -21,7 +21,7 @@ export function HoldList() {
   const { from, before } = usePeriod();
   const params = { plant, show, problem, sort, placed_from: from, placed_before: before };
   return (
-    <Page title="Holds" note="To place a hold, search for its lot or supplier lot.">
+    <Page title="Holds" note="To place a hold, start a recall, or search for a lot or supplier lot.">
       <Card>
         <div class="toolbar">
           <PlantFilter />

@@ -3,15 +3,18 @@ import { ApiError } from "../api/client";
 import { Action } from "../forms/Action";
 import { count, label, quantity } from "../lib/format";
 import { dataHref, href } from "../lib/router";
-import { sum, unique } from "../lib/util";
+import { sum } from "../lib/util";
+import { Doubts, doubtText } from "../lots/Doubts";
+import { scopeText } from "../lots/scope";
 import { Badge, Status } from "../ui/Badge";
 import { Card, Facts, Page } from "../ui/layout";
 import { Loaded, Notice } from "../ui/states";
 import { Table } from "../ui/Table";
 import { ActorLink, Time } from "../ui/values";
 import { Acknowledgements } from "./Acknowledgements";
+import { CustomerTable } from "./CustomerTable";
+import { Decisions } from "./Decisions";
 import { closeRecallForm, releaseForm, verifyForm } from "./holdActions";
-import { RecallProgress } from "./RecallProgress";
 import { HoldStatus, type WholeHold, holdHref, useHold, useReasons } from "./wholeHold";
 
 type Part = WholeHold["parts"][number];
@@ -37,6 +40,7 @@ export function HoldCard({ id, plant }: { id: string; plant?: string }) {
             </a>
           }
         >
+          <Gaps {...hold} />
           <Obstacles {...hold} />
           <Acknowledgements {...hold} />
         </Card>
@@ -45,10 +49,27 @@ export function HoldCard({ id, plant }: { id: string; plant?: string }) {
   );
 }
 
-function Obstacles({ hold, plant, status, parts, containments, waits_for, incomplete: known }: WholeHold) {
-  const { data, error } = useReasons(hold, plant);
+/** The form starts with the hold's latest scope. */
+const widenHref = ({ hold, plant, scopes = [] }: WholeHold) =>
+  href("/recall/scope", { ...scopes.at(-1), widen: hold, widen_plant: plant });
+
+/** With `remedies`, the gaps get a card with buttons. */
+function Gaps({ remedies, ...hold }: WholeHold & { remedies?: boolean }) {
+  const { data = hold, error } = useReasons(hold.hold, hold.plant);
   const failure = error ? [`The search for gaps failed: ${error.message}`] : [];
-  const incomplete = unique([...known, ...(data?.incomplete ?? []), ...failure]);
+  if (!data.incomplete.length && !error) return null;
+  const items = [...(remedies ? [] : data.incomplete.map(doubtText)), ...failure];
+  return (
+    <>
+      <Notice tone="bad" title="This hold may not reach everything" items={items.length ? items : undefined} />
+      {remedies && (
+        <Doubts doubts={data.doubts} hold={{ id: hold.hold, plant: hold.plant }} scopeHref={widenHref(hold)} />
+      )}
+    </>
+  );
+}
+
+function Obstacles({ status, parts, containments, waits_for }: WholeHold) {
   const stillHeld = [
     ...parts.filter(inForce).map(({ plant }) => `The lots in ${plant}`),
     ...containments.filter(inForce).map((one) => `Later receipts in ${scopeOf(one)}`),
@@ -57,15 +78,6 @@ function Obstacles({ hold, plant, status, parts, containments, waits_for, incomp
     <>
       {status === "partly_released" && stillHeld.length > 0 && (
         <Notice tone="warn" title="The release has reached only a part. These are still held:" items={stillHeld} />
-      )}
-      {incomplete.length > 0 && (
-        <Notice
-          tone="bad"
-          title="This hold may not reach everything"
-          items={incomplete.map((text) =>
-            text.replace(/^./, (first) => first.toUpperCase()).replace("this client's", "your"),
-          )}
-        />
       )}
       {waits_for.length > 0 && (
         <Notice tone={status === "partially_enforced" ? "bad" : "warn"} title="Still waiting for" items={waits_for} />
@@ -81,9 +93,11 @@ export function HoldPage({ plant, id }: { plant: string; id: string }) {
         <Page title={`Hold ${id}`} badge={<HoldStatus {...hold} />} note={hold.reason} actions={<Actions {...hold} />}>
           <Obstacles {...hold} />
           <Risks {...hold} />
+          <Gaps {...hold} remedies />
           <Card>
             <HoldFacts {...hold} />
           </Card>
+          <CustomerTable hold={hold} />
           <Plants {...hold} />
           <Card
             title="Lots"
@@ -92,7 +106,7 @@ export function HoldPage({ plant, id }: { plant: string; id: string }) {
             <Acknowledgements {...hold} />
           </Card>
           {hold.escaped.length > 0 && <Escapes {...hold} />}
-          <RecallProgress {...hold} />
+          <Decisions {...hold} />
         </Page>
       )}
     </Loaded>
@@ -105,6 +119,11 @@ function Actions(hold: WholeHold) {
       {hold.origins.length > 0 && (
         <a class="button" href={href("/recall/report", { hold: hold.hold, hold_plant: hold.plant })}>
           Recall report
+        </a>
+      )}
+      {[...hold.parts, ...hold.containments].some(inForce) && (
+        <a class="button" href={widenHref(hold)}>
+          Widen…
         </a>
       )}
       {hold.parts.some(({ recall, readable }) => recall && readable) && (
@@ -150,7 +169,8 @@ function HoldFacts(hold: WholeHold) {
         "Supplier lot": hold.supplier_lot && `${hold.supplier_lot}${hold.supplier ? ` from ${hold.supplier}` : ""}`,
         Material: hold.material,
         Location: hold.location,
-        "Later receipts":
+        Scope: !!hold.scopes?.length && hold.scopes.map((one, at) => <div key={at}>{scopeText(one)}</div>),
+        [hold.scopes?.length ? "Later lots" : "Later receipts"]:
           hold.containments.length > 0 &&
           hold.containments.map((one) => (
             <div key={one.plant}>
@@ -205,7 +225,7 @@ function Plants(hold: WholeHold) {
     >
       <Table
         rows={rows}
-        empty="No plant has received this supplier lot yet"
+        empty="No plant has a lot of this hold yet"
         columns={{
           Plant: ({ plant, readable }) =>
             readable ? <a href={dataHref(`${plant}/hold/${hold.hold}`)}>{plant}</a> : plant,

@@ -6,13 +6,15 @@ import type { Form } from "../forms/FormDialog";
 import { REASON } from "../forms/schema";
 import { count } from "../lib/format";
 import { Notice } from "../ui/states";
-import { customersOf } from "./RecallProgress";
+import { openLines } from "./CustomerTable";
 import { type WholeHold, scopeOf } from "./wholeHold";
 
 type Preview = Get<"/v1/views/holds/{id}/release-preview">;
 
 const stepName = ({ plant, batch, ...scope }: Preview["steps"][number]) =>
-  batch ? `Lot ${batch} in ${plant}` : `${scopeOf(scope)} in ${plant === "enterprise" ? "all plants" : plant}`;
+  batch
+    ? `Lot ${batch} in ${plant}`
+    : `${scopeOf(scope) || "The hold's scope"} in ${plant === "enterprise" ? "all plants" : plant}`;
 
 function ReleasePreview({ steps, held, other_holds, recall, complete, incomplete }: Preview) {
   return (
@@ -28,7 +30,7 @@ function ReleasePreview({ steps, held, other_holds, recall, complete, incomplete
       {complete && held.length > 0 && (
         <p>
           The hold ends on {held.map(({ plant, lots }) => `${count(lots, "lot")} in ${plant}`).join(" and ")}.
-          {steps.some(({ batch }) => !batch) && " Later receipts are free."}
+          {steps.some(({ batch }) => !batch) && " Later receipts and output are free."}
         </p>
       )}
       {other_holds.length > 0 && (
@@ -73,16 +75,20 @@ export async function releaseForm({ hold, plant }: WholeHold): Promise<Form> {
 }
 
 export function closeRecallForm(whole: WholeHold): Form {
-  const { hold, parts, complete } = whole;
-  const uninformed = customersOf(whole).flatMap(({ customer, state }) => (state ? [] : [customer ?? "Unknown"]));
+  const { hold, parts, unavailable } = whole;
+  const complete = !unavailable.length && parts.every(({ readable }) => readable);
+  const open = openLines(whole);
   const plants = parts.filter(({ recall, readable }) => recall && readable).map(({ plant }) => plant);
   return {
     title: `Close the recall of hold ${hold}`,
     verb: "Close recall",
     intro: (
       <>
-        {uninformed.length > 0 && <Notice tone="warn" title="Not recorded as informed" items={uninformed} />}
-        This records in {plants.join(" and ")} that the shipped stock has been dealt with.
+        {open.length > 0 && (
+          <Notice tone="warn" title="These customers are still open, and the record will name them" items={open} />
+        )}
+        This records in {plants.join(" and ")} that the shipped stock has been dealt with. The stock in the plants stays
+        held until you release it.
       </>
     ),
     schema: REASON,

@@ -1,29 +1,19 @@
-// The dialog that holds a lot, a unit or a supplier lot.
+// The dialog that holds what a recall has found, under a new hold or by widening one.
 import { post } from "../api/client";
-import type { Schemas } from "../api/types";
 import { forEach } from "../forms/forEach";
 import type { Form } from "../forms/FormDialog";
-import { TEXT, object } from "../forms/schema";
 import { count } from "../lib/format";
-import { setQuery } from "../lib/router";
-import { type Fields, randomHex } from "../lib/util";
+import { href, setQuery } from "../lib/router";
+import type { Fields } from "../lib/util";
 import type { Impact } from "../lots/impact";
 import { Warnings } from "../lots/ImpactTables";
-
-const TYPES: NonNullable<Schemas["hold.State"]["type"]>[] = [
-  "quality",
-  "supplier",
-  "regulatory",
-  "production",
-  "logistics",
-];
+import { type Subject, fieldsOf, isOneLot, isOneSupplierLot, subjectName } from "../lots/scope";
+import { type HoldName, holdFields } from "./holdFields";
 
 interface Step {
   name: string;
   send: (fields: Fields) => Promise<unknown>;
 }
-
-type Subject = { supplier_lot?: string; supplier?: string };
 
 /** Known receipts are held directly, which also works while `enterprise` is unavailable. */
 function holdLots({ origins }: Impact): Step[] {
@@ -38,56 +28,64 @@ function holdLots({ origins }: Impact): Step[] {
   }));
 }
 
-function holdLaterReceipts({ supplier_lot, supplier }: Subject, homes: string[]): Step[] {
+const nameOf = (home: string) => (home === "enterprise" ? "every plant" : home);
+
+function holdScope(subject: Subject, homes: string[], widen: boolean): Step[] {
   return homes.map((plant) => ({
-    name: `Later receipts in ${plant === "enterprise" ? "all plants" : plant}`,
+    name: `Standing hold in ${nameOf(plant)}`,
     send: ({ hold, ...fields }) =>
       post(
         "/v1/plants/{plant}/supplier-containments/{id}/place-hold",
         { plant, id: hold as string },
-        { ...fields, supplier_lot, supplier },
+        { ...fields, ...fieldsOf(subject), ...(widen && { widen }) },
       ),
   }));
 }
 
-/** `plants` are those that the user may reach. Without `enterprise`, each of them holds its own receipts. */
-export function holdForm(name: string, impact: Impact, subject: Subject, plants: string[]): Form {
-  const everywhere = plants.includes("enterprise");
-  const homes = !subject.supplier_lot ? [] : everywhere ? ["enterprise"] : plants;
+/** `plants` are those that the user may reach. Without `enterprise`, each of them keeps the scope itself. */
+function planHold(impact: Impact, subject: Subject, plants: string[], widen: boolean) {
+  const everywhere = plants.includes("enterprise") ? ["enterprise"] : plants;
+  if (!widen && isOneLot(subject) && impact.origins.length)
+    return { steps: holdLots(impact), reach: "Other lots of the same supplier lot stay free." };
+  if (!widen && isOneSupplierLot(subject))
+    return {
+      steps: [...holdLots(impact), ...holdScope(subject, everywhere, false)],
+      reach: `Later receipts of it are held too, in ${everywhere.map(nameOf).join(", ")}.`,
+    };
+  const homes = subject.plant ? [subject.plant] : everywhere;
+  return {
+    steps: holdScope(subject, homes, widen),
+    reach: `Undecided lots are held too, and so is each lot that a later report brings into this scope in ${homes.map(nameOf).join(", ")}.`,
+  };
+}
+
+export async function holdForm(impact: Impact, subject: Subject, plants: string[], widened?: HoldName): Promise<Form> {
+  const { schema, initial, fixed } = await holdFields(widened);
+  const { steps, reach } = planHold(impact, subject, plants, !!widened);
   const place = forEach(
-    [...holdLots(impact), ...holdLaterReceipts(subject, homes)],
+    steps,
     (step) => step.name,
-    (step, fields) => step.send(fields),
-    "The hold is placed.",
+    (step, fields) => step.send({ ...fields, ...fixed }),
+    widened ? "The hold is widened." : "The hold is placed.",
   );
   const reached = impact.lots.filter(({ linked }) => linked).length;
   return {
-    title: "Place a hold",
-    verb: `Hold ${count(reached, "lot")}`,
+    title: widened ? `Widen hold ${widened.id}` : "Place a hold",
+    verb: widened ? "Widen hold" : reached ? `Hold ${count(reached, "lot")}` : "Hold this scope",
     danger: true,
     intro: (
       <>
-        <p>
-          {name} is stopped, with everything made from it in all plants.{" "}
-          {subject.supplier_lot
-            ? `Later receipts of it are held too, in ${everywhere ? "every plant" : homes.join(", ")}.`
-            : "Other lots of the same supplier lot stay free."}
-        </p>
-        <Warnings {...impact} />
+        <strong>{subjectName(subject)}</strong>
+        <p>This stock is stopped, with everything made from it in all plants. {reach}</p>
+        <Warnings {...impact} listed />
       </>
     ),
-    schema: object({
-      reason: TEXT,
-      type: { ...TEXT, enum: TYPES, description: "Decides which system may release it." },
-      hold: { ...TEXT, title: "Hold ID" },
-    }),
-    initial: {
-      type: "quality",
-      hold: `H-${impact.asOf.slice(2, 10).replaceAll("-", "")}-${randomHex(3).toUpperCase()}`,
-    },
+    schema,
+    initial,
     async submit(fields) {
       const done = await place(fields);
-      setQuery({ hold: fields.hold as string });
+      if (widened) location.assign(href("/holds/{plant}/{id}", { ...widened }));
+      else setQuery({ hold: fields.hold as string });
       return done;
     },
   };

@@ -3,6 +3,7 @@ import { useGet } from "../api/query";
 import type { Get, Schemas } from "../api/types";
 import { label } from "../lib/format";
 import { href } from "../lib/router";
+import { type Scope, scopeText } from "../lots/scope";
 import { Badge, Status } from "../ui/Badge";
 
 export type WholeHold = Get<"/v1/views/holds/{id}">;
@@ -29,11 +30,12 @@ export function HoldStatus({ status, problems, not_notified }: HoldSummary) {
 }
 
 /** What a hold covers besides its lots; empty for a hold that was placed on lots. */
-export const scopeOf = (hold: { supplier_lot?: string; material?: string; location?: string }) =>
+export const scopeOf = (hold: { supplier_lot?: string; material?: string; location?: string; scopes?: Scope[] }) =>
   [
     hold.supplier_lot && `Supplier lot ${hold.supplier_lot}`,
     hold.material && `Material ${hold.material}`,
     hold.location && `Location ${hold.location}`,
+    ...(hold.scopes ?? []).map(scopeText),
   ]
     .filter(Boolean)
-    .join(", ");
+    .join(hold.scopes?.length ? " + " : ", ");

@@ -1,3 +1,5 @@
+import { total } from "./util";
+
 const ACRONYMS = /\b(erp|mes|qms|wms|tms|cmms|plm|sqm|aps|mrb|capa|id|url)(?=s?\b)/g;
 
 /** `erp_id` becomes "ERP ID", and `place-hold` "Place hold". */
@@ -40,6 +42,12 @@ const UNITS: Record<string, string> = {
 };
 export const quantity = ({ quantity = 0, unit = "" }: { quantity?: string | number; unit?: string }) =>
   `${quantity} ${UNITS[unit] ?? unit}`.trim();
+
+/** Such as "40 pcs, 2.5 kg". */
+export const totalByUnit = (rows: { quantity?: string; unit?: string }[]) =>
+  [...Map.groupBy(rows, ({ unit }) => unit)]
+    .map(([unit, same]) => quantity({ quantity: total(same.map((one) => one.quantity)), unit }))
+    .join(", ");
 
 export function duration(ms: number): string {
   const units = [

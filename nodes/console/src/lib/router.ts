@@ -12,8 +12,11 @@ function decode(segment: string) {
 
 function current() {
   const [path = "", ...search] = location.hash.slice(1).split("?");
-  const query: Record<string, string | undefined> = Object.fromEntries(new URLSearchParams(search.join("?")));
-  return { path: path || "/", segments: path.split("/").filter(Boolean).map(decode), query };
+  const params = new URLSearchParams(search.join("?"));
+  const query: Record<string, string | undefined> = Object.fromEntries(params);
+  // A repeated parameter has its last value in `query`, and all values in `lists`.
+  const lists = Object.fromEntries(Object.keys(query).map((name) => [name, params.getAll(name)]));
+  return { path: path || "/", segments: path.split("/").filter(Boolean).map(decode), query, lists };
 }
 
 const route = new Store(current());
@@ -21,7 +24,7 @@ addEventListener("hashchange", () => route.set(current()));
 
 export const useRoute = () => useStore(route);
 export const href = (template: string, params?: Params) => `#${url(template, params)}`;
-export const withQuery = (changes: Params) => href(route.value.path, { ...route.value.query, ...changes });
+export const withQuery = (changes: Params) => href(route.value.path, { ...route.value.lists, ...changes });
 export const setQuery = (changes: Params) => location.assign(withQuery(changes));
 
 /** Replaces the history entry, and with it any credentials in the URL. */

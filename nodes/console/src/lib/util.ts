@@ -1,10 +1,11 @@
-export type Params = Record<string, string | number | boolean | null | undefined>;
+export type Params = Record<string, string | string[] | number | boolean | null | undefined>;
 export type Fields = Record<string, unknown>;
 
-/** Fills the `{name}` parts of a path. The other parameters that have a value become the query. */
+/** Fills the `{name}` parts of a path. The other parameters that have a value become the query, a list by repetition. */
 export function url(template: string, params: Params = {}): string {
-  const path = template.replace(/\{(\w+)\}/g, (_, name: string) => encodeURIComponent(params[name] ?? ""));
+  const path = template.replace(/\{(\w+)\}/g, (_, name: string) => encodeURIComponent(String(params[name] ?? "")));
   const query = Object.entries(params)
+    .flatMap(([name, values]) => [values].flat().map((value) => [name, value] as const))
     .filter(([name, value]) => value != null && value !== "" && !template.includes(`{${name}}`))
     .map(([name, value]) => `${encodeURIComponent(name)}=${encodeURIComponent(String(value))}`);
   return query.length ? `${path}?${query.join("&")}` : path;

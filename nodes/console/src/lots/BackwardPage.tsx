@@ -1,16 +1,14 @@
 // The printable trace from a product to its suppliers' lots.
-import { useGet } from "../api/query";
 import { quantity } from "../lib/format";
-import { useRoute } from "../lib/router";
 import { Card, Page } from "../ui/layout";
 import { Loaded, Notice } from "../ui/states";
 import { Table } from "../ui/Table";
 import { ActorLink, Day } from "../ui/values";
-import { subjectName, subjectOf } from "./impact";
-import { CustomFields, ExportWorkbook, Receipts, ReportFacts, Signatures, described } from "./records";
+import { CustomFields, ExportWorkbook, Receipts, ReportFacts, Signatures, described, useRecords } from "./records";
+import { subjectName, useSubject } from "./scope";
 
 export function BackwardPage() {
-  const params = { ...subjectOf(useRoute().query), direction: "up" };
+  const params = { ...useSubject(), direction: "up" };
   const title = `Backward trace: ${subjectName(params)}`;
   const actions = (
     <>
@@ -22,7 +20,7 @@ export function BackwardPage() {
   );
   return (
     <Page title={title} actions={actions}>
-      <Loaded query={useGet("/v1/views/trace-records", params)}>
+      <Loaded query={useRecords(params)}>
         {(trace) => (
           <>
             <ReportFacts {...trace} />

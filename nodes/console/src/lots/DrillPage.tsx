@@ -15,8 +15,8 @@ import { Empty, Loaded, Notice } from "../ui/states";
 import { Table } from "../ui/Table";
 import { ActorLink, Time } from "../ui/values";
 import { BalanceTable } from "./BalanceTable";
-import { type Subject, subjectName, subjectOf } from "./impact";
 import { Signatures } from "./records";
+import { type Subject, fieldsOf, subjectName, subjectOf, useSubject } from "./scope";
 
 type Drill = Post<"/v1/recall-drills">;
 type Report = Drill["report"];
@@ -43,7 +43,7 @@ function drillForm(subject: Subject): Form {
     schema: object({ systems: { type: "array", title: "Systems to ask", items: { enum: STOCK_SYSTEMS } } }),
     initial: { systems: STOCK_SYSTEMS },
     async submit(fields) {
-      const drill = await post("/v1/recall-drills", {}, { ...subject, ...fields });
+      const drill = await post("/v1/recall-drills", {}, { plant: subject.plant, ...fieldsOf(subject), ...fields });
       lastDrill.set({ ...drill, of: url("", subject) });
       location.assign(href("/recall/drill", { ...subject, kept_in: drill.kept_in, id: drill.report.drill }));
       return drill.kept_in ? "The drill has finished." : "The drill has finished. Download its report to keep it.";
@@ -71,7 +71,7 @@ export function DrillList() {
   const load = async () =>
     (await allPages((cursor) => get("/v1/drills", { cursor, limit: 1000 }))).pages.flatMap(({ items }) => items);
   return (
-    <Page title="Drills" note="To run one, open a supplier lot and choose Run a drill.">
+    <Page title="Drills" note="To run one, start a recall and choose Run a drill.">
       <Card>
         <Loaded query={useQuery("drills", load)}>
           {(drills) => (
@@ -83,11 +83,8 @@ export function DrillList() {
               columns={{
                 Drill: ({ address, state }) => {
                   const { plant, id } = parseAddress(address);
-                  return (
-                    <a href={href("/recall/drill", { ...subjectOf(state), kept_in: plant, id })}>
-                      {subjectName(state)}
-                    </a>
-                  );
+                  const subject = subjectOf({ ...state, ...state.scope });
+                  return <a href={href("/recall/drill", { ...subject, kept_in: plant, id })}>{subjectName(subject)}</a>;
                 },
                 Started: ({ state }) => <Time at={state.started_at} plant={state.plant} />,
                 By: ({ state }) => state.by,
@@ -105,8 +102,8 @@ export function DrillList() {
 }
 
 export function DrillPage() {
-  const { kept_in, id = "", ...rest } = useRoute().query;
-  const subject = subjectOf(rest);
+  const { kept_in, id = "" } = useRoute().query;
+  const subject = useSubject();
   const own = useStore(lastDrill);
   const kept = useQuery(id, async () => (kept_in ? keptDrill(kept_in, id) : null), Infinity);
   const title = `Recall drill: ${subjectName(subject)}`;

@@ -1,4 +1,4 @@
-import { count, number, quantity } from "../lib/format";
+import { count, number, quantity, totalByUnit } from "../lib/format";
 import { unique } from "../lib/util";
 import { Badge } from "../ui/Badge";
 import { Card, Stat } from "../ui/layout";
@@ -6,6 +6,7 @@ import { Notice } from "../ui/states";
 import { Table } from "../ui/Table";
 import { ActorLink, Day, Time } from "../ui/values";
 import { BalanceTable } from "./BalanceTable";
+import { doubtText } from "./Doubts";
 import { lotHref } from "./Graph";
 import type { Impact } from "./impact";
 import { type Records, described } from "./records";
@@ -21,11 +22,18 @@ const lotLink = (lot: Lot) => (
 const distinct = <T extends { plant: string }>(rows: T[], id: keyof T) =>
   unique(rows.map((row) => [row.plant, row[id]].join("/"))).length;
 
-export function Warnings({ complete, gaps, parked, notNotified }: Impact) {
+/** With `listed`, the notice names the gaps. Otherwise the page has a card for them. */
+export function Warnings({ complete, gaps, parked, notNotified, listed }: Impact & { listed?: boolean }) {
   return (
     <>
       {!complete && (
-        <Notice tone="bad" title="This trace is incomplete. More lots and customers may be affected." items={gaps} />
+        <Notice
+          tone="bad"
+          title="This trace is incomplete. More lots and customers may be affected."
+          items={listed ? gaps.map(doubtText) : undefined}
+        >
+          {!listed && "The reasons are under Doubts."}
+        </Notice>
       )}
       {parked.length > 0 && (
         <Notice tone="warn" title={`These lots have ${count(parked.length, "open exception")}`}>
@@ -48,6 +56,12 @@ export function Totals({ lots, orders, allocated, shipped, customers }: Impact) 
   return (
     <div class="card stats">
       <Stat
+        name="Customers affected"
+        value={`${named}${named < customers.length ? " + unknown" : ""}`}
+        note={`${count(distinct(shipped, "shipment"), "shipment")} already sent`}
+        tone={shipped.length > 0 && "bad"}
+      />
+      <Stat
         name="Lots"
         value={number(lots.length)}
         note={`${number(lots.filter(({ held }) => held).length)} under a hold`}
@@ -62,12 +76,6 @@ export function Totals({ lots, orders, allocated, shipped, customers }: Impact) 
         value={distinct(allocated, "shipment")}
         note="Allocated, not shipped"
         tone={allocated.length > 0 && "warn"}
-      />
-      <Stat
-        name="Customers affected"
-        value={`${named}${named < customers.length ? " + unknown" : ""}`}
-        note={`${count(distinct(shipped, "shipment"), "shipment")} already sent`}
-        tone={shipped.length > 0 && "bad"}
       />
       <Stat
         name="Unexplained"
@@ -89,6 +97,44 @@ const shipmentColumns = {
   Quantity: quantity,
 };
 
+/** What each customer got of each product. */
+export function CustomerTotals({ impact, pageSize }: { impact: Impact; pageSize: number }) {
+  const byCustomer = (rows: Shipment[]) =>
+    Map.groupBy(rows, ({ customer, material }) => JSON.stringify([customer ?? "", material]));
+  const [sent, possible] = [byCustomer(impact.shipped), byCustomer(impact.possiblyShipped)];
+  const rows = unique([...sent.keys(), ...possible.keys()])
+    .sort((a, b) => a.localeCompare(b))
+    .map((key) => ({ sent: sent.get(key) ?? [], possible: possible.get(key) ?? [] }))
+    .map((row) => ({ ...row, all: [...row.sent, ...row.possible] }));
+  if (!rows.length) return null;
+  const all = [...impact.shipped, ...impact.possiblyShipped];
+  return (
+    <Card title="Totals by customer">
+      <Table
+        rows={rows}
+        pageSize={pageSize}
+        columns={{
+          Customer: (row) => shipmentColumns.Customer(row.all[0]!),
+          Product: (row) => row.all[0]!.material,
+          Shipments: (row) => distinct(row.all, "shipment"),
+          Lots: (row) => distinct(row.all, "batch"),
+          Sent: (row) => totalByUnit(row.sent),
+          ...(possible.size > 0 && {
+            "Sent from lots in doubt": (row: (typeof rows)[number]) => totalByUnit(row.possible),
+          }),
+        }}
+        totals={{
+          Customer: "Total",
+          Shipments: distinct(all, "shipment"),
+          Lots: distinct(all, "batch"),
+          Sent: totalByUnit(impact.shipped),
+          "Sent from lots in doubt": totalByUnit(impact.possiblyShipped),
+        }}
+      />
+    </Card>
+  );
+}
+
 function PossibleTables({ impact, pageSize }: { impact: Impact; pageSize: number }) {
   return (
     <>
@@ -98,7 +144,10 @@ function PossibleTables({ impact, pageSize }: { impact: Impact; pageSize: number
         </Card>
       )}
       {impact.possibleLots.length > 0 && (
-        <Card title="Lots that may be affected" note="No link leads to these lots, so a hold does not reach them.">
+        <Card
+          title="Lots that may be affected"
+          note="These lots are in doubt. A hold on a scope stops those that are undecided, and no others."
+        >
           <Table
             rows={impact.possibleLots}
             pageSize={pageSize}

@@ -7,37 +7,55 @@ import { Badge } from "../ui/Badge";
 import { Page } from "../ui/layout";
 import { Empty, Loaded } from "../ui/states";
 import { downloadCsv } from "./csv";
+import { Doubts } from "./Doubts";
 import { DrillButton } from "./DrillPage";
 import { Graph } from "./Graph";
-import { type Impact, subjectOf, useImpact } from "./impact";
-import { ImpactTables, Totals, Warnings } from "./ImpactTables";
+import { type Impact, useImpact } from "./impact";
+import { CustomerTotals, ImpactTables, Totals, Warnings } from "./ImpactTables";
+import { isOneSupplierLot, useSubject } from "./scope";
 
-/** The hold that the URL names. */
-export function PlacedHold({ origins }: Impact) {
-  const { hold, hold_plant } = useRoute().query;
-  return hold ? <HoldCard id={hold} plant={hold_plant ?? origins[0]?.plant} /> : null;
+/** A graph with more origins is a list, which the table of lots shows better. */
+const DRAWN_ORIGINS_MAX = 50;
+
+/** The hold that the URL names, and the form that changes the scope. Once a hold is placed, a change widens it. */
+export function useHoldAndScope(impact?: Impact) {
+  const { hold: id, hold_plant, widen, widen_plant } = useRoute().query;
+  const hold = id ? { id, plant: hold_plant ?? impact?.origins[0]?.plant } : undefined;
+  const widened = widen ? { id: widen, plant: widen_plant } : undefined;
+  const target = hold ?? widened;
+  const scopeHref = href("/recall/scope", { ...useSubject(), widen: target?.id, widen_plant: target?.plant });
+  return { hold, widened, scopeHref };
 }
 
 export function RecallPage() {
   const { name, query } = useImpact();
-  const params = useRoute().query;
+  const subject = useSubject();
   const plants = usePlants().data;
-  const found = query.data?.lots.length ? query.data : undefined;
-  const actions = found && (
+  const { hold, widened, scopeHref } = useHoldAndScope(query.data);
+  const { lists } = useRoute();
+  const found = query.data?.lots.length || query.data?.possibleLots.length ? query.data : undefined;
+  const actions = (
     <>
-      <button onClick={() => downloadCsv(name, found)}>Export CSV</button>
-      <a class="button" href={href("/recall/report", params)}>
-        Recall report
+      <a class="button" href={scopeHref}>
+        {hold ? "Widen…" : "Change scope"}
       </a>
-      {!params.hold_plant && <DrillButton subject={subjectOf(params)} />}
-      {!params.hold && (
-        <Action style="danger" disabled={!plants} form={() => holdForm(name, found, params, plants ?? [])}>
-          Place hold
+      {found && (
+        <>
+          <button onClick={() => downloadCsv(name, found)}>Export CSV</button>
+          <a class="button" href={href("/recall/report", lists)}>
+            Recall report
+          </a>
+          {!lists.hold_plant && <DrillButton subject={subject} />}
+        </>
+      )}
+      {query.data && !hold && (
+        <Action style="danger" disabled={!plants} form={() => holdForm(query.data!, subject, plants ?? [], widened)}>
+          {widened ? `Add to hold ${widened.id}` : "Place hold"}
         </Action>
       )}
     </>
   );
-  const note = params.hold
+  const note = hold
     ? "The hold's progress and the affected customers."
     : "What a hold would stop. This preview changes nothing.";
   return (
@@ -54,13 +72,19 @@ export function RecallPage() {
             {found ? (
               <>
                 <Totals {...impact} />
-                <PlacedHold {...impact} />
-                <Graph {...impact} />
-                <ImpactTables impact={impact} pageSize={25} />
+                <CustomerTotals impact={impact} pageSize={25} />
               </>
             ) : (
-              <Empty title="No receipt of this supplier lot was found" />
+              <Empty
+                title={
+                  isOneSupplierLot(subject) ? "No receipt of this supplier lot was found" : "No lot is in this scope"
+                }
+              />
             )}
+            <Doubts doubts={impact.doubts} hold={hold} scopeHref={scopeHref} />
+            {hold && <HoldCard {...hold} />}
+            {impact.origins.length > 0 && impact.origins.length <= DRAWN_ORIGINS_MAX && <Graph {...impact} />}
+            {found && <ImpactTables impact={impact} pageSize={25} />}
           </>
         )}
       </Loaded>

@@ -1,5 +1,7 @@
-import { useGet } from "../api/query";
-import { RecallProgress } from "../holds/RecallProgress";
+import { CustomerTable } from "../holds/CustomerTable";
+import { Decisions } from "../holds/Decisions";
+import type { HoldName } from "../holds/holdFields";
+import { HoldCard } from "../holds/HoldPage";
 import { useHold } from "../holds/wholeHold";
 import { quantity } from "../lib/format";
 import { href, useRoute } from "../lib/router";
@@ -8,10 +10,20 @@ import { Card, Page } from "../ui/layout";
 import { Loaded } from "../ui/states";
 import { Table } from "../ui/Table";
 import { downloadCsv } from "./csv";
-import { type Impact, subjectOf, useImpact } from "./impact";
-import { ImpactTables, Totals, Warnings } from "./ImpactTables";
-import { PlacedHold } from "./RecallPage";
-import { CustomFields, ExportWorkbook, Receipts, type Records, ReportFacts, Signatures, described } from "./records";
+import { Doubts } from "./Doubts";
+import { type Impact, useImpact } from "./impact";
+import { CustomerTotals, ImpactTables, Totals, Warnings } from "./ImpactTables";
+import { useHoldAndScope } from "./RecallPage";
+import {
+  CustomFields,
+  ExportWorkbook,
+  Receipts,
+  type Records,
+  ReportFacts,
+  Signatures,
+  described,
+  useRecords,
+} from "./records";
 
 function MaterialTotals({ impact, trace }: { impact: Impact; trace: Records }) {
   const rows = [...Map.groupBy(impact.lots, ({ material, unit }) => `${material}/${unit}`).values()];
@@ -48,29 +60,30 @@ function MaterialTotals({ impact, trace }: { impact: Impact; trace: Records }) {
   );
 }
 
-function HoldProgress({ id, plant }: { id: string; plant?: string }) {
+function HoldProgress({ id, plant }: HoldName) {
   const { data } = useHold(id, plant);
-  return data ? <RecallProgress {...data} /> : null;
+  return data ? (
+    <>
+      <CustomerTable hold={data} pageSize={Infinity} />
+      <Decisions {...data} />
+    </>
+  ) : null;
 }
 
 /** The recall with every row, for paper. */
 export function ReportPage() {
-  const { name, query } = useImpact();
-  const params = useRoute().query;
-  const { hold, hold_plant } = params;
-  const subject = hold_plant ? { hold, plant: hold_plant } : subjectOf(params);
-  const records = useGet("/v1/views/trace-records", subject);
+  const { name, params, query } = useImpact();
+  const { lists } = useRoute();
+  const records = useRecords(params);
   const { data } = query;
+  const { hold, scopeHref } = useHoldAndScope(data);
   const actions = (
     <>
-      <a
-        class="button"
-        href={hold_plant ? href("/holds/{plant}/{id}", { plant: hold_plant, id: hold }) : href("/recall", params)}
-      >
+      <a class="button" href={lists.hold_plant ? href("/holds/{plant}/{id}", { ...hold }) : href("/recall", lists)}>
         Back
       </a>
       {data && <button onClick={() => downloadCsv(name, data, records.data)}>Export CSV</button>}
-      <ExportWorkbook name={`Recall ${name}`} params={subject} />
+      <ExportWorkbook name={`Recall ${name}`} params={params} />
       <button class="primary" onClick={() => print()}>
         Print
       </button>
@@ -86,6 +99,8 @@ export function ReportPage() {
                 <ReportFacts {...trace} complete={trace.complete && impact.complete} />
                 <Warnings {...impact} />
                 <Totals {...impact} />
+                {hold ? <HoldProgress {...hold} /> : <CustomerTotals impact={impact} pageSize={Infinity} />}
+                <Doubts doubts={impact.doubts} pageSize={Infinity} hold={hold} scopeHref={scopeHref} />
                 <Receipts
                   title="Recalled receipts"
                   records={trace.records.filter((one) =>
@@ -93,8 +108,7 @@ export function ReportPage() {
                   )}
                 />
                 <MaterialTotals impact={impact} trace={trace} />
-                <PlacedHold {...impact} />
-                {hold && <HoldProgress id={hold} plant={hold_plant ?? impact.origins[0]?.plant} />}
+                {hold && <HoldCard {...hold} />}
                 <ImpactTables impact={impact} pageSize={Infinity} trace={trace} />
                 <CustomFields {...trace} />
                 <Signatures />

@@ -33,6 +33,13 @@ const cell = (value: unknown = "") =>
     .replace(/(^|[;\t\r\n])(?=[\s"]*[=+\-@])/g, "$1'")
     .replaceAll('"', '""')}"`;
 
+export function saveCsv(name: string, columns: string[], rows: Fields[]) {
+  const lines = [columns, ...rows.map((row) => columns.map((column) => cell(row[column])))].map(
+    (cells) => `${cells.join()}\r\n`,
+  );
+  download(`${name}.csv`, new Blob(["\uFEFF", ...lines], { type: "text/csv" })); // Excel needs the byte order mark.
+}
+
 export function downloadCsv(name: string, impact: Impact, trace?: Records) {
   const rows: Fields[] = [
     { record: "report", at: impact.asOf, note: `${name}: ${impact.complete ? "complete" : "INCOMPLETE"}` },
@@ -69,8 +76,5 @@ export function downloadCsv(name: string, impact: Impact, trace?: Records) {
     }),
     ...impact.orders.map((row) => ({ record: "order", ...row, note: row.relation })),
   ];
-  const lines = [COLUMNS, ...rows.map((row) => COLUMNS.map((column) => cell(row[column])))].map(
-    (cells) => `${cells.join()}\r\n`,
-  );
-  download(`Recall ${name}.csv`, new Blob(["\uFEFF", ...lines], { type: "text/csv" })); // Excel needs the byte order mark.
+  saveCsv(`Recall ${name}`, COLUMNS, rows);
 }

@@ -1,14 +1,21 @@
 // The parts of a report that come from the trace's records: what was received, and what the lots are.
-import { request } from "../api/client";
+import { useQuery } from "../api/query";
 import type { Get } from "../api/types";
 import { quantity } from "../lib/format";
-import { type Params, download, url } from "../lib/util";
+import { type Params, download } from "../lib/util";
 import { Card, Facts } from "../ui/layout";
 import { Table } from "../ui/Table";
 import { toast } from "../ui/Toast";
 import { ActorLink, Day, Time } from "../ui/values";
+import { requestView } from "./scope";
 
 export type Records = Get<"/v1/views/trace-records">;
+
+export const useRecords = (params: Params) =>
+  useQuery(
+    JSON.stringify(params),
+    async () => (await (await requestView("/v1/views/trace-records", params)).json()) as Records,
+  );
 
 export const described = ({ material, description }: { material?: string; description?: string }) => (
   <>
@@ -20,7 +27,7 @@ export function ExportWorkbook({ name, params }: { name: string; params: Params 
   const save = async () =>
     download(
       `${name}.xlsx`,
-      await (await request(url("/v1/views/trace-records", { ...params, format: "xlsx" }))).blob(),
+      await (await requestView("/v1/views/trace-records", { ...params, format: "xlsx" })).blob(),
     );
   return <button onClick={() => void save().catch((error: Error) => toast(error.message))}>Export Excel</button>;
 }

@@ -1,5 +1,6 @@
 import { useQuery } from "../api/query";
-import { useRoute } from "../lib/router";
+import { useRoute, withQuery } from "../lib/router";
+import { url } from "../lib/util";
 import { PeriodFilter, PlantFilter, WithPlants, usePeriod } from "../ui/filters";
 import { Card, Page, Tabs } from "../ui/layout";
 import { Empty, Loaded, Notice } from "../ui/states";
@@ -33,15 +34,16 @@ function sorted(problems: Problem[], sort = "") {
 }
 
 function BySource({ plants }: { plants: string[] }) {
-  const { sort } = useRoute().query;
+  const { sort, exception } = useRoute().query;
   const { from, before } = usePeriod();
-  const all = !!(sort ?? from ?? before);
+  const all = !!(sort ?? from ?? before ?? exception);
   const inPeriod = (one: Problem) =>
     (!from || timeOf(one) >= Date.parse(from)) && (!before || timeOf(one) < Date.parse(before));
+  const isNamed = ({ path }: Problem) => !exception || path === url("/v1/exceptions/{id}", { id: exception });
   return (
     <Loaded query={useQuery([all, ...plants].join(), () => loadProblems(plants, all))}>
       {({ problems: loaded, gaps }) => {
-        const problems = sorted(loaded.filter(inPeriod), sort);
+        const problems = sorted(loaded.filter(inPeriod).filter(isNamed), sort);
         const lists = [
           ["all", problems] as const,
           ...SOURCES.map((name) => [`${name}s`, problems.filter(({ source }) => source === name)] as const),
@@ -49,6 +51,11 @@ function BySource({ plants }: { plants: string[] }) {
         return (
           <>
             {gaps.length > 0 && <Notice tone="warn" title="This list is incomplete" items={gaps} />}
+            {exception && (
+              <Notice tone="info" title={`Only exception ${exception} is shown`}>
+                <a href={withQuery({ exception: undefined })}>Show all problems</a>
+              </Notice>
+            )}
             <Tabs
               tabs={Object.fromEntries(
                 lists.map(([name, list]) => [

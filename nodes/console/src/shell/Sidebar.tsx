@@ -5,7 +5,7 @@ import { Icon, type IconName } from "../ui/Icon";
 
 /** The sections by group, each under the key that follows `g` in its shortcut. */
 export const SECTIONS: Record<string, Record<string, IconName>> = {
-  Plants: { v: "overview", o: "orders", l: "lots", h: "holds", y: "history", i: "drills" },
+  Plants: { v: "overview", o: "orders", l: "lots", n: "recall", h: "holds", y: "history", i: "drills" },
   Integration: { p: "problems", e: "endpoints", m: "messages", s: "reconciliation", r: "rules" },
   Platform: { c: "cluster", u: "people", a: "audit", d: "data" },
 };
@@ -22,7 +22,6 @@ function isOffered(name: string, user: User) {
 export function Sidebar() {
   const user = useUser();
   const [section = "overview"] = useRoute().segments;
-  const current = section === "recall" ? "lots" : section;
   return (
     <div class="sidebar">
       <nav aria-label="Main">
@@ -36,7 +35,7 @@ export function Sidebar() {
             {Object.values(sections)
               .filter((name) => isOffered(name, user))
               .map((name) => (
-                <a key={name} href={`#/${name}`} aria-current={name === current && "page"}>
+                <a key={name} href={`#/${name}`} aria-current={name === section && "page"}>
                   <Icon name={name} />
                   {label(name)}
                 </a>

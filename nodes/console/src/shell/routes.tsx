@@ -13,11 +13,14 @@ import { HistoryPage } from "../history/HistoryPage";
 import { ImportPage } from "../history/ImportPage";
 import { HoldList } from "../holds/HoldList";
 import { HoldPage } from "../holds/HoldPage";
+import { useRoute } from "../lib/router";
 import { BackwardPage } from "../lots/BackwardPage";
 import { DrillList, DrillPage } from "../lots/DrillPage";
 import { LotList, LotPage } from "../lots/LotPage";
 import { RecallPage } from "../lots/RecallPage";
 import { ReportPage } from "../lots/ReportPage";
+import { isEmpty, useSubject } from "../lots/scope";
+import { ScopePage } from "../lots/ScopePage";
 import { ShipmentPage } from "../lots/ShipmentPage";
 import { MessageList } from "../messages/MessageList";
 import { MessagePage } from "../messages/MessagePage";
@@ -27,6 +30,15 @@ import { Overview } from "../overview/Overview";
 import { ServiceLevels } from "../overview/ServiceLevels";
 import { Problems } from "../problems/Problems";
 import { Page } from "../ui/layout";
+
+function Recall({ page }: { page?: string }) {
+  const { hold_plant } = useRoute().query;
+  const subject = useSubject();
+  if (page === "report") return <ReportPage />;
+  if (page === "backward") return <BackwardPage />;
+  if (page === "drill") return <DrillPage />;
+  return page === "scope" || (isEmpty(subject) && !hold_plant) ? <ScopePage /> : <RecallPage />;
+}
 
 export function pageAt([section = "overview", first, second, third]: string[]) {
   const actor = first && second ? { plant: first, id: second } : undefined;
@@ -40,15 +52,7 @@ export function pageAt([section = "overview", first, second, third]: string[]) {
     case "lots":
       return actor ? <LotPage {...actor} /> : <LotList />;
     case "recall":
-      return first === "report" ? (
-        <ReportPage />
-      ) : first === "backward" ? (
-        <BackwardPage />
-      ) : first === "drill" ? (
-        <DrillPage />
-      ) : (
-        <RecallPage />
-      );
+      return <Recall page={first} />;
     case "shipments":
       return actor ? <ShipmentPage {...actor} /> : <ActorList name="shipment" />;
     case "drills":

@@ -3,6 +3,7 @@ const PATHS = {
   overview: "M3 12h4l3-7 4 14 3-7h4",
   orders: "M9 3h6v4H9zM9 5H5v16h14V5h-4M9 12h6M9 16h4",
   lots: "M12 3l8 4.5v9L12 21l-8-4.5v-9zM4 7.5l8 4.5 8-4.5M12 12v9",
+  recall: "M9 14L4 9l5-5M4 9h10a6 6 0 0 1 0 12h-3",
   holds: "M8 3h8l5 5v8l-5 5H8l-5-5V8zM8 12h8",
   history: "M4 12a8 8 0 1 0 3-6L4 9M4 4v5h5M12 8v4l3 2",
   drills: `${CIRCLE}M12 8a4 4 0 1 0 0 8 4 4 0 0 0 0-8z`,

@@ -13,6 +13,8 @@ interface Props<T> {
   rows: T[];
   /** By heading. The headings "Actions" and "Select" are shown only to screen readers. */
   columns: Columns<T>;
+  /** A last row, by heading. It covers the rows of all pages. */
+  totals?: Record<string, ComponentChildren>;
   empty?: string;
   pageSize?: number;
   /** The sort field of some headings. A click puts it into the URL as `sort`; the caller sorts all rows by that. */
@@ -35,6 +37,7 @@ function SortHeading({ name, field, defaultSort }: { name: string; field: string
 export function Table<T>({
   rows,
   columns,
+  totals,
   empty = "Nothing here yet",
   pageSize = 50,
   sortable,
@@ -75,6 +78,17 @@ export function Table<T>({
               </tr>
             ))}
           </tbody>
+          {totals && (
+            <tfoot>
+              <tr>
+                {cells.map(({ name, style }) => (
+                  <td key={name} class={style}>
+                    {totals[name]}
+                  </td>
+                ))}
+              </tr>
+            </tfoot>
+          )}
         </table>
       </div>
       {rows.length > shown && (
