@@ -49,7 +49,9 @@ export function Warnings({ complete, gaps, parked, notNotified, listed }: Impact
   );
 }
 
-export function Totals({ lots, orders, allocated, shipped, customers }: Impact) {
+export function Totals({ lots, orders, allocated, shipped, possiblyShipped, customers }: Impact) {
+  const known = new Set(shipped.map(({ customer }) => customer));
+  const possible = unique(possiblyShipped.map(({ customer }) => customer)).filter((one) => !known.has(one)).length;
   const named = customers.filter(({ name }) => name).length;
   const unexplained = lots.filter(({ balance }) => !balance || Number(balance.unexplained));
   const reserved = orders.filter(({ relation }) => relation === "reserved");
@@ -58,7 +60,7 @@ export function Totals({ lots, orders, allocated, shipped, customers }: Impact) 
       <Stat
         name="Customers affected"
         value={`${named}${named < customers.length ? " + unknown" : ""}`}
-        note={`${count(distinct(shipped, "shipment"), "shipment")} already sent`}
+        note={`${count(distinct(shipped, "shipment"), "shipment")} already sent${possible ? `. ${count(possible, "more customer")} in doubt` : ""}`}
         tone={shipped.length > 0 && "bad"}
       />
       <Stat
@@ -118,7 +120,7 @@ export function CustomerTotals({ impact, pageSize }: { impact: Impact; pageSize:
           Product: (row) => row.all[0]!.material,
           Shipments: (row) => distinct(row.all, "shipment"),
           Lots: (row) => distinct(row.all, "batch"),
-          Sent: (row) => totalByUnit(row.sent),
+          Sent: (row) => totalByUnit(row.sent) || "None",
           ...(possible.size > 0 && {
             "Sent from lots in doubt": (row: (typeof rows)[number]) => totalByUnit(row.possible),
           }),
@@ -127,7 +129,7 @@ export function CustomerTotals({ impact, pageSize }: { impact: Impact; pageSize:
           Customer: "Total",
           Shipments: distinct(all, "shipment"),
           Lots: distinct(all, "batch"),
-          Sent: totalByUnit(impact.shipped),
+          Sent: totalByUnit(impact.shipped) || "None",
           "Sent from lots in doubt": totalByUnit(impact.possiblyShipped),
         }}
       />
@@ -144,10 +146,7 @@ function PossibleTables({ impact, pageSize }: { impact: Impact; pageSize: number
         </Card>
       )}
       {impact.possibleLots.length > 0 && (
-        <Card
-          title="Lots that may be affected"
-          note="These lots are in doubt. A hold on a scope stops those that are undecided, and no others."
-        >
+        <Card title="Lots that may be affected" note="These lots are in doubt. Hold or clear them under Doubts.">
           <Table
             rows={impact.possibleLots}
             pageSize={pageSize}
