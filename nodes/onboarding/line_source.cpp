@@ -48,6 +48,17 @@ std::string unused_columns(const tables::reader& rows, const tables::layout& use
   return out;
 }
 
+result<void> survey_file(const data_file& file, record_reader& reader) {
+  auto in = open_data(file);
+  if (!in) return in.error();
+  auto rows = tables::reader::open(*in, layout_of(file));
+  if (!rows) return error{"file.unreadable", file.path + ": " + rows.error().detail};
+  while (auto one = rows->next())
+    reader.survey({one->line, std::move(one->cells), one->fault, one->fault_column});
+  if (in->bad()) return error{"file.unreadable", file.path + " cannot be read to its end"};
+  return {};
+}
+
 }  // namespace
 
 line_source lines_on_disk(const plan& p, progress_sink progress) {
@@ -63,6 +74,8 @@ line_source lines_on_disk(const plan& p, progress_sink progress) {
     if (const auto unused = unused_columns(*rows, expected); reports && !unused.empty())
       report(file.path + ": columns not imported: " + unused);
     record_reader reader(p, index, rows->columns(), rows->separator());
+    if (reader.needs_survey())
+      if (auto surveyed = survey_file(file, reader); !surveyed) return surveyed;
     std::size_t count = 0, left_out = 0, unreadable = 0;
     while (auto one = rows->next()) {
       ++count;
@@ -89,6 +102,7 @@ line_source lines_on_disk(const plan& p, progress_sink progress) {
 line_source lines_in_memory(const plan& p, std::span<const csv_table> loaded) {
   return [&p, loaded](std::size_t index, const line_visitor& visit) -> result<void> {
     record_reader reader(p, index, loaded[index].columns, p.files[index].separator);
+    for (const auto& line : loaded[index].lines) reader.survey(line);
     for (auto line : loaded[index].lines)
       if (!reader.is_left_out(line)) visit(reader, line);
     return {};

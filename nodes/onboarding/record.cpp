@@ -241,30 +241,63 @@ record_reader::record_reader(const plan& p, std::size_t file,
     only_.emplace_back(tables::find_column(columns, column), value);
 }
 
+static std::string_view text_in(const csv_line& line, std::optional<std::size_t> cell) {
+  return cell ? trim_blanks(line.fields[*cell]) : std::string_view();
+}
+
+void record_reader::stock_sums::add(const stock_row& row) {
+  if (!row.has_lot && row.location.empty()) return;
+  auto& sums = places_[{row.material, row.location}];
+  if (row.has_lot)
+    sums.in_lots = sums.in_lots.value_or(decimal()) + row.quantity;
+  else
+    sums.without_lot += row.quantity;
+}
+
+std::optional<decimal> record_reader::stock_sums::within(const stock_row& row) const {
+  if (row.has_lot) return std::nullopt;
+  if (!row.location.empty()) {
+    const auto found = places_.find({row.material, row.location});
+    return found == places_.end() ? std::nullopt : found->second.in_lots;
+  }
+  std::optional<decimal> sum;
+  for (auto one = places_.lower_bound({row.material, ""});
+       one != places_.end() && one->first.first == row.material; ++one)
+    sum = sum.value_or(decimal()) + one->second.in_lots.value_or(one->second.without_lot);
+  return sum;
+}
+
+bool record_reader::is_excluded(const csv_line& line) const {
+  return std::ranges::any_of(
+      only_, [&](const auto& one) { return text_in(line, one.first) != one.second; });
+}
+
+record_reader::stock_row record_reader::stock_row_of(const csv_line& line) const {
+  const auto number = tables::read_number(text_in(line, cells_[4]), sign_);
+  return {std::string(text_in(line, cells_[0])), std::string(text_in(line, cells_[2])),
+          !text_in(line, cells_[1]).empty(), number ? *number : decimal()};
+}
+
+void record_reader::survey(const csv_line& line) {
+  if (needs_survey() && line.fault.empty() && !is_excluded(line))
+    whole_file_.add(stock_row_of(line));
+}
+
 bool record_reader::is_left_out(csv_line& line) {
   if (!line.fault.empty()) return false;
-  const auto text_of = [&](std::optional<std::size_t> cell) {
-    return cell ? trim_blanks(line.fields[*cell]) : std::string_view();
-  };
-  if (std::ranges::any_of(only_, [&](const auto& one) { return text_of(one.first) != one.second; }))
-    return true;
-  if (plan_.files[file_].content != "stock_list") return false;
-  const std::string material(text_of(cells_[0])), location(text_of(cells_[2]));
-  const bool has_lot = !text_of(cells_[1]).empty();
-  if (cells_[0] && material.empty()) return !has_lot && location.empty();
-  const auto number = tables::read_number(text_of(cells_[4]), sign_);
-  const auto quantity = number ? *number : decimal();
-  if (const auto sum = sums_.find({material, location}); !has_lot && sum != sums_.end()) {
-    if (quantity == sum->second) return true;
-    if (quantity.is_zero()) return false;
-    line.fault_column = column_of(plan_.files[file_], "batch");
-    line.fault =
-        "is empty, and the line is not the sum of its material's earlier lines; remove a subtotal, "
-        "or give the stock a lot number";
-    return false;
-  }
-  if (has_lot) sums_[{material, location}] += quantity;
-  if (!location.empty()) sums_[{material, ""}] += quantity;
+  if (is_excluded(line)) return true;
+  if (!needs_survey()) return false;
+  const auto row = stock_row_of(line);
+  if (cells_[0] && row.material.empty()) return !row.has_lot && row.location.empty();
+  earlier_lines_.add(row);
+  // A subtotal at the end of a page or a block covers only the lines so far.
+  const auto all = whole_file_.within(row), so_far = earlier_lines_.within(row);
+  if (all == row.quantity || so_far == row.quantity) return true;
+  if ((!all && !so_far) || row.quantity.is_zero()) return false;
+  line.fault_column = column_of(plan_.files[file_], "batch");
+  line.fault =
+      "is empty, and the line is not the sum of its material's other lines; remove a subtotal, "
+      "or give the stock a lot number";
   return false;
 }
 

@@ -56,6 +56,9 @@ class record_reader {
   /// Appends the first fault of the line, if any, to `rejected`.
   [[nodiscard]] std::optional<record> read(const csv_line& line,
                                            std::vector<rejection>& rejected) const;
+  /// Whether the file can have sum rows. One may precede its lots, so `survey` all lines first.
+  [[nodiscard]] bool needs_survey() const { return plan_.files[file_].content == "stock_list"; }
+  void survey(const csv_line& line);
   /// True for a line that `data_file::only` excludes, and for a sum row of a stock list. Call it
   /// once for each line, in order. A line that may be a sum row gets a fault.
   [[nodiscard]] bool is_left_out(csv_line& line);
@@ -64,13 +67,35 @@ class record_reader {
                                                       std::string_view name) const;
 
  private:
+  struct stock_row {
+    std::string material, location;
+    bool has_lot = false;
+    decimal quantity;
+  };
+  class stock_sums {
+   public:
+    void add(const stock_row& row);
+    /// The sum of the more specific rows; nullopt if there is none.
+    [[nodiscard]] std::optional<decimal> within(const stock_row& row) const;
+
+   private:
+    struct place {
+      std::optional<decimal> in_lots;
+      decimal without_lot;  // a subtotal, if the place has lots
+    };
+    std::map<std::pair<std::string, std::string>, place> places_;  // by material and location
+  };
+
+  [[nodiscard]] bool is_excluded(const csv_line& line) const;
+  [[nodiscard]] stock_row stock_row_of(const csv_line& line) const;
+
   const plan& plan_;
   std::size_t file_, width_;
   tables::decimal_sign sign_;
   std::shared_ptr<const std::vector<field>> fields_;
   std::vector<std::optional<std::size_t>> cells_;                         // of each field
   std::vector<std::pair<std::optional<std::size_t>, std::string>> only_;  // cell and value
-  std::map<std::pair<std::string, std::string>, decimal> sums_;  // by material and location
+  stock_sums whole_file_, earlier_lines_;
 };
 
 }  // namespace millrace::onboarding_file

@@ -116,6 +116,19 @@ quantities = { unrestricted = "Unrestricted", quality_inspection = "In QI", bloc
         self.assertEqual(self.arrived(), {"K7": "100", "K8": "5", "815": "4"})
         self.cli("compare", self.plan)
 
+    def test_a_subtotal_above_or_among_its_lots_is_no_stock(self):
+        self.list_stock("PL01,,815,,89,0,30,KG", "PL01,0001,815,,75,0,30,KG", "PL01,0001,815,K7,70,0,30,KG", "PL01,0003,815,K9,6,0,0,KG",
+                        "PL01,0003,815,,10,0,0,KG", "PL02,0001,815,K7,1,0,0,KG", "PL01,0001,815,K8,5,0,0,KG", "PL01,0002,815,,4,0,0,KG",
+                        "PL01,0003,815,K10,4,0,0,KG")
+        self.onboard()
+        self.assertEqual(self.arrived(), {"K7": "100", "K8": "5", "K9": "6", "K10": "4", "815": "4"})
+        self.cli("compare", self.plan)
+
+    def test_a_line_above_lots_that_is_not_their_sum_is_rejected(self):
+        self.list_stock("PL01,0001,815,,76,0,0,KG", "PL01,0001,815,K7,70,0,0,KG", "PL01,0001,815,K8,5,0,0,KG")
+        self.assertIn("list.csv:2: batch: is empty, and the line is not the sum", self.onboard(code=1))
+        self.assertEqual(self.arrived(), {"K7": "70", "K8": "5"})
+
     def test_a_line_that_may_be_a_sum_is_rejected(self):
         self.list_stock("PL01,0001,815,K7,70,0,0,KG", "PL01,,815,,71,0,0,KG", "PL01,0002,,,0,0,9,KG")
         report = self.onboard(code=1)
