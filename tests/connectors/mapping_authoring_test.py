@@ -166,7 +166,9 @@ class OnANode(WithFiles):
                 ("<html><h1>Down for maintenance</h1></html>", html, None, "retry"),
                 ("<html><title>Request Rejected</title></html>", html, None, "retry"),
                 ("<p>Saved</p><a>Log in</a>", html, {"on_html": "booked"}, "acknowledged"),
-                ("<html><p>Saved</p></html>", html, None, "acknowledged"), ('[{"login": "x"}]', html, None, "acknowledged"),
+                ("<html><h1>Welcome to nginx!</h1></html>", html, None, "retry"), ("<h1>It works!</h1>", {}, None, "retry"),
+                ("OK", html, None, "acknowledged"), ('{"note": "<html>"}', html, None, "acknowledged"),
+                ("<html><p>Saved</p></html>", html, {}, "acknowledged"), ('[{"login": "x"}]', html, None, "acknowledged"),
                 ('{"n": 1}', html, {}, "acknowledged"), ("OK", html, {}, "acknowledged"), ("", html, None, "acknowledged"))):
             with self.subTest(body):
                 self.start(f"page-{n}")

@@ -153,6 +153,27 @@ class Outcomes(unittest.TestCase):
         self.until("posted")
 
     @endpoint(None)
+    def test_a_stated_failure_is_not_booked_without_a_mapping(self):
+        failures = (({"success": False, "error": "locked"}, "locked"), ({"Success": "false"}, "Success is false"),
+                    ({"ok": False, "message": "closed"}, "closed"), ({"status": "ERROR"}, "status is ERROR"),
+                    ({"error": {"message": "no stock"}}, "no stock"), ({"errors": ["late"]}, '["late"]'))
+        for order, (body, reason) in enumerate(failures, 1):
+            self.answer(200, body)
+            self.confirm(order)
+            self.assertEqual(self.until("refused", order)["reason"], f"HTTP 200 rejected: {reason}")
+        self.hold()
+        eventually("the hold is a dead letter", lambda: self.outbox("dead") == len(failures) + 1)
+        self.assertFalse(self.enforced())
+
+    @endpoint(None)
+    def test_an_ordinary_response_is_booked_without_a_mapping(self):
+        for order, body in enumerate(("", "ok", {}, [], {"success": True, "error": "none"}, {"error": None, "errors": []},
+                                      {"status": "blocked", "data": {"ok": False}}), 1):
+            self.answer(200, body)
+            self.confirm(order)
+            self.until("posted", order)
+
+    @endpoint(None)
     def test_erp_refuses_after_a_202_without_a_mapping(self):
         self.answer(202, "")
         self.confirm()

@@ -194,7 +194,7 @@ std::vector<check_result> check_rest_endpoint(const endpoint_context& context) {
   const auto status = "GET returned HTTP " + std::to_string(response.status) + '.';
   std::vector<check_result> out{
       {"connection", response.status >= 500 && response.status != 501 ? failed : passed, status}};
-  if (response.ok() && is_proxy_page(*at->map, response.header("content-type"), response.body))
+  if (response.ok() && is_unexpected_page(*at->map, response.header("content-type"), response.body))
     out.push_back({"credentials", skipped,
                    "GET returned an HTML page, which may be a logon page. Set check_path to a path "
                    "that returns JSON."});

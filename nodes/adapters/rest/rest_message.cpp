@@ -8,6 +8,7 @@
 #include "nodes/common/trace_context.hpp"
 #include "nodes/common/traffic_log.hpp"
 #include "schemas/json_text.hpp"
+#include "schemas/text.hpp"
 
 namespace millrace {
 namespace {
@@ -71,6 +72,28 @@ std::string reported_error(const rest_answer& answer, std::string_view pointer) 
   return shortened(text);
 }
 
+/// The failure that a JSON object states in one of the usual ways; empty if it states none.
+std::string stated_failure(const rest_answer& answer) {
+  const auto parsed = json_value::parse(answer.body);
+  if (!parsed) return {};
+  std::string failure, error;
+  bool states_success = false;
+  for (const auto& [key, value] : parsed->members()) {
+    const auto name = fold_case(key), text = fold_case(value.text());
+    const bool is_flag = name == "success" || name == "ok";
+    const bool is_status = name == "status" || name == "result";
+    states_success |= is_flag && text == "true";
+    if (((is_flag || is_status) && text == "false") || (is_flag && text == "0") ||
+        (is_status && (text == "error" || text == "fail" || text == "failed" || text == "failure")))
+      failure = key + " is " + value.text();
+    if (error.empty() && (name == "error" || name == "errors"))
+      error = reported_error(answer, '/' + key);
+  }
+  if (failure.empty()) return states_success ? "" : error;
+  if (error.empty()) error = reason_of(answer.body);
+  return error.empty() ? failure : error;
+}
+
 /// A sign-in page or truncated JSON, either of which may hide an error. A plain "ok" is neither.
 bool is_unreadable(const std::string& body) {
   return body.find_first_of("<{[") != std::string::npos && !json_value::parse(body);
@@ -81,13 +104,17 @@ bool is_reported_later(const attempt& a) {
   return a.kind == "production_confirmation" || a.kind == "stock_reconciliation";
 }
 
+void reject_success(attempt_result& out, const rest_answer& answer, const std::string& reason) {
+  out.what = attempt_result::verdict::dead;
+  out.detail = "HTTP " + std::to_string(answer.status) + " rejected: " + reason;
+  out.unknown = !out.document.empty();  // the response contradicts itself
+}
+
 void check_success(attempt_result& out, const rest_answer& answer, const response_rules& rules,
                    const attempt& a) {
   const auto status = "HTTP " + std::to_string(answer.status);
   if (const auto reason = reported_error(answer, rules.error_pointer); !reason.empty()) {
-    out.what = attempt_result::verdict::dead;
-    out.detail = status + " rejected: " + reason;
-    out.unknown = !out.document.empty();  // the response contradicts itself
+    reject_success(out, answer, reason);
   } else if (answer.status == 202 && rules.waits_after_202) {
     out.detail = status + ": accepted, but not booked yet";
     out.pending = is_reported_later(a);
@@ -228,6 +255,17 @@ attempt_result verdict_of(const rest_answer& answer, const mapped_request& reque
     out.what = verdict::retry;
     out.tried = false;
     out.answered = !temporary;
+  }
+  return out;
+}
+
+attempt_result verdict_without_mapping(const rest_answer& answer, const mapped_request& request,
+                                       const attempt& a) {
+  auto out = verdict_of(answer, request, a);
+  if (out.what != attempt_result::verdict::acknowledged) return out;
+  if (const auto reason = stated_failure(answer); !reason.empty()) {
+    reject_success(out, answer, reason);
+    out.unknown |= a.may_repeat;
   }
   return out;
 }

@@ -49,4 +49,16 @@ namespace millrace {
       signs, [&](const char* sign) { return text.find(sign) != std::string::npos; });
 }
 
+/// Without a mapping, nothing says that the system acknowledges with a page, so any page counts.
+[[nodiscard]] inline bool is_unexpected_page(const mapping& map, std::string_view content_type,
+                                             std::string_view body) {
+  if (is_proxy_page(map, content_type, body)) return true;
+  if (&map != mapping::canonical().get() || json_value::parse(body)) return false;
+  const auto text = fold_case(body);
+  constexpr std::array tags{"<!doctype html", "<html", "<head>", "<h1"};
+  return std::ranges::any_of(
+             tags, [&](const char* tag) { return text.find(tag) != std::string::npos; }) ||
+         (fold_case(content_type).starts_with("text/html") && text.find("</") != std::string::npos);
+}
+
 }  // namespace millrace
