@@ -376,6 +376,7 @@ made note_content(step& s, const hu::ContentT& content, bool gone) {
   hu::ContentChangedT event;
   event.content = std::make_unique<hu::ContentT>(content);
   event.gone = gone;
+  event.dated = in_force(s.ctx, feature::stock_lines);
   s.emit(std::move(event));
   if (!s.next.parent.empty() && before != std::tie(s.next.status, s.next.location, s.next.shipment))
     tell_outer(s, s.next.parent, false);

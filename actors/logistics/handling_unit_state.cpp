@@ -8,10 +8,24 @@ namespace millrace::actors::handling_units {
 
 namespace {
 
-void change_content(hu::StateT& state, const hu::ContentChangedT& e) {
+void date_change(hu::StateT& state, const hu::ContentT& before, const hu::ContentT& after,
+                 timestamp at) {
+  const std::set<std::string_view> units(after.serials.begin(), after.serials.end());
+  const auto stays = [&](const std::string& unit) { return units.contains(unit); };
+  if (after.quantity < before.quantity || !std::ranges::all_of(before.serials, stays))
+    state.last_unpacked_at = at;
+  if (after.quantity <= before.quantity) return;
+  if (state.status == hu::Status::empty && !state.first_packed_at.given())
+    state.first_packed_at = at;
+  state.last_packed_at = at;
+}
+
+void change_content(hu::StateT& state, const hu::ContentChangedT& e, timestamp at) {
   const auto same = std::ranges::find_if(state.contents, [&](const auto& one) {
     return one.batch == e.content->batch && one.handling_unit == e.content->handling_unit;
   });
+  if (const hu::ContentT none; e.dated)
+    date_change(state, same == state.contents.end() ? none : *same, e.gone ? none : *e.content, at);
   if (same == state.contents.end()) {
     if (!e.gone) state.contents.push_back(*e.content);
   } else if (e.gone) {
@@ -58,7 +72,7 @@ void add_stock(std::vector<packed_stock>& all, const hu::ContentT& content, std:
 
 }  // namespace
 
-void apply(hu::StateT& state, const hu::EventUnion& event, timestamp) {
+void apply(hu::StateT& state, const hu::EventUnion& event, timestamp at) {
   if (const auto* e = event.AsOperationStarted()) {
     state.operations.push_back(*e->operation);
     state.operations.back().request = e->request;
@@ -66,7 +80,7 @@ void apply(hu::StateT& state, const hu::EventUnion& event, timestamp) {
   if (const auto* e = event.AsTaskAnswered()) answer_task(state, *e);
   if (const auto* e = event.AsOperationEnded())
     std::erase_if(state.operations, [&](const auto& one) { return one.request == e->request; });
-  if (const auto* e = event.AsContentChanged()) change_content(state, *e);
+  if (const auto* e = event.AsContentChanged()) change_content(state, *e, at);
   if (const auto* e = event.AsNested()) state.parent = e->parent;
   if (const auto* e = event.AsMoved())
     for (auto& one : state.contents) one.location = e->location;

@@ -271,6 +271,47 @@ class LateEvents(Case):
         self.assertIn("more of lot L2", self.post(packing(7, PALLET, kg("L2", 1)), "rejected")["reason"])
 
 
+class Repacking(Case):
+    def pack(self, unit, lot, verb="pack", quantity="30"):
+        """Returns a time at which the handling unit had the new contents."""
+        before = self.state(f"handling-units/{unit}").get("contents")
+        self.must("wms", f"handling-units/{unit}/{verb}", {"lines": [{"batch": lot, "quantity": quantity, "unit": "KGM"}]})
+        eventually("the lot has told it", lambda: self.state(f"handling-units/{unit}").get("contents") != before)
+        return self.cluster.get(f"/v1/plants/{self.plant}/handling-units/{unit}")["changed_at"]
+
+    def is_kept(self, at, unit=SSCC):
+        self.assertIn(f"handling unit {unit} have changed", self.post(shipping(8, PALLET, eventTime=at), "rejected")["reason"])
+        self.assertEqual((self.left("L1"), self.left("L2"), self.recall("L1")["complete"]), ([], [], False))
+
+    def test_a_late_departure_does_not_take_the_new_contents(self):
+        left_at = self.pack(SSCC, "L1")
+        self.pack(SSCC, "L1", "unpack")
+        repacked_at = self.pack(SSCC, "L2")
+        self.is_kept(left_at)
+        self.is_kept("2026-07-01T08:00:00Z")
+        self.post(shipping(8, PALLET, eventTime=repacked_at))
+        self.assertEqual(self.left("L2"), [("30", SSCC)])
+
+    def test_a_lot_was_added(self):
+        left_at = self.pack(SSCC, "L1")
+        self.pack(SSCC, "L2")
+        self.is_kept(left_at)
+
+    def test_a_case_has_lost_a_part(self):
+        self.pack_in_plant()
+        left_at = self.pack(SSCC, "L1")
+        self.pack("BOX", "L2", "unpack", "1")
+        self.is_kept(left_at, "BOX")
+
+    def test_a_move_changes_no_contents(self):
+        self.pack_in_plant()
+        left_at = self.pack(SSCC, "L1")
+        self.must("wms", f"handling-units/{SSCC}/move", {"to_location": "DOCK"})
+        self.post(shipping(8, PALLET, eventTime=left_at))
+        self.wait_for(f"handling-units/{SSCC}", status="shipped")
+        self.post(shipping(8, PALLET, eventTime=left_at, bizStep="departing"), "duplicate")
+
+
 class OneLoad(Case):
     def post_steps(self, packed, first, second, outcome="duplicate"):
         self.post([*packed, shipping(8, *first, bizTransactionList=ADVICE)])

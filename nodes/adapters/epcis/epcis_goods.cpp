@@ -54,6 +54,17 @@ class amount_sums {
   std::map<std::array<std::string, 6>, std::size_t> positions_;
 };
 
+/// A handling unit knows when changes were booked, not when they happened. One that was empty until
+/// `at`, and has only been filled since, is taken to have been reported late.
+bool is_repacked_since(const json_value& unit, timestamp at) {
+  const auto is_later = [&](std::string_view name) {
+    const auto then = timestamp::parse(unit.text(name));
+    return then && *then > at;
+  };
+  return is_later("last_unpacked_at") ||
+         (is_later("last_packed_at") && !is_later("first_packed_at"));
+}
+
 /// Goes from identifiers through all levels of packaging, and counts each object once.
 class packaging_walk {
  public:
@@ -100,6 +111,7 @@ class packaging_walk {
   json_value::array marks;
   amount_sums sums;
   std::set<std::string> seen;
+  std::string repacked;
 
  private:
   struct open_object {
@@ -150,6 +162,7 @@ class packaging_walk {
 
   void take_handling_unit(const std::string& id, const json_value& outer, lot_amount from) {
     const auto marked = from.left;
+    if (is_repacked_since(outer, at_)) repacked = id;
     for (auto open = items_of(outer, "contents"); !open.empty();) {
       const auto one = std::move(open.back());
       open.pop_back();
@@ -158,6 +171,7 @@ class packaging_walk {
             // A hold may reach the inner one again, for its history.
             seen.insert(for_hold_ ? ' ' + inner : inner).second ? t_.state("handling_unit", inner)
                                                                 : json_value();
+        if (is_repacked_since(state, at_)) repacked = inner;
         std::ranges::copy(items_of(state, "contents"), std::back_inserter(open));
         continue;
       }
@@ -255,6 +269,7 @@ std::vector<lot_amount> event_goods::followed(const std::string& occurred_at, bo
         {.item = {}, .at = entry.at, .sscc = is_actor_id(sscc) ? sscc : "", .left = left});
   }
   marks_ = std::move(walk.marks);
+  repacked_ = std::move(walk.repacked);
   auto out = std::move(walk.sums.all);
   for (auto& one : out)
     if (one.quantity.is_negative())

@@ -46,6 +46,9 @@ class event_goods {
   /// Rejects an event that changes a load which has left, or that a handling unit contradicts.
   void compare_with_plant(const std::string& object, const object_history& history, timestamp at);
 
+  /// A handling unit that `followed` has reached, and whose contents have changed since the event.
+  /// Empty if there is none.
+  [[nodiscard]] const std::string& repacked() const { return repacked_; }
   [[nodiscard]] bool names_lots() const { return !named_.empty(); }
   [[nodiscard]] bool has_entries_without_lot() const { return !without_lot_.empty(); }
   /// Leaves them unread. The event waits for those that `followed` has not found.
@@ -65,6 +68,7 @@ class event_goods {
   lot_finder& lots_;
   std::vector<lot_amount> named_;
   json_value::array marks_;
+  std::string repacked_;
   std::vector<open_entry> without_lot_;
 };
 

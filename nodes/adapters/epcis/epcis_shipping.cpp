@@ -36,6 +36,10 @@ class shipping_reader {
     if (is_error && !voids && source_.has_entries_without_lot() &&
         (!shipped_.id.empty() || !source_.names_lots()) && reverse_whatever_load(t_, shipped_))
       return shipping_outcome::from_here;
+    if (!voids && !is_error && !source_.repacked().empty())
+      t_.reject("The contents of handling unit " + source_.repacked() +
+                " have changed since the event, so the lots that left are not known. Send "
+                "report-departure with `lines` unless they are booked, and discard the record.");
     if (!voids) source_.report_entries_without_lot();
     for (const auto& one : goods_) {
       add_lines(one);
