@@ -25,10 +25,11 @@ def days_from_now(days):
 
 class Steps:
     program = PROGRAM
+    settings = {}
 
     @classmethod
     def setUpClass(cls):
-        cls.plant = cls.enterClassContext(connected_plant(1, program=cls.program, overlap_s="15"))
+        cls.plant = cls.enterClassContext(connected_plant(1, program=cls.program, overlap_s="15", **cls.settings))
         cls.erp, cls.clerk, cls.cluster = cls.plant.erp, cls.plant.erp.clerk, cls.plant.cluster
 
     def new_lot(self, number, product="PUMP"):
@@ -765,6 +766,39 @@ class Upgrade(Steps, unittest.TestCase):
         got = self.recall("IN")
         self.assertEqual(([one["batch"] for one in got["batches"]], [one["batch"] for one in got["shipments"]]),
                          (["IN", "OTHER"], ["OTHER"]))
+
+
+@unittest.skipUnless(installed(), "Tryton is not installed (./mill setup test)")
+class HistoryStart(Steps, unittest.TestCase):
+    settings = {"moves_from": str(datetime.date.today() - datetime.timedelta(7))}
+
+    def move(self, lot, quantity, source, target, days_ago):
+        move = self.clerk.create("stock.move", **self.erp.line("PUMP", lot, quantity, source, target),
+                                 effective_date=days_from_now(-days_ago))
+        self.assertEqual(self.clerk.press("stock.move", move, "do"), "done")
+
+    def causes(self, batch):
+        return [doubt["cause"] for doubt in self.recall(batch).get("doubts", [])]
+
+    def test_a_lot_with_moves_before_the_start_is_older_than_the_history(self):
+        lots = {name: self.new_lot(name) for name in ("OLD", "EVE", "FIRST-DAY", "NEW")}
+        self.move(lots["OLD"], 50, "SUP", "STO", 30)
+        self.move(lots["OLD"], 50, "STO", "CUS", 20)
+        self.move(lots["EVE"], 5, "SUP", "STO", 8)
+        self.move(lots["FIRST-DAY"], 5, "SUP", "STO", 7)
+        for name, lot in lots.items():
+            self.move(lot, 20, "SUP", "STO", 0)
+            self.plant.wait_for(f"batches/{name}", arrived="25" if name == "FIRST-DAY" else "20")
+        self.assertEqual({name: self.causes(name) for name in lots},
+                         {"OLD": ["before_history"], "EVE": ["before_history"], "FIRST-DAY": [], "NEW": []})
+
+    def test_an_old_lot_that_the_warehouse_receives_is_older_too(self):
+        lot = self.new_lot("BY-WMS")
+        self.move(lot, 50, "SUP", "STO", 30)
+        self.plant.wait_for("materials/PUMP", base_unit="EA")
+        self.plant.send("wms", "batches/BY-WMS/receive", material="PUMP", quantity="20", unit="EA")
+        eventually("the receipt is posted", lambda: self.erp.stock(lot, "STO") == 70)
+        self.assertEqual(self.causes("BY-WMS"), ["before_history"])
 
 
 class Restore(Steps, unittest.TestCase):

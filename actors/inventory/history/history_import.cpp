@@ -68,6 +68,26 @@ made report_progress(const log::StateT& state, const log::ReportProgressT& c) {
   return std::move(made().emit(std::move(event)));
 }
 
+made note_unread_movement(const log::NoteUnreadMovementT& c, context& ctx) {
+  if (!in_force(ctx, feature::same_goods))
+    return made::refuse_with(
+        "command.unknown",
+        "note-unread-movement needs feature level 6. Finish the cluster upgrade first.");
+  if (const auto known = ctx.row<log::UnreadMovementRowT>("unread_movements", c.batch);
+      known && known->moved_at <= c.moved_at)
+    return {};
+  log::UnreadMovementNotedT event;
+  event.batch = c.batch;
+  event.moved_at = c.moved_at;
+  return std::move(made().emit(std::move(event)));
+}
+
+void unread_movement_noted(const log::UnreadMovementNotedT& e, evolution& evo) {
+  log::UnreadMovementRowT row;
+  row.moved_at = e.moved_at;
+  evo.put_row("unread_movements", e.batch, row);
+}
+
 void erase_pages(const std::string& digest, std::uint32_t pages, evolution& evo) {
   for (std::uint32_t page = 0; page < pages; ++page)
     evo.erase_row("pages", history_import::page_key(digest, page));
@@ -127,6 +147,7 @@ decision<history_import::schema> history_import::decide(const schema::state& sta
   if (const auto* c = command.AsCommit()) return imports::commit(state, *c, ctx);
   if (const auto* c = command.AsReportProgress()) return imports::report_progress(state, *c);
   if (const auto* c = command.AsRemove()) return imports::remove(state, *c);
+  if (const auto* c = command.AsNoteUnreadMovement()) return imports::note_unread_movement(*c, ctx);
   return decision<schema>::fault("a history has no such command");
 }
 
@@ -135,6 +156,7 @@ result<void> history_import::evolve(schema::state& state, const schema::event& e
   if (const auto* e = event.AsPageStored()) imports::page_stored(state, *e, evo);
   if (const auto* e = event.AsStarted()) imports::started(state, *e);
   if (const auto* e = event.AsProgressed()) imports::progressed(state, *e, evo);
+  if (const auto* e = event.AsUnreadMovementNoted()) imports::unread_movement_noted(*e, evo);
   return {};
 }
 

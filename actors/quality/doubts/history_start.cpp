@@ -31,6 +31,15 @@ stock_import import_of(records& known, const std::string& plant) {
   return out;
 }
 
+/// The lots that the ERP has moved before its input starts to read.
+std::set<std::string> lots_moved_before(records& known, const std::string& plant, timestamp from) {
+  std::set<std::string> out;
+  if (!from.given()) return out;
+  for (const auto& row : known.rows(history_import::in_plant(plant), "unread_movements"))
+    if (row.as<millrace::history_import::UnreadMovementRowT>().moved_at < from) out.insert(row.key);
+  return out;
+}
+
 /// What the lot's state shows, without its rows.
 bool seems_older(const lot_past& lot, const history_start& start) {
   if (lot.entered_in_history) return !*lot.entered_in_history;
@@ -45,7 +54,11 @@ bool seems_older(const lot_past& lot, const history_start& start) {
 class plant_history {
  public:
   plant_history(records& known, const std::string& plant, const history_start& inputs)
-      : known_(known), plant_(plant), start_(inputs), import_(import_of(known, plant)) {
+      : known_(known),
+        plant_(plant),
+        start_(inputs),
+        import_(import_of(known, plant)),
+        moved_before_(lots_moved_before(known, plant, inputs.from)) {
     if (!start_.from.given()) start_ = {import_.begun_at, import_.begun_at};
     first_ = start_.from;
     if (const auto* found = known.actor(history_import::in_plant(plant)))
@@ -59,19 +72,21 @@ class plant_history {
 
   bool is_older(const std::string& id, const lot_past& lot) {
     if (seems_older(lot, start_)) return true;
-    return !lot.entered_in_history && lot.is_undated_receipt() &&
-           lot.booked_at <= import_.ended_at &&
+    if (lot.entered_in_history) return false;
+    if (moved_before_.contains(id)) return true;
+    return lot.is_undated_receipt() && lot.booked_at <= import_.ended_at &&
            !known_.rows({plant_, "batch", id}, "movements", std::string(onboarded_receipts))
                 .empty();
   }
 
   /// Adds the lots with an unknown past that may contain the reason's material.
   void add_products(reason& to, const genealogy_index& traced, bool with_unnamed_receipts) {
-    const records::filter only{
-        "past", [start = start_, imported = import_.ended_at](const records::item& one) {
-          const lot_past lot(one.packed<millrace::batch::State>());
-          return lot.has_found_stock || seems_older(lot, start) || lot.booked_at <= imported;
-        }};
+    const records::filter only{"past", [start = start_, imported = import_.ended_at,
+                                        moved = moved_before_](const records::item& one) {
+                                 const lot_past lot(one.packed<millrace::batch::State>());
+                                 return lot.has_found_stock || seems_older(lot, start) ||
+                                        lot.booked_at <= imported || moved.contains(one.key);
+                               }};
     auto materials = products_of(to.material);
     if (with_unnamed_receipts) materials.insert(to.material);
     for (const auto& material : materials)
@@ -119,6 +134,7 @@ class plant_history {
   std::string plant_;
   history_start start_;
   stock_import import_;
+  std::set<std::string> moved_before_;
   timestamp first_;
   std::optional<std::multimap<std::string_view, std::string_view>> where_used_;
 };

@@ -370,11 +370,50 @@ void add_stock_elsewhere(session& s, const json_value& new_lots, page_records& o
                  out);
 }
 
+/// Adds one move from before `moves_from` for each lot of these moves that has any. Otherwise an
+/// old lot would seem to begin with the first move that the input reads.
+void add_unread_moves(session& s, const rows& moves, page_records& out) {
+  constexpr std::size_t moves_per_request = 200;
+  const auto day = s.endpoint().settings.text("moves_from");
+  if (to_date(day).is_null()) return;
+  const auto key_of = [&](const json_value& move) {
+    const auto& lot = field(move, "lot.");
+    return "before " + day + ' ' +
+           (lot.is_null() ? reference_to("product.product", id_of(move, "product.id"))
+                          : lasting_key("stock.lot", lot));
+  };
+  std::map<std::string, json_value> open;  // a move of each lot
+  for (const auto& move : moves)
+    if (move.text("state") == "done" && !field(move, "elsewhere").truth())
+      open.try_emplace(key_of(move), move);
+  std::erase_if(open, [&](const auto& one) {
+    return s.need(s.endpoint().reader->has_committed(s.endpoint().name, one.first));
+  });
+  // One lot can fill a whole page, so each request leaves out the lots that have been found.
+  for (auto asked = open.size() + 1; s.ok() && !open.empty() && open.size() < asked;) {
+    asked = open.size();
+    auto lots = list(), products = list();
+    for (const auto& [key, move] : open)
+      field(move, "lot.").is_null() ? products.push(id_of(move, "product.id"))
+                                    : lots.push(id_of(move, "lot.id"));
+    const auto domain = list(is("state", "done"), is("company", s.site().company),
+                             list("quantity", ">", 0), list("effective_date", "<", to_date(day)),
+                             list("OR", list("lot", "in", lots),
+                                  list(is("lot", nullptr), list("product", "in", products))));
+    for (auto move :
+         s.page("stock.move", domain, "effective_date product.code lot.number lot.create_date",
+                moves_per_request))
+      if (const auto key = key_of(move); open.erase(key) != 0)
+        out.push_back({key, move.set("model", unread_move_model).dump(), key});
+  }
+}
+
 void add_moves(session& s, std::string_view model, rows& found, page_records& out) {
   describe_moves(s, found);
   auto new_lots = list();
   for (const auto& row : found)
     if (add_move(s, row, out)) new_lots.push(id_of(row, "lot.id"));
+  add_unread_moves(s, found, out);
   if (new_lots.items().empty()) return;
   // Earlier sweeps have skipped what was sold or used elsewhere before the plant had these lots.
   auto domain = booked_moves(s).push(moves_elsewhere(s)).push(list("lot", "in", new_lots));

@@ -51,6 +51,8 @@ class record_mapper : erp_mapper {
       map_lot();
     else if (model == "stock.move" || model == "stock.move elsewhere")
       map_move();
+    else if (model == unread_move_model)
+      map_unread_move();
     else if (model == "production")
       map_production();
     else if (model == output_model)
@@ -138,6 +140,19 @@ class record_mapper : erp_mapper {
     if (lot.material.empty()) return t_.filter("The lot has not been received.");
     follow_lot(lot, number, field(row_, "own").truth() ? "" : expiry_of(row_));
     if (!t_.has_commands()) t_.filter("The lot has no new number or expiry date.");
+  }
+
+  void map_unread_move() {
+    const auto lot = moved_lot(row_);
+    t_.summarize("Earlier move of lot " + lot.id);
+    if (stopped()) return;
+    if (t_.state("batch", lot.id).text("opening_stock") == "true")
+      return t_.note("The lot's opening stock already shows that it is older.");
+    // Recalls compare it with the start of `moves_from` in UTC.
+    const auto at = iso_of(field(row_, "effective_date")) + "T00:00:00Z";
+    t_.send(System::erp, "history_import", "all", "note-unread-movement",
+            dict({{"batch", lot.id}, {"moved_at", at}}))
+        .wait_on = {"command.unknown"};  // below feature level 6
   }
 
   void keep_cancelled_move() {

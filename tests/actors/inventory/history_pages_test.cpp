@@ -68,6 +68,18 @@ BOOST_AUTO_TEST_CASE(the_number_of_imports_is_limited_unless_one_replaces_anothe
   g.when(last, System::ops).then_accepted();
 }
 
+BOOST_AUTO_TEST_CASE(the_earliest_unread_movement_of_a_lot_is_kept) {
+  given<subject> g;
+  NoteUnreadMovementT c;
+  c.batch = "L1";
+  for (const auto micros : {2'000'000, 1'000'000, 3'000'000}) {
+    c.moved_at = timestamp::from_micros(micros);
+    g.when(c, System::erp).then_accepted();
+  }
+  BOOST_CHECK(g.row<UnreadMovementRowT>("unread_movements", "L1").value().moved_at ==
+              timestamp::from_micros(1'000'000));
+}
+
 BOOST_AUTO_TEST_CASE(a_kept_drill_is_never_overwritten) {
   recall_drill::KeepT whole;
   whole.text = "report";
