@@ -110,58 +110,73 @@ bool names_other_pallet(const goods::DepartedLineT& line, const std::string& kno
   return !line.handling_unit.empty() && !known.empty() && known != line.handling_unit;
 }
 
-/// Whether an earlier departure can be the truck of this report. Once the item has left in full,
-/// any can. Until then it must have the same document or, without two documents, the same time.
-bool may_be_same_truck(const goods::StateT& state, const goods::DepartureT& one,
-                       const goods::ReportDepartureT& c, const goods::DepartedLineT& line) {
-  if (one.item != line.item || one.batch != line.batch ||
-      names_other_pallet(line, one.handling_unit))
-    return false;
-  const auto* item = find_item(state, line.item);
-  if (item != nullptr && gone_of(*item) >= item->quantity) return true;
+bool has_left_in_full(const goods::StateT& state, const std::string& id) {
+  const auto* item = find_item(state, id);
+  return item != nullptr && gone_of(*item) >= item->quantity;
+}
+
+/// A line of a report, to be compared with the earlier departures.
+struct compared_line {
+  const goods::ReportDepartureT& report;
+  const goods::DepartedLineT& line;
+  std::string_view sender;
+  /// The item has left in full, or this sender says so. No further truck is then expected.
+  bool is_item_full;
+};
+
+/// Whether an earlier departure can be the truck of this report. If the item is full, any can.
+/// Otherwise it must have the same document or, without two documents, the same time.
+bool may_be_same_truck(const goods::DepartureT& one, const compared_line& now) {
+  const auto& c = now.report;
+  if (one.item != now.line.item || one.batch != now.line.batch) return false;
+  if (now.is_item_full) return true;
   if (!c.document.empty() && !one.document.empty()) return c.document == one.document;
   return c.occurred_at.given() && c.occurred_at == one.occurred_at;
 }
 
+bool may_be_same_goods(const goods::DepartureT& one, const compared_line& now) {
+  return stands(one) && one.by != now.sender && may_be_same_truck(one, now) &&
+         !names_other_pallet(now.line, one.handling_unit);
+}
+
+/// How much of the line's lot has left by `ship`.
+decimal shipped_on_request(const goods::StateT& state, const compared_line& now) {
+  const auto* part = find_allocation(state, now.line.item, now.line.batch);
+  if (part == nullptr || part->status != AllocationStatus::shipped || !now.is_item_full) return {};
+  decimal out = part->quantity;
+  for (const auto& piece : part->pieces)
+    if (names_other_pallet(now.line, piece.handling_unit)) out -= piece.quantity;
+  return out;
+}
+
 /// How much of the line's lot other senders have reported. The warehouse, the carrier and the ERP
 /// may each report the same truck under ids of their own.
-decimal known_from_others(const goods::StateT& state, const goods::ReportDepartureT& c,
-                          const goods::DepartedLineT& line, std::string_view sender) {
-  const auto* item = find_item(state, line.item);
-  if (item == nullptr) return {};
-  decimal by_others;
-  if (const auto* part = find_allocation(state, line.item, line.batch);
-      part && part->status == AllocationStatus::shipped && gone_of(*item) >= item->quantity) {
-    by_others = part->quantity;
-    for (const auto& piece : part->pieces)
-      if (names_other_pallet(line, piece.handling_unit)) by_others -= piece.quantity;
-  }
+decimal known_from_others(const goods::StateT& state, const compared_line& now) {
+  auto by_others = shipped_on_request(state, now);
   for (const auto& one : state.departures)
-    if (stands(one) && one.by != sender && may_be_same_truck(state, one, c, line))
-      by_others += one.of_item;
+    if (may_be_same_goods(one, now)) by_others += one.of_item;
   return by_others;
 }
 
 /// What the sender's other reports have already matched, so that a further truck is not matched
 /// too.
-decimal echoed(const goods::StateT& state, const goods::ReportDepartureT& c,
-               const goods::DepartedLineT& line, std::string_view sender) {
-  auto any_pallet = line;
-  any_pallet.handling_unit.clear();
+decimal echoed(const goods::StateT& state, const compared_line& now) {
   decimal sum;
   for (const auto& one : state.departures)
-    if (is_echo(one) && one.by == sender && one.report != c.report &&
-        may_be_same_truck(state, one, c, any_pallet))
+    if (is_echo(one) && one.by == now.sender && one.report != now.report.report &&
+        may_be_same_truck(one, now))
       sum += one.quantity;
   return sum;
 }
 
+bool is_on_shipment(step& s, const std::string& batch, const std::string& unit) {
+  const auto row = s.ctx.look_up_row<lot::schema, lot::SerialRowT>(batch, "serials", unit);
+  return row && unit_row::shipment_of(*row) == std::string(s.ctx.id());
+}
+
 /// Whether the line names a unit other than those that the lot knows to be on this shipment.
 bool names_other_units(step& s, const goods::DepartedLineT& line) {
-  const auto on_shipment = [&](const std::string& unit) {
-    const auto row = s.ctx.look_up_row<lot::schema, lot::SerialRowT>(line.batch, "serials", unit);
-    return row && unit_row::shipment_of(*row) == std::string(s.ctx.id());
-  };
+  const auto on_shipment = [&](const auto& unit) { return is_on_shipment(s, line.batch, unit); };
   const auto* known = s.ctx.look_up_state<lot::schema>(line.batch);
   if (known == nullptr || std::ranges::all_of(line.serials, on_shipment)) return false;
   constexpr std::uint32_t rows_max = 1'000;
@@ -176,23 +191,24 @@ bool names_other_units(step& s, const goods::DepartedLineT& line) {
 }
 
 /// The other sender's report of the line's truck, as its lot knows it. Empty after `ship`.
-std::string first_report_of(const step& s, const goods::ReportDepartureT& c,
-                            const goods::DepartedLineT& line) {
+std::string first_report_of(const step& s, const compared_line& now) {
+  const auto& c = now.report;
   std::string out;
   for (const auto& one : s.next.departures) {
-    if (!stands(one) || one.by == s.ctx.from().principal ||
-        !may_be_same_truck(s.next, one, c, line))
-      continue;
+    if (!may_be_same_goods(one, now)) continue;
     out = report_at_lot(one);
     if (c.document.empty() ? c.occurred_at == one.occurred_at : c.document == one.document) break;
   }
   return out;
 }
 
-void note_echo(step& s, const goods::ReportDepartureT& c, std::uint32_t position,
-               const goods::DepartedLineT& line, decimal of_item) {
+/// `of_item` is the part of the line that others have reported.
+void note_echo(step& s, const compared_line& now, std::uint32_t position, decimal of_item) {
+  const auto& c = now.report;
+  const auto& line = now.line;
   if (std::ranges::any_of(s.next.departures, [&](const auto& one) {
-        return is_echo(one) && one.report == c.report && one.line == position;
+        return is_echo(one) && one.report == c.report && one.line == position &&
+               (one.quantity.is_positive() || !in_force(s.ctx, feature::same_goods));
       }))
     return;
   goods::DepartureReportedT event;
@@ -216,9 +232,11 @@ void note_echo(step& s, const goods::ReportDepartureT& c, std::uint32_t position
     named.location = line.location;
     named.shipment = s.ctx.id();
     named.item = line.item;
-    named.report = first_report_of(s, c, line);
-    named.quantity = line.quantity;
-    named.unit = line.unit;
+    named.report = first_report_of(s, now);
+    // The lot takes a handling unit as gone only if the quantity covers all of it.
+    const auto& whole = c.lines[position];
+    named.quantity = line.handling_unit.empty() ? echo.quantity : whole.quantity;
+    named.unit = line.handling_unit.empty() ? echo.unit : whole.unit;
     named.pieces = departed_pieces(s, echo, nullptr);
     named.only_pieces = true;
     s.d.tell<lot::schema>(line.batch, named);
@@ -290,7 +308,99 @@ std::optional<decimal> place_line(step& s, goods::DepartedLineT& line) {
   return in_item_unit(s, *find_item(s.next, line.item), line);
 }
 
-made record(step& s, const goods::ReportDepartureT& c) {
+/// The items whose whole quantity the sender has reported, with this report.
+std::set<std::string> items_reported_in_full(step& s, const goods::ReportDepartureT& c) {
+  std::map<std::string, decimal> sums;
+  for (auto line : c.lines)
+    if (const auto of_item = place_line(s, line)) sums[line.item] += *of_item;
+  for (const auto& one : s.next.departures)
+    if (one.by == s.ctx.from().principal && one.report != c.report)
+      sums[one.item] += stands(one) ? one.of_item : is_echo(one) ? one.quantity : decimal();
+  std::set<std::string> out;
+  for (const auto& item : s.next.items)
+    if (sums[item.item] >= item.quantity) out.insert(item.item);
+  return out;
+}
+
+/// Removes from the line up to `known`, in the item's unit. Returns how much that was. A serial
+/// number is removed only if it is on the shipment, or if the earlier report named none.
+decimal remove_known_part(step& s, goods::DepartedLineT& line, decimal of_item, decimal known) {
+  const auto& item = *find_item(s.next, line.item);
+  if (!line.serials.empty()) {
+    const auto* lot_state = s.ctx.look_up_state<lot::schema>(line.batch);
+    goods::DepartedLineT piece;
+    piece.quantity = decimal::from_units(1);
+    piece.unit = lot_state && !lot_state->unit.empty() ? lot_state->unit : line.unit;
+    const bool is_named = names_other_units(s, line);
+    auto units = line.serials;
+    const auto others = std::stable_partition(units.begin(), units.end(), [&](const auto& unit) {
+      return is_on_shipment(s, line.batch, unit);
+    });
+    auto rest = units.begin();
+    decimal removed;
+    for (; rest != (is_named ? others : units.end()); ++rest) {
+      const auto more = in_item_unit(s, item, piece);
+      if (!more || *more > known || *more >= of_item) break;
+      removed = *more;
+      piece.quantity += decimal::from_units(1);
+    }
+    line.serials.assign(rest, units.end());
+    known = removed;
+  }
+  if (!known.is_positive()) return known;
+  line.quantity = of_item - known;
+  line.unit = item.unit;
+  return known;
+}
+
+/// Who has listed the lines of a report.
+enum class listed_by : std::uint8_t { sender, plant };
+
+/// How much of a line that is not wholly known may repeat others. `unmatched` is what they have
+/// reported beyond the sender's earlier lines.
+decimal repeatable_part(step& s, const goods::StateT& before, const compared_line& now,
+                        decimal of_item, decimal unmatched, listed_by source) {
+  if (!in_force(s.ctx, feature::same_goods) || !expects_item(before, now.line.item)) return {};
+  // Any system but the ERP may have sent `ship` itself, and now reports a further truck.
+  if (is_news_to_erp(s.ctx)) unmatched -= shipped_on_request(before, now);
+  if (source == listed_by::sender) return std::min(unmatched, of_item);
+  // Allocations and pallets may have lost the earlier goods already. Only a plan shows otherwise.
+  const auto& item = *find_item(s.next, now.line.item);
+  if (item.unplanned) return {};
+  return std::min({unmatched, of_item, gone_of(item) + of_item - item.quantity});
+}
+
+goods::DepartureReportedT departure_event(step& s, const goods::ReportDepartureT& c,
+                                          std::uint32_t position, const goods::DepartedLineT& line,
+                                          decimal of_item) {
+  goods::DepartureReportedT event;
+  event.departure = std::make_unique<goods::DepartureT>();
+  auto& gone = *event.departure;
+  gone.report = c.report;
+  gone.document = c.document;
+  gone.line = position;
+  gone.item = line.item;
+  gone.batch = line.batch;
+  gone.quantity = line.quantity;
+  gone.unit = line.unit;
+  gone.of_item = of_item;
+  gone.location = line.location;
+  gone.customer = c.customer.empty() ? s.next.customer : c.customer;
+  gone.occurred_at = c.occurred_at.given() ? c.occurred_at : s.ctx.now();
+  gone.by = s.ctx.from().principal;
+  gone.post_to_erp = is_news_to_erp(s.ctx);
+  gone.command = s.ctx.command_id();
+  event.material = line.material;
+  event.serials = line.serials;
+  event.stock = line.stock;
+  gone.handling_unit = line.handling_unit;
+  event.carrier = c.carrier;
+  event.document = c.document;
+  event.adds_item = in_force(s.ctx, feature::unplanned_items) && !expects_item(s.next, line.item);
+  return event;
+}
+
+made record(step& s, const goods::ReportDepartureT& c, listed_by source) {
   if (s.next.departures.size() + c.lines.size() > departures_max)
     return made::refuse(Refusal::too_many,
                         "A shipment has at most 10,000 departures. Report the rest on another.");
@@ -298,6 +408,11 @@ made record(step& s, const goods::ReportDepartureT& c) {
   std::map<std::string, decimal> skipped;  // by item and lot
   bool asked = false;
   const auto sender = s.ctx.from().principal;
+  const auto in_full =
+      in_force(s.ctx, feature::same_goods) ? items_reported_in_full(s, c) : std::set<std::string>();
+  const bool has_other_customer =
+      !c.customer.empty() && c.customer != s.next.customer &&
+      std::ranges::count(before.departures, c.customer, &goods::DepartureT::customer) == 0;
   for (std::uint32_t position = 0; position < c.lines.size(); ++position) {
     auto line = c.lines[position];
     const auto of_item = place_line(s, line);
@@ -305,46 +420,32 @@ made record(step& s, const goods::ReportDepartureT& c) {
       return made::refuse(
           Refusal::unit_mismatch,
           "Unit " + line.unit + " has no conversion to the unit of item " + line.item + '.');
-    if (auto& sum = skipped[part_key(line.item, line.batch)];
-        of_item->is_positive() &&
-        echoed(before, c, line, sender) + sum + *of_item <=
-            known_from_others(before, c, line, sender) &&
-        !names_other_units(s, line)) {
-      if (!c.customer.empty() && c.customer != s.next.customer &&
-          std::ranges::count(before.departures, c.customer, &goods::DepartureT::customer) == 0)
+    const compared_line now{c, line, sender,
+                            has_left_in_full(before, line.item) ||
+                                (!has_other_customer && in_full.contains(line.item))};
+    auto& sum = skipped[part_key(line.item, line.batch)];
+    const auto unmatched = known_from_others(before, now) - echoed(before, now) - sum;
+    if (of_item->is_positive() && *of_item <= unmatched && !names_other_units(s, line)) {
+      if (has_other_customer)
         return made::refuse(Refusal::report_differs,
                             "These goods were reported as sent to " + s.next.customer +
                                 ". Reverse that report, or use another shipment id.");
       sum += *of_item;
-      note_echo(s, c, position, line, *of_item);
+      note_echo(s, now, position, *of_item);
       continue;
     }
+    auto known = has_other_customer ? decimal()
+                                    : repeatable_part(s, before, now, *of_item, unmatched, source);
+    if (known.is_positive()) known = remove_known_part(s, line, *of_item, known);
     asked = true;
-    goods::DepartureReportedT event;
-    event.departure = std::make_unique<goods::DepartureT>();
-    auto& gone = *event.departure;
-    gone.report = c.report;
-    gone.document = c.document;
-    gone.line = position;
-    gone.item = line.item;
-    gone.batch = line.batch;
-    gone.quantity = line.quantity;
-    gone.unit = line.unit;
-    gone.of_item = *of_item;
-    gone.location = line.location;
-    gone.customer = c.customer.empty() ? s.next.customer : c.customer;
-    gone.occurred_at = c.occurred_at.given() ? c.occurred_at : s.ctx.now();
-    gone.by = s.ctx.from().principal;
-    gone.post_to_erp = is_news_to_erp(s.ctx);
-    gone.command = s.ctx.command_id();
-    event.material = line.material;
-    event.serials = line.serials;
-    event.stock = line.stock;
-    gone.handling_unit = line.handling_unit;
-    event.carrier = c.carrier;
-    event.document = c.document;
-    event.adds_item = in_force(s.ctx, feature::unplanned_items) && !expects_item(s.next, line.item);
+    auto event = departure_event(s, c, position, line, *of_item - known);
+    if (known.is_positive()) {
+      sum += known;
+      event.departure->reported = c.lines[position].quantity;
+      event.departure->reported_unit = c.lines[position].unit;
+    }
     depart(s, std::move(event));
+    if (known.is_positive()) note_echo(s, now, position, known);  // once the rest is off its pallet
   }
   if (!asked) return s.done();
   return_surplus(s);
@@ -368,7 +469,7 @@ made record_allocated(step& s, goods::ReportDepartureT c) {
     return made::refuse(Refusal::not_allocated,
                         "Nothing is allocated, so the lots that have left are not known. Send "
                         "report-departure with `lines`.");
-  return record(s, c);
+  return record(s, c, listed_by::plant);
 }
 
 /// The response to a report that is known; nullopt if it is new, or if no lot has recorded it.
@@ -394,13 +495,17 @@ std::optional<made> repeated(step& s, const goods::ReportDepartureT& c) {
     lines = one.line + 1;
     if (one.line >= c.lines.size()) return differs();
     const auto& line = c.lines[one.line];
-    if (line.batch != one.batch || line.quantity != one.quantity || line.unit != one.unit)
+    const bool is_rest = one.reported.is_positive();
+    if (line.batch != one.batch || line.quantity != (is_rest ? one.reported : one.quantity) ||
+        line.unit != (is_rest ? one.reported_unit : one.unit))
       return differs();
   }
   for (; lines < c.lines.size(); ++lines) {  // a line that was skipped has left no record
     auto line = c.lines[lines];
     const auto of_item = place_line(s, line);
-    if (!of_item || known_from_others(state, c, line, first->by) < *of_item) return differs();
+    if (!of_item || known_from_others(
+                        state, {c, line, first->by, has_left_in_full(state, line.item)}) < *of_item)
+      return differs();
   }
   return made();
 }
@@ -467,7 +572,7 @@ made report_departure(step& s, const goods::ReportDepartureT& report) {
     event.erp_id = c.erp_id;
     s.emit(std::move(event));
   }
-  return record(s, c);
+  return record(s, c, report.lines.empty() ? listed_by::plant : listed_by::sender);
 }
 
 made record_past(step& s, const goods::RecordPastT& c) {

@@ -194,6 +194,13 @@ void departure_reported(goods::StateT& state, const goods::DepartureReportedT& e
   if (part && part->status != AllocationStatus::shipped) drop(state, gone.item, gone.batch);
 }
 
+/// A line that no longer stands is withdrawn as a whole, also its part that others had reported.
+void forget_known_part(goods::StateT& state, const goods::DepartureT& gone) {
+  if (!gone.reported.is_positive()) return;
+  for (auto& one : state.departures)
+    if (is_echo(one) && one.report == gone.report && one.line == gone.line) one.quantity = {};
+}
+
 void departure_answered(goods::StateT& state, const goods::DepartureAnsweredT& e) {
   auto& gone = state.departures.at(e.number);
   gone.status = e.status;
@@ -201,6 +208,7 @@ void departure_answered(goods::StateT& state, const goods::DepartureAnsweredT& e
   gone.detail = e.detail;
   gone.exception = e.exception;
   if (stands(gone)) return;
+  forget_known_part(state, gone);
   add_departed(state, gone.item, -gone.of_item);
   if (!state.reversal) fit_unplanned_items(state);  // else the reversal's end does
 }
@@ -247,6 +255,7 @@ void item_reversed(goods::StateT& state, const goods::ItemReversedT& e) {
   if (gone.report.empty()) drop(state, gone.item, gone.batch);
   if (stands(gone)) add_departed(state, gone.item, -gone.of_item);
   gone.status = goods::DepartureStatus::reversed;
+  forget_known_part(state, gone);
   const auto* item = find_item(state, gone.item);
   const bool is_unplanned = item != nullptr && item->unplanned;
   // Other senders' reports of these goods must not count against the next departure.

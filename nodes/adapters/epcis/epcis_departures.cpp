@@ -34,15 +34,23 @@ std::string mark_of(const std::string& text) {
   return text.empty() ? std::string(mark_digits, '0') : fingerprint(text).substr(0, mark_digits);
 }
 
+/// The quantity and unit as reported. A shipment books less if another sender has reported a part.
+std::pair<std::string, std::string> reported_amount(const json_value& line) {
+  if (line.text("reported_unit").empty()) return {line.text("quantity"), line.text("unit")};
+  return {line.text("reported"), line.text("reported_unit")};
+}
+
 std::string amount_text(const json_value& line) {
-  return line.text("batch") + '\t' + line.text("quantity") + line.text("unit");
+  const auto [quantity, unit] = reported_amount(line);
+  return line.text("batch") + '\t' + quantity + unit;
 }
 
 using lot_totals = std::map<std::string, decimal>;  // by lot and unit
 
 void add_line(lot_totals& totals, const json_value& line) {
-  auto& sum = totals[line.text("batch") + '\t' + line.text("unit")];
-  if (const auto more = decimal::parse(line.text("quantity")))
+  const auto [quantity, unit] = reported_amount(line);
+  auto& sum = totals[line.text("batch") + '\t' + unit];
+  if (const auto more = decimal::parse(quantity))
     sum = decimal::checked_add(sum, *more).value_or(sum);
 }
 

@@ -3,6 +3,7 @@
 #define BOOST_TEST_MODULE departure
 #include <boost/test/unit_test.hpp>
 
+#include <numeric>
 #include <random>
 
 #include "actors/inventory/stock.hpp"
@@ -202,6 +203,91 @@ BOOST_FIXTURE_TEST_CASE(a_partial_delivery_is_matched_by_its_document, dock) {
   must("shipments/S/reverse", System::wms, R"({"reason":"wrong day","report":"W3"})");
   BOOST_TEST(truck(System::wms, "W4", "DN-3") == "40");
   BOOST_TEST(truck(System::erp, "E4", "DN-3") == "40");
+}
+
+BOOST_AUTO_TEST_CASE(the_order_of_the_senders_reports_does_not_change_their_sum) {
+  using reports = std::vector<std::pair<System, int>>;
+  const auto wms = System::wms, erp = System::erp, tms = System::tms;
+  for (const auto& all : {reports{{wms, 40}, {erp, 100}, {wms, 60}},
+                          reports{{wms, 40}, {wms, 60}, {erp, 70}, {erp, 30}, {tms, 55}}})
+    for (const int planned : {0, 100, 150}) {
+      std::vector<std::size_t> order(all.size());
+      std::iota(order.begin(), order.end(), 0);
+      do {
+        dock d;
+        d.receive("A", 100);
+        if (planned != 0) d.plan(planned);
+        for (int attempt = 0; attempt < 2; ++attempt)
+          for (const auto n : order)
+            BOOST_TEST(d.report(all[n].first, truck(std::to_string(n), "DN", all[n].second)).code ==
+                       "");
+        BOOST_TEST(d.stock() == "100");
+      } while (std::ranges::next_permutation(order).found);
+    }
+}
+
+BOOST_FIXTURE_TEST_CASE(a_report_of_the_whole_item_needs_no_document, dock) {
+  plan(90);
+  report(System::wms, departure("A", 40, "W1"));
+  report(System::erp, departure("A", 90, "E"));
+  report(System::wms, departure("A", 50, "W2"));
+  BOOST_TEST(stock() == "10");
+}
+
+BOOST_FIXTURE_TEST_CASE(only_the_new_part_of_a_line_is_posted_or_reversed, dock) {
+  report(System::erp, truck("E", "DN", 40));
+  report(System::wms, truck("WRONG", "DN", 100));
+  BOOST_TEST(postings().at(0).quantity.to_string() == "60");
+  BOOST_TEST(report(System::wms, truck("WRONG", "DN", 60)).code == "shipment.report_differs");
+  must("shipments/S/reverse", System::wms, R"({"report":"WRONG","reason":"miscounted"})");
+  BOOST_TEST(stock() == "60");
+  report(System::wms, truck("RIGHT", "DN", 90));
+  BOOST_TEST(stock() == "10");
+}
+
+BOOST_AUTO_TEST_CASE(a_partly_known_line_books_its_new_serial_numbers) {
+  const auto units = [](const std::string& id, int count, const std::string& serials) {
+    return R"({"report":")" + id + R"(","customer":"C","lines":[{"batch":"U","serials":[)" +
+           serials + "]," + dock::amount(count) + "}]}";
+  };
+  for (const auto& [first, left] : {std::pair{R"("2")", "2"}, {"", "2"}, {R"("5")", "1"}}) {
+    dock d;
+    d.receive("U", 5, R"(,"serials":["1","2","3","4","5"])");
+    BOOST_TEST(d.report(System::wms, units("W", 1, first)).code == "");
+    BOOST_TEST(d.report(System::erp, units("E", 3, R"("1","2","3")")).code == "");
+    BOOST_TEST(d.stock("U") == left);
+  }
+}
+
+BOOST_AUTO_TEST_CASE(a_pallet_that_was_partly_reported_leaves_once) {
+  for (const int packed : {60, 100}) {  // with and without loose stock
+    dock d;
+    d.plan(packed);
+    d.must("handling-units/P/pack", System::wms,
+           R"({"lines":[{"batch":"A",)" + dock::amount(packed) + "}]}");
+    d.report(System::erp, truck("E", "DN", 20));
+    d.must("shipments/S/report-departure", System::wms,
+           R"({"report":"W","document":"DN","handling_units":["P"]})");
+    BOOST_TEST(d.stock() == std::to_string(100 - packed));
+    BOOST_TEST(d.lot().packed.empty());
+  }
+}
+
+BOOST_AUTO_TEST_CASE(a_larger_report_is_further_goods_after_ship_or_for_another_customer) {
+  for (const std::string reason : {"ship", "customer", "level"}) {
+    dock d;
+    auto larger = dock::departure("A", 50, "NEXT");
+    if (reason == "level") d.rules[std::string(level_rule)] = "5";
+    if (reason == "customer") larger.replace(larger.find(R"("C")"), 3, R"("K")");
+    if (reason == "ship") {
+      d.pick("A", 20);
+      d.must("shipments/S/ship", System::wms);
+    } else {
+      d.report(System::erp, dock::departure("A", 20));
+    }
+    BOOST_TEST(d.report(System::wms, larger).code == "");
+    BOOST_TEST(d.stock() == "30", reason);
+  }
 }
 
 BOOST_AUTO_TEST_CASE(the_erp_blocks_held_stock_that_comes_back) {
