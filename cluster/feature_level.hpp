@@ -64,6 +64,7 @@ enum class feature : level_number {
   same_goods = 6,
   time_of_need = 6,
   customer_replies = 6,
+  discarded_reports = 6,
 };
 
 struct feature_note {
@@ -133,6 +134,8 @@ inline constexpr std::array features{
     feature_note{feature::time_of_need, "stock is promised only if it is usable when it is needed"},
     feature_note{feature::customer_replies,
                  "a recall records replies by product, and its closing names the open customers"},
+    feature_note{feature::discarded_reports,
+                 "a discarded consumption or departure stays a doubt of recalls and holds"},
 };
 
 struct program_levels {

@@ -367,9 +367,10 @@ decision<batch::schema> batch::decide(const schema::state& state, const schema::
 
 decision<batch::schema> batch::on_discarded(const schema::state& state,
                                             const schema::command& command, context& ctx) {
+  batches::step s(ctx, state);
+  if (const auto* report = command.AsMadeFrom()) return batches::discard_made_from(s, *report);
   const auto* production = command.AsProduce();
   if (production == nullptr) return {};
-  batches::step s(ctx, state);
   batches::unlink_parked_output(s, production->order, production->report, "production discarded");
   return s.done();
 }

@@ -7,6 +7,7 @@
 
 #include "actors/common/custom_fields.hpp"
 #include "actors/logistics/shipment_parts.hpp"
+#include "cluster/approval.hpp"
 
 namespace millrace::actors {
 
@@ -505,6 +506,16 @@ result<void> shipment::evolve(schema::state& state, const schema::event& event, 
   return {};
 }
 
+decision<shipment::schema> shipment::on_discarded(const schema::state& state,
+                                                  const schema::command& command, context& ctx) {
+  shipments::step s{ctx, state, {}};
+  if (const auto* c = command.AsReportDeparture()) return shipments::log_discarded_report(s, *c);
+  if (command.AsShip() == nullptr || ctx.parked_as() == approval_needed) return {};
+  millrace::shipment::ReportDepartureT allocated;
+  allocated.report = shipments::discarded_ship_report;
+  return shipments::log_discarded_report(s, std::move(allocated));
+}
+
 decision<shipment::schema> shipment::on_answer(const schema::state& state, const answer& a,
                                                context& ctx) {
   shipments::step s{ctx, state, {}};
@@ -514,7 +525,10 @@ decision<shipment::schema> shipment::on_answer(const schema::state& state, const
   if (asked.purpose == "deallocate") return shipments::deallocate_answered(s, asked, a);
   if (asked.purpose == "pick" || asked.purpose == "ship")
     return shipments::operation_answered(s, asked, a);
-  if (asked.purpose == "depart") return shipments::departure_answered(s, asked, a);
+  if (asked.purpose == "depart") {
+    shipments::log_discarded_departure(s, asked, a);
+    return shipments::departure_answered(s, asked, a);
+  }
   if (asked.purpose == "reverse") return shipments::reversal_answered(s, asked, a);
   return decision<schema>::fault("an unexpected response");
 }

@@ -14,6 +14,8 @@ struct shipment {
                                  context& ctx);
   static result<void> evolve(schema::state& state, const schema::event& event, evolution& evo);
   static decision<schema> on_answer(const schema::state& state, const answer& a, context& ctx);
+  static decision<schema> on_discarded(const schema::state& state, const schema::command& command,
+                                       context& ctx);
 };
 
 }  // namespace millrace::actors

@@ -87,7 +87,18 @@ void fail_addition(step& s, const goods::RevokeAllocationT& c, const std::string
 [[nodiscard]] std::vector<lot::AllocationT> departed_pieces(step& s, const goods::DepartureT& gone,
                                                             const goods::AllocationT* part);
 
+// shipment_discards.cpp
+/// Stands for the report id of `ship`, which has none.
+inline constexpr std::string_view discarded_ship_report = "ship";
+/// Logs a parked departure whose lot now rejects it. Call it before the response is decided on.
+void log_discarded_departure(step& s, const requests::request& asked, const answer& a);
+/// Logs a report that was parked at the shipment.
+[[nodiscard]] made log_discarded_report(step& s, goods::ReportDepartureT c);
+/// Takes back the selected reports that no lot has recorded. False if there are none.
+[[nodiscard]] bool reverse_discarded(step& s, const goods::ReverseT& c);
+
 // shipment_reversals.cpp
+[[nodiscard]] bool is_selected(const goods::ReverseT& c, const goods::DepartureT& gone);
 [[nodiscard]] made reverse(step& s, const goods::ReverseT& c);
 [[nodiscard]] made reversal_answered(step& s, const requests::request& asked, const answer& a);
 

@@ -7,12 +7,12 @@
 
 namespace millrace::actors::shipments {
 
-namespace {
-
 bool is_selected(const goods::ReverseT& c, const goods::DepartureT& gone) {
   return (c.item.empty() || c.item == gone.item) && (c.batch.empty() || c.batch == gone.batch) &&
          (c.report.empty() || c.report == gone.report);
 }
+
+namespace {
 
 goods::ReversalRequestedT select(const goods::StateT& state, const goods::ReverseT& c) {
   goods::ReversalRequestedT out;
@@ -36,9 +36,12 @@ made reverse(step& s, const goods::ReverseT& c) {
   if (!in_force(s.ctx, feature::corrections)) return needs_upgrade("reverse");
   if (is_busy(s.next)) return made::refuse(Refusal::busy, "An operation waits for its batches.");
   auto event = select(s.next, c);
+  const bool were_discarded = reverse_discarded(s, c);
   if (event.departures.empty() && event.shipped.empty())
-    return made::refuse(Refusal::not_shipped,
-                        "No such goods have left, or their departure is already reversed.");
+    return were_discarded
+               ? s.done()
+               : made::refuse(Refusal::not_shipped,
+                              "No such goods have left, or their departure is already reversed.");
   event.reversal = std::make_unique<goods::ReversalT>();
   event.reversal->command = s.ctx.command_id();
   event.reversal->reason = c.reason;

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "actors/common/by_whom.hpp"
+#include "actors/common/discards.hpp"
 #include "actors/production/batch_run_parts.hpp"
 #include "actors/production/recipe.hpp"
 
@@ -287,6 +288,16 @@ decision<batch_run::schema> batch_run::decide(const schema::state& state,
     warn_releases(d, state, ctx);
   else if (state.outputs.empty() && std::ranges::any_of(d.events, changes_verdict))
     request_lots_of_order(d, state, lots_to_tell);
+  return d;
+}
+
+decision<batch_run::schema> batch_run::on_discarded(const schema::state& state,
+                                                    const schema::command& command, context& ctx) {
+  decision<schema> d;
+  if (const auto* c = command.AsReportConsumption())
+    discards::record(
+        d, ctx,
+        {discards::entry_of(discards::source::order, state.order, c->report, *c, ctx.parked_as())});
   return d;
 }
 

@@ -13,6 +13,8 @@ struct batch_run {
                                  context& ctx);
   static result<void> evolve(schema::state& state, const schema::event& event, evolution& evo);
   static decision<schema> on_answer(const schema::state& state, const answer& a, context& ctx);
+  static decision<schema> on_discarded(const schema::state& state, const schema::command& command,
+                                       context& ctx);
   static decision<schema> on_delivered(const schema::state& state, const delivered& in,
                                        context& ctx);
 };

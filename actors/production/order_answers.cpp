@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "actors/common/discards.hpp"
 #include "actors/common/row_keys.hpp"
 #include "actors/inventory/bookings.hpp"
 #include "actors/inventory/records/movement_keys.hpp"
@@ -311,6 +312,12 @@ made on_report(const po::StateT& state, const po::MovementT& m, const answer& a,
     d.tell<lot::schema>(m.batch, reverse, Lane::confirmation);
   } else if (m.linked && in_force(ctx, feature::plant_data)) {
     unlink_report(d, m.report, m.batch, ctx);
+  }
+  if (!first && m.kind == po::ReportKind::consumption) {
+    auto entry = discards::entry_of(discards::source::order, ctx.id(), m.report, m, a.code);
+    entry.forwarded = true;
+    entry.reported_at = m.received_at;
+    discards::record(d, ctx, {std::move(entry)});
   }
   if (waited_for) d.settle_refused(a.origin, a.code, a.detail);
   return d;

@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "actors/common/discards.hpp"
 #include "actors/common/paging.hpp"
 #include "actors/common/row_keys.hpp"
 #include "actors/common/stock_names.hpp"
@@ -153,10 +154,11 @@ bool within_tolerance(const po::StateT& state, decimal more, context& ctx) {
 
 void send_to_lot(made& d, const po::StateT& state, po::MovementT& movement, context& ctx) {
   const auto tag = tag_of(movement.kind, movement.report);
-  if (movement.kind == po::ReportKind::production)
-    d.ask<lot::schema>(movement.batch, produce_of(state, movement, ctx), tag, Lane::confirmation);
-  else
+  if (movement.kind != po::ReportKind::production) {
     d.ask<lot::schema>(movement.batch, consume_of(state, movement, ctx), tag, Lane::confirmation);
+    return;
+  }
+  d.ask<lot::schema>(movement.batch, produce_of(state, movement, ctx), tag, Lane::confirmation);
 }
 
 /// Asks the lot and notes the report; its answer ends it.
@@ -494,6 +496,9 @@ made discard_consumption(const po::ReportConsumptionT& c, context& ctx) {
     drop_backflush(d, *open, open->line);
   else if (choose_lot(movement, ctx))
     unlink_parked(d, movement, ctx);
+  discards::record(
+      d, ctx,
+      {discards::entry_of(discards::source::order, ctx.id(), c.report, movement, ctx.parked_as())});
   return d;
 }
 
@@ -611,6 +616,12 @@ void take_consumption_back(made& d, const po::MovementT& movement, const std::st
 
 made reverse_consumption(const po::StateT& state, const po::ReverseConsumptionT& c, context& ctx) {
   const auto movement = movement_of(ctx, po::ReportKind::consumption, c.report);
+  if (movement ? movement->status == po::MovementStatus::refused
+               : discards::is_logged(ctx, discards::source::order, c.report)) {
+    made d;
+    discards::reverse(d, ctx, discards::source::order, c.report, c.reason);
+    return d;
+  }
   // A lot can also take back what it has parked, which ends the exception.
   const bool parked_at_lot =
       movement && movement->status == po::MovementStatus::parked && can_be_linked(*movement, ctx);

@@ -51,6 +51,9 @@ class UnknownInputs(Recalls):
             self.expect_gap("L, M", "batch=OTHER")
             self.gaps(query=f"batch={output}")
             self.shop.resolve("batch.unknown", "discard", reason="two lots")
+            becomes(lambda: [one["cause"] for one in self.recall()["doubts"]], ["discarded_input"])
+            self.shop.send("mes", f"batches/{output}/reverse-made-from", {"report": "R", "reason": "two lots"})
+            self.shop.resolve("batch.unknown", "discard", reason="two lots")
             self.gaps()
 
 

@@ -34,6 +34,8 @@ void release_found_stock(step& s, const std::string& hold, const std::string& re
 // ---- made_from ----
 [[nodiscard]] made made_from(step& s, const lot::MadeFromT& c);
 [[nodiscard]] made made_from_answered(step& s, const answer& a);
+/// Logs a report that was parked at this lot.
+[[nodiscard]] made discard_made_from(step& s, const lot::MadeFromT& c);
 [[nodiscard]] made reverse_made_from(step& s, const lot::ReverseMadeFromT& c);
 // ---- returns ----
 /// What the lot's own shipments say about a receipt. All is false unless it is a customer return.

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "actors/common/discards.hpp"
 #include "actors/inventory/facts/facts.hpp"
 #include "actors/inventory/records/movement_keys.hpp"
 #include "actors/inventory/units.hpp"
@@ -128,6 +129,14 @@ void store(step& s, const std::string& report, lot::MadeFromRowT record) {
   s.emit(std::move(event));
 }
 
+discards::entry discarded_input(const step& s, const std::string& report,
+                                const lot::SourceLotT& input, std::string_view code) {
+  auto out = discards::entry_of(discards::source::made_from, s.ctx.id(), report, input, code);
+  out.plant = plant_of(s, input);
+  out.output = s.ctx.id();
+  return out;
+}
+
 bool same_input(const lot::SourceLotT& a, const lot::SourceLotT& b) {
   return a.batch == b.batch && a.plant == b.plant && a.quantity == b.quantity && a.unit == b.unit &&
          a.serials == b.serials && a.already_issued == b.already_issued;
@@ -198,7 +207,14 @@ made made_from(step& s, const lot::MadeFromT& c) {
 made made_from_answered(step& s, const answer& a) {
   const auto parts = parts_of(a.tag.substr(made_from_tag.size()));
   auto record = s.ctx.row<lot::MadeFromRowT>("made_from", parts[1]);
-  if (!record || std::erase(record->unanswered, number_in(parts[0])) == 0) return s.done();
+  if (!record) return s.done();
+  if (const auto position = number_in(parts[0]); std::erase(record->unanswered, position) == 0) {
+    if (a.outcome != engine::Outcome::refused || record->reversed) return s.done();
+    auto entry = discarded_input(s, parts[1], record->inputs.at(position), a.code);
+    entry.forwarded = true;
+    discards::record(s.d, s.ctx, {std::move(entry)});
+    return s.done();
+  }
   if (!a.granted() && record->code.empty()) {
     record->code = a.code;
     record->detail = std::string(a.from) + ": " + std::string(a.detail);
@@ -211,8 +227,19 @@ made made_from_answered(step& s, const answer& a) {
   return s.done();
 }
 
+made discard_made_from(step& s, const lot::MadeFromT& c) {
+  std::vector<discards::entry> entries;
+  for (const auto& input : c.inputs) entries.push_back(discarded_input(s, c.report, input, {}));
+  discards::record(s.d, s.ctx, std::move(entries));
+  return s.done();
+}
+
 made reverse_made_from(step& s, const lot::ReverseMadeFromT& c) {
   auto record = s.ctx.row<lot::MadeFromRowT>("made_from", c.report);
+  if (!record && discards::is_logged(s.ctx, discards::source::made_from, c.report)) {
+    discards::reverse(s.d, s.ctx, discards::source::made_from, c.report, c.reason);
+    return s.done();
+  }
   if (!record && c.may_precede && in_force(s.ctx, feature::early_reversals)) {
     record.emplace().reversed = true;
     store(s, c.report, *record);

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "actors/quality/doubts/counts.hpp"
+#include "actors/quality/doubts/discarded_reports.hpp"
 #include "actors/quality/doubts/misfits.hpp"
 #include "actors/quality/doubts/signatures.hpp"
 
@@ -76,6 +77,7 @@ assessment assess(records& known, const recall_evidence& evidence) {
     if (!one.spellings.empty()) all.push_back(no_receipt(known, one));
   }
   append(all, regraded_stock(known, traced, evidence.reports, evidence.trace.orders));
+  append(all, discarded_reports(known, evidence.returns.plants, traced, evidence.returns.at));
   auto met = evidence.met;
   for (auto& loss : held_losses(known, traced, ledger))
     if (std::ranges::none_of(met, [&](const reason& one) {

@@ -218,6 +218,21 @@ inline constexpr auto rows = std::to_array<cause_row>({
     {"hidden_link", misfit, action, "exception {subject} may hide a link between lots"},
     {"departure_unrecorded", misfit, action,
      "exception {subject} reports a departure of shipment {order} that is not recorded yet"},
+    {"discarded_departure", misfit, doubt,
+     "the discarded report {subject} of shipment {order} sent goods[ ({amount} of lot {named})]"
+     "[ to {customer}], which may have been recalled stock",
+     "report the departure again, reverse that report, or sign explain-difference with doubt {id} "
+     "at lot {lot}"},
+    {"discarded_consumption", misfit, doubt,
+     "the discarded report {subject} of order {order} consumed {amount}[ of lot {named}], which "
+     "may have been recalled stock[ and may be in {lots}]",
+     "report the consumption under a new id, reverse that report, or sign explain-difference with "
+     "doubt {id} at lot {lot}"},
+    {"discarded_input", misfit, doubt,
+     "the discarded report {subject} made lot {order} from {amount} of lot {named}, which may have "
+     "been recalled stock",
+     "send made-from with the right lot, reverse that report, or sign explain-difference with "
+     "doubt {id} at lot {lot}"},
 });
 }  // namespace cause_table
 
