@@ -45,6 +45,7 @@ void register_kinds(kind_registry& kinds) {
   registry.add(make_kind<recall_drill>());
   registry.add(make_kind<inspection>());
   registry.add(make_kind<hold>());
+  registry.add(make_kind<held_orders>());
   registry.add(make_kind<discard_log>());
   registry.add(make_kind<batch_release>());
   registry.add(make_kind<nonconformance>());

@@ -65,6 +65,7 @@ enum class feature : level_number {
   time_of_need = 6,
   customer_replies = 6,
   discarded_reports = 6,
+  whole_holds = 6,
 };
 
 struct feature_note {
@@ -136,6 +137,8 @@ inline constexpr std::array features{
                  "a recall records replies by product, and its closing names the open customers"},
     feature_note{feature::discarded_reports,
                  "a discarded consumption or departure stays a doubt of recalls and holds"},
+    feature_note{feature::whole_holds,
+                 "a hold covers its orders, and the products of its pallets and locations"},
 };
 
 struct program_levels {

@@ -8,6 +8,7 @@
 #include "actors/inventory/facts/facts.hpp"
 #include "actors/inventory/facts/stopped_goods.hpp"
 #include "actors/inventory/held/held_stock.hpp"
+#include "actors/inventory/held/used_holds.hpp"
 #include "actors/inventory/portions/same_goods.hpp"
 
 namespace millrace::actors::batches {
@@ -18,6 +19,7 @@ namespace {
 std::optional<serials> crossing(step& s, const lot::HoldEntryT& entry, const lot::LinkT& link) {
   const auto moved = is_part(entry) ? movement_of(s, link) : std::nullopt;
   if (moved && moved->hold == entry.hold) return link.output_serials;
+  if (follows_use(s, entry, link) && !is_rework_of(s, entry, link)) return link.output_serials;
   if (!goes_downstream(entry) || is_rework_of(s, entry, link)) return std::nullopt;
   // Other stock that left by a movement was free of the partial holds of that time. A later hold
   // may be on it, and a held unit always takes its hold along.
@@ -43,11 +45,18 @@ bool send_hold(step& s, const lot::HoldEntryT& entry, const lot::LinkT& link, st
     const auto from = source_of(entry, i);
     origins.emplace(from.plant + '/' + from.batch, from);
   }
+  // The output reports only to the plants of the origins that reach it. An origin of a later page
+  // may be released before its turn, so its plant must not wait for the output yet.
+  lot::HoldEntryT sent;
+  sent.hold = entry.hold;
   auto at = origins.upper_bound(origin);
   for (; at != origins.end() && !s.full(); ++at) {
     tell_inherit(s, entry, at->second, {link.batch, link.plant, *units, link.output_movement});
     origin = at->first;
+    sent.origins.push_back(at->second.batch);
+    sent.origin_plants.push_back(at->second.plant);
   }
+  if (sent.origins.empty()) return at == origins.end();
   process::ExtendT extend;
   extend.batch = s.ctx.id();
   if (link.plant.empty()) {
@@ -57,7 +66,7 @@ bool send_hold(step& s, const lot::HoldEntryT& entry, const lot::LinkT& link, st
     other.plant = link.plant;
     other.batch = link.batch;
   }
-  tell_extend(s, entry, std::move(extend));
+  tell_extend(s, sent, std::move(extend));
   return at == origins.end();
 }
 

@@ -44,8 +44,9 @@ struct step {
   std::vector<std::unique_ptr<lot::HoldEntryT>> loaded_holds;  // owns what find_hold read from rows
   std::vector<std::string> authorising_holds;  // under which this decision moves stock
   std::vector<std::string> departed_units;  // gone by this decision; their rows do not say so yet
-  std::string unreleased;     // the reason, if this decision emitted UnreleasedStockUsed
-  bool expired_use = false;   // this decision emitted ExpiredStockUsed
+  std::string unreleased;               // the reason, if this decision emitted UnreleasedStockUsed
+  std::vector<std::string> used_holds;  // then also the holds on places whose stock it may be
+  bool expired_use = false;             // this decision emitted ExpiredStockUsed
   bool used_in_date = false;  // this decision found the opposite, after a correction perhaps
   /// Tokens not yet reported to the hold process, by the plant that counts them (see hold.Work).
   std::map<std::string, std::uint64_t> tokens;

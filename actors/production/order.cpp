@@ -191,7 +191,12 @@ void note_planned_lot(made& d, const po::StateT& state, const po::CommandUnion& 
   millrace::planned_lot::AssignT note;
   note.order = ctx.id();
   note.material = created ? created->material : state.material;
-  d.tell<millrace::planned_lot::schema>(batch, note, Lane::hold);
+  // The caller may hold the lot next, so its response waits until the number is known.
+  if (d.outcome == engine::Outcome::accepted && !ctx.reposting() &&
+      in_force(ctx, feature::whole_holds))
+    d.ask<millrace::planned_lot::schema>(batch, note, "planned_lot", Lane::hold).wait();
+  else
+    d.tell<millrace::planned_lot::schema>(batch, note, Lane::hold);
 }
 
 made decide_command(const po::StateT& state, const po::CommandUnion& command, context& ctx) {
@@ -318,6 +323,7 @@ decision<order::schema> order::on_answer(const schema::state& state, const answe
                                          context& ctx) {
   using namespace order_parts;
   if (a.tag == "release") return on_release_answer(state, a);
+  if (a.tag == "planned_lot") return std::move(made().settle(a.origin));
   const auto slash = a.tag.find('/');
   const auto prefix = a.tag.substr(0, slash);
   const auto subject = a.tag.substr(slash + 1);

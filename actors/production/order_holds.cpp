@@ -9,6 +9,7 @@
 #include "actors/production/order_parts.hpp"
 #include "cluster/feature_level.hpp"
 #include "schemas/production/order_release_kind.hpp"
+#include "schemas/quality/held_orders_kind.hpp"
 
 namespace millrace::actors::order_parts {
 
@@ -56,6 +57,19 @@ std::vector<millrace::batch::HoldEntryT> holds_for_output(const po::StateT& stat
   return out;
 }
 
+void list_hold(made& d, const po::OrderHoldT& hold, timestamp released_at, const context& ctx) {
+  if (!in_force(ctx, feature::whole_holds)) return;
+  millrace::held_orders::NoteT note;
+  note.entry = std::make_unique<millrace::held_orders::EntryT>();
+  note.entry->order = ctx.id();
+  note.entry->type = hold.type;
+  note.entry->reason = hold.reason;
+  note.entry->placed_by = hold.placed_by;
+  note.entry->placed_at = hold.placed_at;
+  note.entry->released_at = released_at;
+  d.tell<millrace::held_orders::schema>(hold.hold, note, Lane::hold);
+}
+
 made place_hold(const po::StateT& state, const po::PlaceHoldT& c, context& ctx) {
   if (state.life > po::Life::released)
     return made::refuse(
@@ -75,8 +89,9 @@ made place_hold(const po::StateT& state, const po::PlaceHoldT& c, context& ctx) 
   auto names = hold_names(state);
   names.push_back(c.hold);
   made d;
-  d.emit(std::move(event));
   tell_release(d, state, std::move(names), c.reason, ctx);
+  list_hold(d, *event.hold, {}, ctx);
+  d.emit(std::move(event));
   return d;
 }
 
@@ -100,6 +115,7 @@ made release_hold(const po::StateT& state, const po::ReleaseHoldT& c, context& c
   d.emit(std::move(event));
   if (state.life <= po::Life::released)  // else the MES stays stopped
     tell_release(d, state, std::move(names), c.reason, ctx);
+  list_hold(d, *open, ctx.now(), ctx);
   return d;
 }
 

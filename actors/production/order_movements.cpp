@@ -159,6 +159,7 @@ void send_to_lot(made& d, const po::StateT& state, po::MovementT& movement, cont
     return;
   }
   d.ask<lot::schema>(movement.batch, produce_of(state, movement, ctx), tag, Lane::confirmation);
+  for (const auto& hold : state.holds) list_hold(d, hold, {}, ctx);  // it may predate the list
 }
 
 /// Asks the lot and notes the report; its answer ends it.

@@ -35,6 +35,8 @@ void restock(made& d, const po::StateT& state, context& ctx);
 /// Tells the release, and through it the MES, which holds stop the order now.
 void tell_release(made& d, const po::StateT& state, std::vector<std::string> holds,
                   const std::string& reason, const context& ctx);
+/// Reports the hold to the list of its orders. `released_at` is not given while it is open.
+void list_hold(made& d, const po::OrderHoldT& hold, timestamp released_at, const context& ctx);
 made place_hold(const po::StateT& state, const po::PlaceHoldT& c, context& ctx);
 made release_hold(const po::StateT& state, const po::ReleaseHoldT& c, context& ctx);
 [[nodiscard]] std::vector<std::string> hold_names(const po::StateT& state);

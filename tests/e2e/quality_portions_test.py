@@ -469,7 +469,6 @@ class NotMadeYet(Case):
     def setUp(self):
         super().setUp()
         self.s.release(10, batch="F")
-        eventually("the lot is planned", lambda: self.s.state("planned-lots/F"))
 
     def test_a_hold_waits_for_the_output_and_a_mistyped_lot_is_still_unknown(self):
         self.s.hold("F")

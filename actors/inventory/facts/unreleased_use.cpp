@@ -8,6 +8,7 @@
 #include "actors/inventory/facts/stopped_goods.hpp"
 #include "actors/inventory/held/automatic_holds.hpp"
 #include "actors/inventory/held/held_stock.hpp"
+#include "actors/inventory/held/used_holds.hpp"
 #include "actors/inventory/lines/names.hpp"
 #include "actors/inventory/records/movement_keys.hpp"
 #include "actors/inventory/unit_places.hpp"
@@ -160,6 +161,7 @@ void judge_release(step& s, const lot::ConsumeT& c, decimal quantity) {
   else if (!rework || !keeps_all(*rework, quantity, c.serials))
     reason = why_suspect(s, c, quantity);
   if (reason.empty()) return;
+  if (quantity.is_positive()) s.used_holds = place_holds_used_by(s, c);
   note_untested_use(s, c);
   note_unreleased(s, c.order, c.report, quantity, reason);
 }

@@ -233,6 +233,10 @@ inline constexpr auto rows = std::to_array<cause_row>({
      "been recalled stock",
      "send made-from with the right lot, reverse that report, or sign explain-difference with "
      "doubt {id} at lot {lot}"},
+    {"lot_not_held", misfit, doubt,
+     "nonconformance {order} names lot {plant}/{subject}, which could not be held[ ({code})]",
+     "send add-lots with the right lot, and if the number was wrong, sign explain-difference with "
+     "doubt {id} at lot {lot}"},
 });
 }  // namespace cause_table
 

@@ -46,6 +46,7 @@ void print_whole_hold(const json_value& view) {
     terminal::line("This hold may not reach everything. The reasons are at the end.");
   print_section(view, "parts", "Plants", {"plant", "status", "lots", "recall"});
   print_section(view, "containments", "Later receipts", {"plant", "status"});
+  print_section(view, "orders", "Orders", {"plant", "order", "status"});
   json_value::array proofs, lots;
   for (const auto& part : value_at(view, "/parts").items())
     for (auto one : value_at(part, "/systems").items())
@@ -133,7 +134,7 @@ result<int> preview_hold_release(api_session& api, word_span words) {
     terminal::record(members_named(*preview, {"hold", "authority"}));
     print_section(*preview, "held", "Held now", {"plant", "lots"});
     print_section(*preview, "steps", "Would release",
-                  {"plant", "supplier_lot", "material", "location", "covers", "batch"});
+                  {"plant", "supplier_lot", "material", "location", "covers", "order", "batch"});
     note_release_effects(*preview);
   }
   return terminal::report_gaps(*preview);
@@ -152,15 +153,15 @@ result<int> release_whole_hold(api_session& api, word_span words, const std::str
   auto steps = value_at(*plan, "/steps").items(), gaps = value_at(*plan, "/incomplete").items();
   for (auto& step : steps) {
     auto command = *body;
-    if (step.has("batch")) command.set("hold", plan->text("hold"));
+    if (step.has("batch") || step.has("order")) command.set("hold", plan->text("hold"));
     const auto path = step.text("path");
     const auto obstacle = obstacle_of(api, api.post(path, command, plan->text("authority"),
                                                     '-' + sha256_hex(path).substr(0, 12)));
     step.set("accepted", obstacle.empty());
     if (!obstacle.empty())
       gaps.emplace_back(step.text("batch") + step.text("supplier_lot") + step.text("material") +
-                        step.text("location") + step.text("covers") + " in " + step.text("plant") +
-                        " is not released: " + obstacle);
+                        step.text("location") + step.text("covers") + step.text("order") + " in " +
+                        step.text("plant") + " is not released: " + obstacle);
   }
   plan->set("steps", steps).set("complete", gaps.empty()).set("incomplete", gaps);
   if (api.wants_json()) {
@@ -172,7 +173,7 @@ result<int> release_whole_hold(api_session& api, word_span words, const std::str
                                      "show` says when the systems have followed.");
     terminal::section(
         "Steps", steps,
-        {"plant", "supplier_lot", "material", "location", "covers", "batch", "accepted"});
+        {"plant", "supplier_lot", "material", "location", "covers", "order", "batch", "accepted"});
     note_release_effects(*plan);
   }
   return terminal::report_gaps(*plan);

@@ -78,7 +78,7 @@ void add_hold_list_route(route_table& routes) {
       `partially_enforced`|`partly_released`|`releasing`|`released`|`unknown`,
       problems: HoldProblem[], type, reason, placed_by?, placed_at?: Time, supplier_lot?, supplier?,
       material?, location?, covers? "Its scopes in words; the hold's view has them in full",
-      plants: string[] "Those with lots of the hold", waits_for: string[], not_notified: string[],
+      plants: string[] "Those with lots or orders of the hold", waits_for: string[], not_notified: string[],
       doubt_causes: string[] "Why it may not reach everything; see GET /v1/doubt-causes",
       by_plant: {plant, problems: HoldProblem[], waits_for: string[], not_notified: string[]}[]
         "The same for each readable plant on its own"})");

@@ -7,12 +7,13 @@
 #include <array>
 
 #include "nodes/gateway/domain/read_systems.hpp"
+#include "nodes/gateway/quality/order_hold_parts.hpp"
 #include "schemas/quality/supplier_containment_generated.h"
 
 namespace millrace::gateway {
 namespace {
 
-constexpr std::array hold_part_kinds{"hold", "supplier_containment"};
+constexpr std::array hold_part_kinds{"hold", "supplier_containment", "held_orders"};
 constexpr std::uint32_t hold_events_max = 1000;
 
 class hold_search : public std::enable_shared_from_this<hold_search> {
@@ -72,6 +73,7 @@ class hold_search : public std::enable_shared_from_this<hold_search> {
     for (const auto status : millrace::supplier_containment::EnumValuesStatus())
       if (status != millrace::supplier_containment::Status::withdrawn)
         list("supplier_containment", EnumNameStatus(status));
+    list("held_orders", "held");
     reads->run([self = shared_from_this()] { self->read_events(0); });
   }
 
@@ -126,10 +128,12 @@ class hold_search : public std::enable_shared_from_this<hold_search> {
   }
 
   void take_part(const actor_view& v) {
-    if (v.quarantined.empty())
-      parts_[v.where.id].push_back(hold_part_of(v));
-    else
+    if (!v.quarantined.empty())
       found_.unavailable.insert(v.where.plant);
+    else if (v.where.kind == "held_orders")
+      std::ranges::move(order_hold_parts(v), std::back_inserter(parts_[v.where.id]));
+    else
+      parts_[v.where.id].push_back(hold_part_of(v));
   }
 
   void read_evidence() {
@@ -146,6 +150,7 @@ class hold_search : public std::enable_shared_from_this<hold_search> {
   void finish() {
     known_.open.clear();
     for (auto& [id, parts] : parts_) {
+      drop_earlier_order_holds(parts);
       for (auto& part : parts) part.judge(found_.systems.at(part.plant));
       if (std::ranges::any_of(parts, &hold_part::is_open)) known_.open.insert(id);
       for (auto& whole : join_hold_parts(std::move(parts)))

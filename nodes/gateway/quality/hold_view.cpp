@@ -5,7 +5,9 @@
 #include "actors/inventory/stock.hpp"
 #include "actors/masterdata/supplier_parts.hpp"
 #include "actors/policy/rules.hpp"
+#include "actors/quality/doubts/unheld_lots.hpp"
 #include "actors/quality/doubts/unread.hpp"
+#include "nodes/gateway/domain/read_records.hpp"
 #include "nodes/gateway/domain/recall_request.hpp"
 #include "nodes/gateway/quality/acknowledgers.hpp"
 #include "nodes/gateway/quality/customer_table_view.hpp"
@@ -120,6 +122,7 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
     for (const auto& part : whole_.parts)
       if (part.covers == hold_part::role::lots && may_read(part.plant))
         read_recall(*reads, {part.plant, "hold", part.id});
+    feed_search(*reads, known_, [this] { find_unheld_lots(); });
     reads->run([self = shared_from_this()] { self->read_units(); });
   }
 
@@ -137,10 +140,19 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
     return reads;
   }
 
+  void find_unheld_lots() {
+    reasons_.clear();
+    for (const auto& part : whole_.parts)
+      if (part.covers == hold_part::role::lots && part.in_force() && may_read(part.plant))
+        std::ranges::move(actors::doubts::unheld_lots(known_, part.plant, part.id),
+                          std::back_inserter(reasons_));
+  }
+
   /// A process also lists descendants in other plants. Each lot is taken from its own plant.
   std::shared_ptr<read_group> read_lots() {
     auto reads = new_reads();
     for (const auto& part : whole_.parts) {
+      if (part.covers == hold_part::role::order) continue;
       if (part.covers != hold_part::role::lots) {
         read_withdrawal(*reads, {part.plant, "supplier_containment", part.id});
         continue;
@@ -324,6 +336,8 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
       set_time(out, "enforced_at", part.enforced_at);
       set_time(out, "released_at", part.released_at);
     }
+    if (part.covers == hold_part::role::order)
+      return may_read(part.plant) ? out.set("order", part.order) : out;
     if (part.covers != hold_part::role::lots) {
       if (may_read(part.plant)) out.set("scopes", scopes_json(part.scopes));
       return out.set("quality_event", part.covers == hold_part::role::quality_event);
@@ -375,15 +389,18 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
     if (runs_recall())  // it is newer than the last review
       for (auto& part : whole_.parts) part.doubt_causes = actors::doubts::lasting_causes(reasons_);
     auto out = whole_.summary(call_->who, unavailable_);
-    json_value::array parts, containments;
+    json_value::array parts, containments, orders;
     std::ranges::stable_sort(whole_.parts, {}, &hold_part::plant);
     for (const auto& part : whole_.parts)
-      (part.covers == hold_part::role::lots ? parts : containments).push_back(part_json(part));
+      (part.covers == hold_part::role::lots    ? parts
+       : part.covers == hold_part::role::order ? orders
+                                               : containments)
+          .push_back(part_json(part));
     json_value::array covered;
     for (const auto& one : containments)
       if (const auto* own = one.find("scopes"))
         std::ranges::copy(own->items(), std::back_inserter(covered));
-    out.set("scopes", std::move(covered));
+    out.set("scopes", std::move(covered)).set("orders", std::move(orders));
     out.set("authority", authority()).set("parts", std::move(parts));
     for (auto& one : escaped_)
       set_text(one, "unit", units_[{one.text("plant"), one.text("batch")}]);
@@ -439,6 +456,15 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
       if (part.covers == hold_part::role::quality_event && part.in_force())
         return {"The hold belongs to the supplier containment " + part.plant + '/' + part.id +
                 ". Withdraw the containment to end it."};
+    // Orders come first, because a held order's next output would open the hold again.
+    for (const auto& part : whole_.parts) {
+      if (part.covers != hold_part::role::order || !part.in_force()) continue;
+      if (may_read(part.plant))
+        add({part.plant, "order", part.order}, "order", part.order);
+      else
+        remains.insert("An order in " + part.plant + " stays held, because " + part.plant +
+                       " is outside this client's rights.");
+    }
     for (const auto& part : whole_.parts) {
       if (part.covers != hold_part::role::supplier_lot || !part.in_force()) continue;
       const address process{part.plant, "supplier_containment", part.id};
@@ -503,6 +529,7 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
   whole_hold whole_;
   std::set<std::string> unavailable_;
   std::map<std::string, actors::doubts::plant_systems> systems_;
+  actors::doubts::records known_;
   actors::doubts::reasons reasons_;
   std::vector<held_lot> lots_;
   json_value::array escaped_, customers_, decisions_;
@@ -550,7 +577,7 @@ void add_hold_view_routes(route_table& routes) {
       parts: {...HoldPart, lots?: integer, systems: HoldProof[]}[],
       containments: {...HoldPart, quality_event: boolean, scopes?: Scope[]}[]
         "These hold later receipts and outputs",
-      scopes: Scope[],
+      scopes: Scope[], orders: {...HoldPart, order?}[],
       lots: {plant, batch, material, origin: boolean, status: `waiting`|`held`|`released`,
              systems: {system, status, document?, reason?}[]}[] "One page, origins first",
       origins: {plant, batch, serials?: string[] "Absent with reasons=false"}[],
@@ -581,7 +608,7 @@ void add_hold_view_routes(route_table& routes) {
               .plants = api::scope::filtered,
               .query = "plant?",
               .response = R"({hold, authority,
-                steps: {plant, path "POST a reason here; to a batch also `hold`", batch?,
+                steps: {plant, path "POST a reason here; to a batch or an order also `hold`", batch?, order?,
                         supplier_lot?, material?, location?, covers?}[],
                 held: {plant, lots: integer}[], other_holds: {plant, batch, holds: string[]}[],
                 recall: boolean "A recall is open, and stays so",

@@ -244,7 +244,7 @@ json_value whole_hold::summary(const identity& client,
   json_value::array by_plant;
   std::string covers;
   for (const auto& one : parts) {
-    if (one.covers == hold_part::role::lots) plants.insert(one.plant);
+    if (one.covers == hold_part::role::lots || !one.order.empty()) plants.insert(one.plant);
     if (!client.may_access(one.plant)) continue;
     if (readable.insert(one.plant).second)
       by_plant.push_back(plant_summary(*this, one.plant, client));

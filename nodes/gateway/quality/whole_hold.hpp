@@ -1,5 +1,5 @@
-// A hold is one process in each plant that it reaches, and a further one if it covers a supplier
-// lot. These pure functions put the parts together.
+// A hold is one process in each plant that it reaches, a further one if it covers a supplier lot,
+// and a part for each order. These pure functions put the parts together.
 #pragma once
 
 #include <set>
@@ -14,7 +14,7 @@
 namespace millrace::gateway {
 
 struct hold_part {
-  enum class role : std::uint8_t { lots, supplier_lot, quality_event };
+  enum class role : std::uint8_t { lots, supplier_lot, quality_event, order };
 
   role covers = role::lots;
   std::string plant, id;
@@ -31,6 +31,7 @@ struct hold_part {
   std::vector<std::string> doubt_causes;  // as the last review found them
   actors::doubts::reasons unproven;       // why its plant's systems may no longer have the hold
   std::vector<actors::scopes::definition> scopes = {};  // of a standing hold or a quality event
+  std::string order;                      // if it covers one
 
   /// Takes what is known about the systems of its plant.
   void judge(const actors::doubts::plant_systems& systems);

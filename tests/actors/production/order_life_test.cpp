@@ -239,7 +239,7 @@ BOOST_AUTO_TEST_CASE(a_held_order_tells_its_release_and_lets_go_by_the_holds_aut
       .when(let_go("OH-2"), System::mes)
       .then_refused("command.not_owner")
       .when(let_go("OH-2"), System::qms)
-      .then_effects({"tell order_release/1000042"});
+      .then_effects({"tell order_release/1000042", "tell held_orders/OH-2"});
   BOOST_CHECK(g.state().holds.empty());
 }
 

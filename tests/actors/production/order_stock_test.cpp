@@ -243,8 +243,9 @@ BOOST_AUTO_TEST_CASE(a_rework_does_not_answer_a_hold_on_its_location) {
            order_floor::consumption("G", "BAD", 200, place));
     f.run();
     f.produce("P-1", 100);
-    BOOST_REQUIRE_EQUAL(f.lot("F").holds.size(), 1u);
-    BOOST_CHECK(f.lot("F").holds[0].hold.starts_with("unreleased-"));
+    BOOST_REQUIRE_EQUAL(f.lot("F").holds.size(), 2u);
+    BOOST_CHECK_EQUAL(f.lot("F").holds[0].hold, "P");
+    BOOST_CHECK(f.lot("F").holds[1].hold.starts_with("unreleased-"));
   }
 }
 
