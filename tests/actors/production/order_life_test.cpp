@@ -220,7 +220,7 @@ BOOST_AUTO_TEST_CASE(a_held_order_tells_its_release_and_lets_go_by_the_holds_aut
   auto g = asked();
   g.when(hold(), System::wms)
       .then_event_names({"OrderHeld"})
-      .then_effects({"tell order_release/1000042"})
+      .then_effects({"tell order_release/1000042", "tell held_orders/OH-1"})
       .when(hold(), System::wms)
       .then_refused("order.hold_exists");
   BOOST_CHECK_EQUAL(g.state().holds.at(0).placed_by, "dev-wms");
@@ -245,7 +245,9 @@ BOOST_AUTO_TEST_CASE(a_held_order_tells_its_release_and_lets_go_by_the_holds_aut
 
 BOOST_AUTO_TEST_CASE(a_hold_before_any_release_goes_with_the_request) {
   auto g = created();
-  g.when(hold(), System::mes).then_effects({}).when(RequestReleaseT(), System::erp);
+  g.when(hold(), System::mes)
+      .then_effects({"tell held_orders/OH-1"})
+      .when(RequestReleaseT(), System::erp);
   const auto begin = g.sent<actors::order_release, order_release::StartT>();
   BOOST_REQUIRE(begin);
   BOOST_CHECK_EQUAL(begin->holds.at(0), "OH-1");
