@@ -180,12 +180,13 @@ class Consumptions(Discards):
             self.doubts()
 
     def test_a_made_from_report_that_was_parked_at_its_output(self):
-        body = {"report": "R", "inputs": [{"batch": "L"} | amount(5)]}
-        self.shop.send("mes", "batches/N/made-from", body, 202)
+        self.shop.receive("N", 1, material="P")
+        body = {"report": "R", "inputs": [{"batch": "L"} | amount(5)]} | amount(5)
+        self.shop.send("mes", "batches/N/made-from", body | {"material": "D"}, 202)
         self.discard(self.shop.codes()[0])
         self.doubts("discarded_input")
         self.doubts(lot="M")
-        self.shop.send("mes", "batches/N/made-from", body | {"material": "P"} | amount(5))
+        self.shop.send("mes", "batches/N/made-from", body | {"material": "P"})
         self.doubts()
 
 
