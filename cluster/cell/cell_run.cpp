@@ -929,7 +929,10 @@ void cell::run::discard(asked& a) {
       c_.env_->has_feature(feature::plant_data) && allowed(a)) {
     a.in = discard_input{{a.command, a.fact->body}};
     a.from = sender_of(*a.fact);
-    d = decide(a);
+    // An actor that does not exist may tell others of the discard, which must not create it.
+    const bool only_tells = c_.sequence_ == 0 && c_.env_->has_feature(feature::discarded_reports);
+    d = only_tells ? decide_on_copy(a, false) : decide(a);
+    if (only_tells && (d.spoilt || !d.events.empty())) d = {};
     if (d.spoilt || d.code == unseen) return finish(a, std::move(d));
     if (d.outcome == engine::Outcome::refused) d = {};
   }

@@ -161,7 +161,7 @@ class Nonconformances(Case):
         super().setUp()
         self.shop.receive("L41", 10)
         self.shop.send("qms", "nonconformances/N/raise", {"title": "Dents", "lots": [{"batch": "L41"}, {"batch": "L4Z"}]})
-        self.expect("lot_not_held")
+        self.expect("listed_lot_not_held")
 
     def expect(self, *causes):
         becomes(lambda: [one["cause"] for one in self.view("enforced", "N")["doubts"]], list(causes))
@@ -177,7 +177,7 @@ class Nonconformances(Case):
 
     def test_a_late_lot_is_a_doubt_until_it_is_held(self):
         self.shop.receive("L4Z", 10)
-        self.expect("lot_not_held")
+        self.expect("listed_lot_not_held")
         self.shop.send("qms", "nonconformances/N/add-lots", {"lots": [{"batch": "L4Z"}]})
         self.expect()
 

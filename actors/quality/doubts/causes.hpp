@@ -79,6 +79,7 @@ inline constexpr auto rows = std::to_array<cause_row>({
     {"unit_unknown", unread, action, "serial number {subject} was not found in lot {batch}"},
     {"name_unmatched", unread, action, "{subject} matches nothing: there is {lacking}",
      "check its spelling, and the plant"},
+    {"hold_incomplete", unread, action, "the recalled hold has a doubt of its own"},
     {"parameter_unknown", unread, action, "the parameter {subject} is not known, and was ignored",
      "correct its name, or leave it out"},
     {"no_receipt", unread, action,
@@ -233,7 +234,7 @@ inline constexpr auto rows = std::to_array<cause_row>({
      "been recalled stock",
      "send made-from with the right lot, reverse that report, or sign explain-difference with "
      "doubt {id} at lot {lot}"},
-    {"lot_not_held", misfit, doubt,
+    {"listed_lot_not_held", misfit, doubt,
      "nonconformance {order} names lot {plant}/{subject}, which could not be held[ ({code})]",
      "send add-lots with the right lot, and if the number was wrong, sign explain-difference with "
      "doubt {id} at lot {lot}"},

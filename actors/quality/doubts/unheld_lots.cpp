@@ -25,7 +25,7 @@ reasons unheld_lots(records& known, const std::string& plant, const std::string&
     for (const auto& row : known.rows({plant, "batch", one.batch}, "holds"))
       is_held |= row.key == hold && !row.as<millrace::batch::HoldRowT>().released_at.given();
     if (is_held) continue;
-    out.push_back({.why = "lot_not_held",
+    out.push_back({.why = "listed_lot_not_held",
                    .plant = plant,
                    .batch = placed.batch,
                    .order = id,

@@ -44,7 +44,7 @@ reasons unpreviewed(const std::set<std::string>& unavailable, bool has_unlinked)
   return out;
 }
 
-reasons unheld_lots(const hold_coverage& hold) {
+reasons lots_beyond_hold(const hold_coverage& hold) {
   reasons out;
   const auto add = [&out](cause why, const lot_id& lot) {
     out.push_back({.why = why, .plant = lot.plant, .batch = lot.batch, .lots = {lot}});

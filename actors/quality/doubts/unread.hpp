@@ -25,7 +25,7 @@ struct hold_coverage {
   const std::set<lot_id>& reached;
   bool is_by_supplier_lot;
 };
-[[nodiscard]] reasons unheld_lots(const hold_coverage& hold);
+[[nodiscard]] reasons lots_beyond_hold(const hold_coverage& hold);
 
 /// Without the lot's material and unit.
 [[nodiscard]] reason sent_to_other_site(const lot_id& lot, const millrace::batch::ShippedRowT& row);

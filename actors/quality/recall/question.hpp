@@ -22,8 +22,9 @@ struct question {
   std::vector<plant_scope> scopes = {};
   std::vector<lot_id> lots = {};  // further origins: lots and units
   std::vector<std::string> unknown_parameters = {};
-  timestamp at = {};           // not given = now
-  bool lists_possible = true;  // also trace the lots of the doubts
+  std::vector<std::string> hold_gaps = {};  // if the lots are those of a hold: its `incomplete`
+  timestamp at = {};                        // not given = now
+  bool lists_possible = true;               // also trace the lots of the doubts
 };
 
 struct plant_facts {

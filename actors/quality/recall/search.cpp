@@ -341,6 +341,8 @@ void search::add_scope_evidence(doubts::recall_evidence& evidence) {
   }
   for (const auto& name : asked_.unknown_parameters)
     evidence.met.push_back(doubts::unknown_parameter(name));
+  for (const auto& text : asked_.hold_gaps)
+    evidence.met.push_back({.why = "hold_incomplete", .text = text});
 }
 
 void search::collect_evidence() {

@@ -229,9 +229,10 @@ void find_hold_doubts(core& g, const call_ptr& c, hold_reach hold,
       asked.scopes, [](const auto& one) { return one.given.supplier_lot.empty(); });
   const auto take = [reached = std::move(hold.reached), is_by_supplier_lot,
                      then = std::move(then)](recall_result found) {
-    std::ranges::move(actors::doubts::unheld_lots({found.traced, found.origin_count, found.unlinked,
-                                                   reached, is_by_supplier_lot}),
-                      std::back_inserter(found.reasons));
+    std::ranges::move(
+        actors::doubts::lots_beyond_hold(
+            {found.traced, found.origin_count, found.unlinked, reached, is_by_supplier_lot}),
+        std::back_inserter(found.reasons));
     then(std::move(found.reasons));
   };
   recall_options options{traced_lots_max(g), std::move(hold.unavailable), hold.waits_for_inputs,

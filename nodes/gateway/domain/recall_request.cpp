@@ -36,6 +36,8 @@ void take_hold(recall_request& to, json_value view) {
         to.scopes.push_back(*given);
         to.asked.scopes.push_back(actors::recall::scope_in_plant(*given, part.text("plant")));
       }
+  for (const auto& gap : health::items(view, "incomplete"))
+    to.asked.hold_gaps.push_back(gap.text());
   to.single = {{}, view.text("supplier"), view.text("supplier_lot")};
   to.hold = std::move(view);
 }

@@ -58,7 +58,6 @@ class trace_records : public std::enable_shared_from_this<trace_records> {
                          {"placed_by", request.hold.text("placed_by")},
                          {"placed_at", request.hold.text("placed_at")},
                          {"reason", request.hold.text("reason")}});
-    for (const auto& gap : health::items(request.hold, "incomplete")) gaps_.insert(gap.text());
     if (is_backward())
       for (const auto& name : request.asked.unknown_parameters)
         gaps_.insert(text_of(actors::doubts::unknown_parameter(name)));
