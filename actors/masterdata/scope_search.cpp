@@ -31,11 +31,17 @@ class scope_search {
       progress_.scopes = static_cast<std::uint32_t>(all.size());
       progress_.asks_orders = std::ranges::any_of(all, scopes::asks_orders);
     }
-    if (progress_.open == 0) {
-      if (again || progress_.failed) progress_.searched = 0;
-      progress_.failed = false;
-      begin_scope();
-    }
+    if (again || progress_.failed) return repeat();
+    if (progress_.open == 0) begin_scope();
+    store();
+  }
+
+  /// Starts from the first scope, as soon as the open requests have ended.
+  void repeat() {
+    progress_.searched = 0;
+    progress_.failed = false;
+    progress_.begun_at = {};
+    if (progress_.open == 0) begin_scope();
     store();
   }
 
@@ -46,9 +52,11 @@ class scope_search {
 
   void take_answer(request_type what, const answer& a) {
     --progress_.open;
-    if (!a.granted() && a.code != "actor.unknown") fail(a);
-    if (what == request_type::page && a.granted()) take_page(a);
-    if (progress_.open == 0 && !progress_.failed) ask_next();
+    if (progress_.begun_at.given()) {
+      if (!a.granted() && a.code != "actor.unknown") fail(a);
+      if (what == request_type::page) take_page(a);
+    }
+    if (progress_.open == 0) progress_.begun_at.given() ? ask_next() : begin_scope();
     store();
   }
 
@@ -128,7 +136,7 @@ class scope_search {
     begin_scope();
   }
 
-  /// An empty result would leave lots free. The search waits for `retry`.
+  /// The search goes on, but the hold is not enforced until a `retry` has succeeded.
   void fail(const answer& a) {
     if (std::exchange(progress_.failed, true)) return;
     millrace::supplier_containment::BatchesReportedT report;
@@ -177,8 +185,11 @@ made scope_search_answered(step& s, const answer& a) {
 }
 
 made work_found(step& s, const sp::WorkFoundT& c) {
-  if (const auto* open = find_containment(s.next, c.containment);
-      open && is_searching_scopes(*open))
+  const auto* open = find_containment(s.next, c.containment);
+  if (open == nullptr || !open->search || open->lifting) return s.done();
+  if (c.lots.empty())
+    scope_search(s, *open).repeat();
+  else if (is_searching_scopes(*open))
     scope_search(s, *open).take_work(c);
   return s.done();
 }

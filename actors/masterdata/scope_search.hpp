@@ -15,7 +15,7 @@ void search_scopes(step& s, const sp::ContainT& c, bool again);
 [[nodiscard]] made work_found(step& s, const sp::WorkFoundT& c);
 
 [[nodiscard]] inline bool is_searching_scopes(const sp::ContainmentT& c) {
-  return c.search && !c.lifting && c.search->searched < c.search->scopes;
+  return c.search && !c.lifting && (c.search->searched < c.search->scopes || c.search->failed);
 }
 
 }  // namespace millrace::actors::suppliers

@@ -48,7 +48,7 @@ class Balances(Recalls):
 
     def test_a_recall_starts_from_a_lot_or_a_supplier_lot(self):
         self.assertEqual(self.recall("batch=L")["batches"], self.recall()["batches"])
-        for query, status in (("", 422), ("batch=L&supplier_lot=X", 422), ("batch=NONE", 404)):
+        for query, status in (("", 422), ("batch=L&made=yesterday", 422), ("batch=NONE", 404)):
             self.assertEqual(self.cluster.request("GET", f"/v1/views/recall?plant={self.plant}&{query}").status, status, query)
 
     def test_a_unit_has_its_own_balance(self):

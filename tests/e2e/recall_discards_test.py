@@ -179,6 +179,14 @@ class Consumptions(Discards):
                 self.shop.consume(report, "M", 7)
             self.doubts()
 
+    def test_a_made_from_report_whose_output_never_came(self):
+        body = {"report": "R", "inputs": [{"batch": "L"} | amount(5)]}
+        self.shop.send("mes", "batches/N/made-from", body, 202)
+        self.discard(self.shop.codes()[0])
+        self.doubts("discarded_input")
+        self.shop.send("mes", "batches/N/made-from", body | {"material": "P"} | amount(5))
+        self.doubts()
+
     def test_a_made_from_report_that_was_parked_at_its_output(self):
         self.shop.receive("N", 1, material="P")
         body = {"report": "R", "inputs": [{"batch": "L"} | amount(5)]} | amount(5)

@@ -35,10 +35,15 @@ std::optional<span> period_of(std::string_view text, std::string_view zone) {
   return span_of(*from, *until);
 }
 
+bool is_reversed(const span& period) { return period.until.given() && period.until < period.from; }
+
 std::vector<span> periods_of(const names& texts, std::string_view zone) {
   std::vector<span> out;
   // A checked period can be unreadable only at the limits of the calendar. It then covers all time.
-  for (const auto& text : texts) out.push_back(period_of(text, zone).value_or(span()));
+  for (const auto& text : texts) {
+    auto& added = out.emplace_back(period_of(text, zone).value_or(span()));
+    if (is_reversed(added)) std::swap(added.from, added.until);  // only one end has an offset
+  }
   return out;
 }
 
@@ -50,8 +55,11 @@ std::string fault_of(const field& of, const std::string& value) {
   if (!period)
     return "is no period: " + value +
            ". Write days or times, as in 2026-12-23..2026-12-25 or 2026-12-23T14:00..";
-  const bool is_reversed = period->until.given() && period->until < period->from;
-  return is_reversed ? "ends before it starts: " + value : "";
+  const auto is_reversed_in = [&value](std::string_view zone) {
+    return is_reversed(period_of(value, zone).value_or(span()));
+  };
+  const bool in_all_zones = is_reversed_in("Etc/GMT-14") && is_reversed_in("Etc/GMT+12");
+  return in_all_zones ? "ends before it starts: " + value : "";
 }
 
 }  // namespace

@@ -65,7 +65,10 @@ finding judge_expiry(const scope& asked, const lot_evidence& lot) {
 judgement judge_fields(const scope& asked, const lot_evidence& lot) {
   auto received = if_so(!asked.asks_receipts());
   for (const auto& one : lot.receipts) received = std::max(received, judge_receipt(asked, one));
-  const auto found = std::min({received, judge_making(asked, lot), judge_expiry(asked, lot)});
+  auto origin = std::min(received, judge_making(asked, lot));
+  if (lot.lacks_source)
+    origin = std::max(origin, undecided("the lot that it came from is not known"));
+  const auto found = std::min(origin, judge_expiry(asked, lot));
   const bool by_unit = !asked.given.serial.empty();
   if (found.is == verdict::out || (by_unit && lot.units.empty())) return {};
 

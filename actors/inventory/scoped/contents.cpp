@@ -47,8 +47,8 @@ class content_search {
     const auto id = lots_[n].id;
     const auto* state = reader_.lot(id);
     if (state != nullptr) lots_[n].material = state->material;
-    if (n != 0 && has(components_, lots_[n].material)) {
-      lots_[n].has.whole = verdict::in;
+    if (has(components_, lots_[n].material)) {
+      if (n != 0) lots_[n].has.whole = verdict::in;  // the component does not contain itself
       return;
     }
     const bool lacks_inputs = state == nullptr || state->opening_stock || state->counted_in ||

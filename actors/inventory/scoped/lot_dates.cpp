@@ -2,6 +2,7 @@
 #include "actors/inventory/scoped/lot_dates.hpp"
 
 #include "actors/common/scope/searches.hpp"
+#include "actors/inventory/made_from.hpp"
 
 namespace millrace::actors::batches {
 namespace {
@@ -54,6 +55,9 @@ void evolve_dates(lot::StateT& state, const lot::EventUnion& event, timestamp at
     state.dated |= state.movements == 0 || state.arrived.is_zero();
     note_arriving_expiry(state, e->expires, e->named_expiry.given());
   }
+  if (const auto* e = event.AsInputLinked(); e != nullptr && state.entries)
+    if (const auto& link = *e->link; is_made_from(link.order) && link.at.given())
+      note_entry(state, std::min(link.at, state.entries->from), state.entries->until, at);
   if (const auto* e = event.AsPastRecorded(); e != nullptr && e->dated) note_history(state, *e, at);
   if (const auto* e = event.AsExpiryChanged(); e != nullptr && e->dated && !state.undated)
     if (e->expires != state.expires) remember_expiry(state, state.expires);

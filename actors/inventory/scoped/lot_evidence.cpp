@@ -2,6 +2,7 @@
 // supplier counts as work on the lot once the lot has such a report.
 #include "actors/inventory/scoped/lot_evidence.hpp"
 
+#include "actors/inventory/made_from.hpp"
 #include "actors/inventory/records/movement_keys.hpp"
 #include "schemas/text.hpp"
 
@@ -10,10 +11,15 @@ namespace {
 
 namespace lot = millrace::batch;
 
+bool has_source(const lot::SupplierLotRowT& from) {
+  return !from.supplier.empty() || !from.supplier_lot.empty();
+}
+
 class arrivals {
  public:
-  arrivals(const scope& asked, lot_reader& reader, const lot::StateT& state, lot_evidence& to)
-      : reader_(reader), state_(state), id_{asked.plant, to.id}, zone_(asked.zone), to_(to) {}
+  arrivals(const scope& asked, lot_reader& reader, lot_id id, const lot::StateT& state,
+           lot_evidence& to)
+      : reader_(reader), state_(state), id_(std::move(id)), zone_(asked.zone), to_(to) {}
 
   void collect() {
     if (state_.inputs != 0)
@@ -23,6 +29,7 @@ class arrivals {
     const bool is_only_made = state_.dated && !state_.entries;
     if (!is_only_made) add_receipts();
     if (state_.past) add_history();
+    if (first_output_.given() && !state_.past) add_earlier_work();
     add_sources_without_receipt();
     if (made_from_.given()) add_work(span_of(made_from_, made_until_), true, false);
   }
@@ -48,10 +55,10 @@ class arrivals {
   }
 
   void add(const std::string& supplier, const std::string& supplier_lot, const span& when) {
-    const bool has_source = !supplier.empty() || !supplier_lot.empty();
-    if (is_linked_ && !has_source) return add_output(when);
+    const bool is_bought = !supplier.empty() || !supplier_lot.empty();
+    if (is_linked_ && !is_bought) return add_output(when);
     to_.receipts.push_back({std::string(trim_blanks(supplier)),
-                            std::string(trim_blanks(supplier_lot)), when, has_source});
+                            std::string(trim_blanks(supplier_lot)), when, is_bought});
   }
 
   /// Opening stock and found stock arrived at an unknown time before their report.
@@ -63,19 +70,25 @@ class arrivals {
 
   void add_receipts() {
     bool has_first = state_.dated, has_last = state_.dated || !state_.last_arrival.given();
+    std::vector<lot::MovementRowT> rows;
     for (const auto* prefix : {movement_key::receipts, movement_key::unnamed_receipts})
-      for (const auto& [key, body] : reader_.rows(id_, "movements", prefix)) {
-        const auto row = unpack_table<lot::MovementRowT>(body);
-        has_first |= row.at == state_.received_at;
-        has_last |= row.at == state_.last_arrival || row.occurred_at == state_.last_arrival;
-        const bool is_return = !row.lines.empty() && row.lines[0].type == lot::StockType::returns;
-        const bool repeats_history =
-            state_.past && state_.past->has_origin && row.quantity <= state_.past->opening;
-        if (row.reversed || is_return || repeats_history) continue;
+      for (const auto& [key, body] : reader_.rows(id_, "movements", prefix))
+        rows.push_back(unpack_table<lot::MovementRowT>(body));
+    std::ranges::sort(rows, {}, &lot::MovementRowT::at);
+    // The first receipts are the opening stock, whose origin the imported history has.
+    auto opening = state_.past && state_.past->has_origin ? state_.past->opening : decimal();
+    for (const auto& row : rows) {
+      has_first |= row.at == state_.received_at;
+      has_last |= row.at == state_.last_arrival || row.occurred_at == state_.last_arrival;
+      if (row.reversed || (!row.lines.empty() && row.lines[0].type == lot::StockType::returns))
+        continue;
+      const bool is_opening = row.quantity <= opening && !(row.source && has_source(*row.source));
+      if (is_opening) opening -= row.quantity;
+      if (!is_opening)
         add(row.source ? row.source->supplier : state_.supplier,
             row.source ? row.source->supplier_lot : state_.supplier_lot,
             time_of(row.occurred_at, row.at));
-      }
+    }
     // Below feature level 6, a receipt without an id left no row.
     const bool began_otherwise = state_.past || !state_.order.empty() || !state_.root.empty() ||
                                  !state_.returned.empty() || (state_.inputs != 0 && !is_linked_);
@@ -86,6 +99,15 @@ class arrivals {
     for (const auto from : {state_.last_arrival, std::min(first.until, state_.last_arrival)})
       add(has_one_source ? state_.supplier : "", has_one_source ? state_.supplier_lot : "",
           span_of(from, state_.last_arrival));
+  }
+
+  /// A made-from report can be older than the receipt that has booked its output.
+  void add_earlier_work() {
+    const auto booked = first_output_;
+    for (const auto& row : reader_.inputs(id_, state_))
+      if (row.link && !row.removed_at.given() && is_made_from(row.link->order) &&
+          row.link->at.given() && row.link->at < booked)
+        add_output(instant_or_day(row.link->at, zone_));
   }
 
   void add_history() {
@@ -135,6 +157,38 @@ class arrivals {
   timestamp first_output_, last_output_, made_from_, made_until_;
 };
 
+void add_origin(const scope& asked, lot_reader& reader, const lot_id& id, const lot::StateT& state,
+                lot_evidence& to) {
+  lot_evidence own;
+  arrivals(asked, reader, id, state, own).collect();
+  to.receipts.insert(to.receipts.end(), own.receipts.begin(), own.receipts.end());
+  to.work.insert(to.work.end(), own.work.begin(), own.work.end());
+  if (asked.asks_work())
+    for (const auto& row : reader.work(id, state))
+      to.work.insert(to.work.end(), row.work.begin(), row.work.end());
+}
+
+/// A part is usually recalled as a descendant of its lot. If the scope names only the part, it was
+/// made and received when that lot was.
+void add_origins_of_part(const scope& asked, lot_reader& reader, const lot::StateT& state,
+                         lot_evidence& to) {
+  std::set<lot_id> seen{{asked.plant, to.id}};
+  for (std::vector open{std::pair(*seen.begin(), &state)}; !open.empty();) {
+    const auto [part, of_part] = open.back();
+    open.pop_back();
+    for (const auto& row : reader.inputs(part, *of_part)) {
+      if (!row.link || row.removed_at.given() || !row.link->order.empty()) continue;
+      const lot_id whole{row.link->plant.empty() ? part.plant : row.link->plant, row.link->batch};
+      if (!seen.insert(whole).second) continue;
+      const auto* source = reader.can_scan(whole) ? reader.lot(whole) : nullptr;
+      to.lacks_source |= source == nullptr;
+      if (source == nullptr) continue;
+      add_origin(asked, reader, whole, *source, to);
+      open.emplace_back(whole, source);
+    }
+  }
+}
+
 void add_expiries(const scope& asked, lot_reader& reader, const lot::StateT& state,
                   lot_evidence& to) {
   constexpr std::int64_t day_ms = 86'400'000;
@@ -174,10 +228,11 @@ judgement judge_lot(const scope& asked, lot_reader& reader, const std::string& i
                     const lot::StateT& state) {
   if (!may_name(asked, id, state.erp_id, state.material)) return {};
   lot_evidence found{id, state.erp_id, state.material};
-  if (asked.asks_receipts() || asked.asks_work()) arrivals(asked, reader, state, found).collect();
-  if (asked.asks_work())
-    for (const auto& row : reader.work({asked.plant, id}, state))
-      found.work.insert(found.work.end(), row.work.begin(), row.work.end());
+  if (asked.asks_receipts() || asked.asks_work()) {
+    add_origin(asked, reader, {asked.plant, id}, state, found);
+    if (!asked.given.batch.empty() || !asked.given.serial.empty())
+      add_origins_of_part(asked, reader, state, found);
+  }
   if (!asked.expires.empty()) add_expiries(asked, reader, state, found);
   if (!asked.given.serial.empty()) add_units(asked, reader, state, found);
   found.has.whole = verdict::in;  // the inputs are followed only if nothing else rules the lot out

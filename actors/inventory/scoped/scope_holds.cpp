@@ -1,19 +1,23 @@
 // An undecided lot is held too: quality can release it, but cannot call back a shipment.
 #include "actors/inventory/scoped/scope_holds.hpp"
 
+#include <span>
+
 #include "actors/common/row_keys.hpp"
 #include "actors/inventory/scoped/lot_evidence.hpp"
 #include "actors/masterdata/standing_scopes.hpp"
+#include "actors/masterdata/supplier_parts.hpp"
 #include "actors/policy/plant_time.hpp"
+#include "cluster/lookups.hpp"
 
 namespace millrace::actors::batches {
 namespace {
 
-/// The lot's rows as this decision leaves them.
+/// The lot's rows as these events of the decision leave them.
 class rows_after_decision final : public evolution {
  public:
-  explicit rows_after_decision(step& s) : ctx_(s.ctx) {
-    for (const auto& event : s.d.events) {
+  rows_after_decision(step& s, std::span<const lot::EventUnion> events) : ctx_(s.ctx) {
+    for (const auto& event : events) {
       ++events_;
       put_rows(s.next, event, *this);
     }
@@ -53,7 +57,7 @@ class rows_after_decision final : public evolution {
 /// Lots of other plants, and those beyond the limit, are judged by their bills of materials.
 class own_lot_reader final : public scopes::lot_reader {
  public:
-  explicit own_lot_reader(step& s) : s_(s), rows_(s) {}
+  own_lot_reader(step& s, std::span<const lot::EventUnion> events) : s_(s), rows_(s, events) {}
 
   const lot::StateT* lot(const lot_id& id) override {
     constexpr std::size_t look_ups_max = 2'000;
@@ -66,6 +70,7 @@ class own_lot_reader final : public scopes::lot_reader {
   const millrace::material::StateT* material(const std::string&, const std::string& id) override {
     return s_.ctx.look_up<actors::material>(id);
   }
+  [[nodiscard]] bool can_scan(const lot_id& id) const override { return is_own(id); }
   keyed_rows<bytes> rows(const lot_id&, const std::string& table,
                          const std::string& prefix) override {
     return rows_.scan(table, prefix);
@@ -134,16 +139,45 @@ std::optional<serials> covered_by(step& s, own_lot_reader& reader, const scope_h
   return units.empty() ? std::nullopt : std::optional(serials(units.begin(), units.end()));
 }
 
+/// A hold that the lot had only inherited says nothing about the lot itself when it ends.
+bool was_released_origin(step& s, const std::string& hold) {
+  return s.ctx.has_row("holds", hold) &&
+         s.ctx.look_up_row<millrace::supplier::schema, millrace::supplier::ContainedBatchRowT>(
+             any_supplier, "contained_batches", suppliers::batch_key(hold, s.ctx.id()));
+}
+
+/// A late report can put a component into products that were judged without it.
+bool has_gained_component(step& s, own_lot_reader& after, const scope_hold& standing) {
+  const auto is_new_input = [](const lot::EventUnion& event) {
+    return event.AsInputLinked() || event.AsWorkNoted();
+  };
+  if (s.next.outputs == 0 || std::ranges::none_of(s.d.events, is_new_input)) return false;
+  const lot_id self{std::string(s.ctx.plant()), std::string(s.ctx.id())};
+  own_lot_reader before(s, {});
+  return std::ranges::any_of(standing.scopes, [&](const scopes::definition& given) {
+    if (given.contains.empty()) return false;
+    const auto had = scopes::contents_of(given.contains, before, self);
+    if (had.whole != scopes::verdict::out) return false;
+    const auto has = scopes::contents_of(given.contains, after, self);
+    return has.whole != scopes::verdict::out || has.units != had.units;
+  });
+}
+
 void hold_covered_stock(step& s, std::string_view searching) {
   const auto holds = holds_with_scopes(s.ctx, false);
   if (holds.empty() || s.next.material.empty()) return;
   const bool has_new_stock = std::ranges::any_of(s.d.events, brings_new_stock);
-  own_lot_reader reader(s);
+  own_lot_reader reader(s, s.d.events);
   millrace::supplier::CheckLotT check;
   for (const auto& standing : holds) {
     const auto& id = standing.hold->containment;
     const auto* open = find_hold(s, id);
-    const bool was_released = open ? open->cleared_at.given() : s.ctx.has_row("holds", id);
+    if (has_gained_component(s, reader, standing)) {
+      millrace::supplier::WorkFoundT again;
+      again.containment = id;
+      s.d.tell<millrace::supplier::schema>(any_supplier, again, Lane::hold);
+    }
+    const bool was_released = open ? open->cleared_at.given() : was_released_origin(s, id);
     const bool is_origin = open && is_active(*open) && comes_from(*open, s.ctx.id(), {});
     const bool is_held = is_origin && !is_part(*open);
     if ((was_released && !has_new_stock) || (is_held && id != searching)) continue;
@@ -168,6 +202,17 @@ void hold_covered_stock(step& s, std::string_view searching) {
   if (!check.holds.empty()) s.d.tell<millrace::supplier::schema>(any_supplier, check, Lane::hold);
 }
 
+/// A plant that is younger than a hold on all plants learns of it by registering.
+void register_plant(step& s) {
+  const auto* keeper = s.ctx.look_up<supplier>(any_supplier);
+  if ((keeper != nullptr && keeper->registered) || s.ctx.plant() == enterprise_plant ||
+      std::ranges::count(cluster_plants(s.ctx), enterprise_plant) == 0)
+    return;
+  millrace::supplier::CheckLotT check;
+  check.batch = s.ctx.id();
+  s.d.tell<millrace::supplier::schema>(any_supplier, check, Lane::hold);
+}
+
 }  // namespace
 
 void note_work(step& s, const lot::WorkRowT* record) {
@@ -182,8 +227,10 @@ void note_work(step& s, const lot::WorkRowT* record) {
 }
 
 void hold_if_in_scope(step& s) {
-  if (std::ranges::any_of(s.d.events, brings_evidence) && in_force(s.ctx, feature::scopes))
-    hold_covered_stock(s, {});
+  if (std::ranges::none_of(s.d.events, brings_evidence) || !in_force(s.ctx, feature::scopes))
+    return;
+  if (s.before.material.empty()) register_plant(s);
+  hold_covered_stock(s, {});
 }
 
 made heed_scopes(step& s, const lot::HeedScopesT& c) {

@@ -40,8 +40,10 @@ scopes::output_work work_under(const std::vector<scope_hold>& holds,
 bool says_something(const work_row& row) { return !row.work.empty() || !row.unreported.empty(); }
 
 bool may_change_work(const po::EventUnion& event) {
-  return event.AsOperationConfirmed() || event.AsProductProduced() ||
-         event.AsConsumptionReported() || event.AsComponentConsumed();
+  return event.AsOperationConfirmed() || event.AsProductProduced() || event.AsMovementReversed() ||
+         event.AsMovementRefused() || event.AsConfirmationCancelled() ||
+         event.AsTechnicallyCompleted() || event.AsConsumptionReported() ||
+         event.AsComponentConsumed();
 }
 
 }  // namespace

@@ -17,6 +17,10 @@ bool is_in_force(const po::MovementT& m) {
   return m.status != po::MovementStatus::refused && m.status != po::MovementStatus::reversed;
 }
 
+bool states_time(const po::MovementT& m) {
+  return m.occurred_at.given() || !m.posting_date.empty();
+}
+
 /// The time of a report that states none is between the order's release and the report.
 template <class Report>
 work work_of(const Report& report, timestamp released_at, timestamp received_at,
@@ -220,8 +224,8 @@ class work_assignment {
       issues[one.material].insert(first_from(done.until));
       if (done.equipment.empty()) done.equipment = work_center_of(one.operation);
       if (done.equipment.empty()) done.shows = WorkEvidence::time;
-      if (!done.exact) done.shows = WorkEvidence::equipment;
-      if (done.exact || !one.equipment.empty()) all.emplace_back(&one, std::move(done));
+      if (!states_time(one)) done.shows = WorkEvidence::equipment;
+      if (states_time(one) || !one.equipment.empty()) all.emplace_back(&one, std::move(done));
     }
     for (auto& [report, done] : all) {
       if (const auto named = lots_.find(report->output_batch); named != lots_.end())
@@ -255,7 +259,7 @@ class work_assignment {
     for (const auto& one : order_.state.operations) {
       if (one.work_center.empty() || lot.equipment.contains(one.operation)) continue;
       work planned;
-      planned.from = order_.state.released_at;
+      planned.from = std::min(order_.state.released_at, lot.first_certain);
       planned.until = lot.last_output;
       planned.equipment = one.work_center;
       planned.shows = WorkEvidence::equipment;
@@ -343,7 +347,7 @@ void evolve_work(po::StateT& state, const po::EventUnion& event, timestamp at) {
   if (!state.dated) return;
   if (const auto* e = event.AsOperationConfirmed()) note(*e);
   if (const auto* e = event.AsProductionReported()) note(*e->movement);
-  if (const auto* e = event.AsConsumptionReported(); e && e->movement->occurred_at.given())
+  if (const auto* e = event.AsConsumptionReported(); e && states_time(*e->movement))
     note(*e->movement);
 }
 

@@ -54,9 +54,11 @@ assessment assess(records& known, const recall_evidence& evidence) {
   const history_query history{traced, ledger, evidence.origin_count, evidence.starts, searched};
   auto past = unknown_pasts(known, history);
   append(past, unread_history(known, history));
-  for (const auto& [plant, from] : evidence.periods_from)
-    if (const auto start = start_in(known, evidence, plant); from < start)
-      past.push_back(period_before_history(history, plant, from, start));
+  for (const auto& [plant, from, opened_at] : evidence.periods) {
+    auto start = start_in(known, evidence, plant);
+    if (!start.given()) start = opened_at;
+    if (from < start) past.push_back(period_before_history(history, plant, from, start));
+  }
 
   auto all = misnamed_outputs(known, evidence.trace);
   for (const auto& query : evidence.plants) {

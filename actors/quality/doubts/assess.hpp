@@ -21,8 +21,7 @@ struct recall_evidence {
   return_query returns;
   reasons met;                                     // while the trace was made and balanced
   std::vector<receipt_search> more_receipts = {};  // of further supplier lots
-  /// Plants, with the start of a period of making or receipt. It may be open.
-  std::vector<std::pair<std::string, timestamp>> periods_from = {};
+  std::vector<recalled_period> periods = {};
 };
 
 struct assessment {

@@ -18,6 +18,13 @@ struct history_query {
   const std::vector<std::string>& searched;
 };
 
+/// The earliest period of making or receipt that a scope has in one plant.
+struct recalled_period {
+  std::string plant;
+  timestamp from;            // not given = open
+  timestamp opened_at = {};  // the first opening stock that the search has met
+};
+
 /// Not given if the plant's history has no known start.
 [[nodiscard]] timestamp start_of_history(records& known, const std::string& plant,
                                          const history_start& inputs);

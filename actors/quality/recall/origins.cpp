@@ -77,10 +77,11 @@ void origin_search::list_candidates(records& known) {
   for (std::size_t i = 0; i < plants_.size(); ++i) {
     const auto master = masters[i] ? masters[i]->as<plant::StateT>() : plant::StateT();
     auto& site = sites_.emplace_back(plant_search{{given_, plants_[i], master.time_zone}});
-    for (const auto* periods : {&site.asked.made, &site.asked.received})
-      for (const auto& period : *periods) {
-        auto& from = periods_from.try_emplace(plants_[i], period.from).first->second;
-        from = std::min(from, period.from);
+    for (const auto* all : {&site.asked.made, &site.asked.received})
+      for (const auto& one : *all) {
+        auto& first = periods.try_emplace(plants_[i], doubts::recalled_period{plants_[i], one.from})
+                          .first->second;
+        first.from = std::min(first.from, one.from);
       }
     if (given_.batch.empty() && !given_.serial.empty()) {
       list_units(known, site);
@@ -106,6 +107,12 @@ void origin_search::list_lots(records& known, plant_search& site, const scopes::
                 const auto& state = one.packed<millrace::batch::State>();
                 const scopes::lot_evidence lot{one.key, string_of(state.erp_id()),
                                                string_of(state.material())};
+                if (const auto period = periods.find(site.asked.plant);
+                    state.opening_stock() && period != periods.end()) {
+                  auto& first = period->second.opened_at;
+                  const auto at = lot_past(state).arrived_at;
+                  if (!first.given() || at < first) first = at;
+                }
                 if (state_decides)
                   take(site, lot, scopes::judge(site.asked, lot));
                 else if (scopes::may_name(site.asked, lot.id, lot.erp_id, lot.material))
@@ -275,7 +282,32 @@ void origin_search::judge_reports(records& known, const std::vector<parked_flow>
   }
   if (!known.suffices()) return;
   doubts.insert(doubts.end(), open.begin(), open.end());
+  look_for_equipment(known);
   phase_ = phase::names;
+}
+
+/// A line that was idle in the period is no mistyped name. Only then are all orders read.
+void origin_search::look_for_equipment(records& known) {
+  const auto lacks_name = [this] {
+    return !std::ranges::includes(equipment_met_, given_.equipment);
+  };
+  if (!lacks_name()) return;
+  for (const auto& site : plants_)
+    known.visit({records::source::list, {site, "order", {}}}, [this, &known, &site, lacks_name](
+                                                                  const records::item& one) {
+      for (const auto& operation : one.as<millrace::order::StateT>().operations)
+        equipment_met_.insert(operation.work_center);
+      if (!lacks_name()) return;
+      const address where{site, "order", one.key};
+      known.visit({records::source::rows, where, "confirmations"},
+                  [this](const records::item& row) {
+                    equipment_met_.insert(row.as<millrace::order::ConfirmationT>().equipment);
+                  });
+      known.visit({records::source::rows, where, "productions"}, [this](const records::item& row) {
+        if (const auto& m = row.as<millrace::order::ProductionRowT>().movement)
+          equipment_met_.insert(m->equipment);
+      });
+    });
 }
 
 void origin_search::check_names(records& known) {
@@ -308,9 +340,7 @@ void origin_search::check_names(records& known) {
   check("material", given_.material, exists("material"), "no such material");
   check("contains", given_.contains, exists("material"), "no such material");
   check("supplier", given_.supplier, has_delivered, "no receipt from this supplier");
-  check(
-      "equipment", given_.equipment, is_in(equipment_met_),
-      given_.made.empty() ? "no report with this name" : "no report of those days with this name");
+  check("equipment", given_.equipment, is_in(equipment_met_), "no report with this name");
   if (!known.suffices()) return;
   doubts.insert(doubts.end(), unmatched.begin(), unmatched.end());
   for (auto& one : receipts) {

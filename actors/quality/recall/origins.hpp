@@ -3,8 +3,8 @@
 
 #include "actors/common/scope/searches.hpp"
 #include "actors/common/scope/verdict.hpp"
+#include "actors/quality/doubts/history_start.hpp"
 #include "actors/quality/doubts/receipts.hpp"
-#include "actors/quality/doubts/systems.hpp"
 #include "actors/quality/recall/question.hpp"
 
 namespace millrace::actors::recall {
@@ -26,9 +26,8 @@ class origin_search {
   std::vector<lot_id> found;
   /// Those about a lot hold only unless the trace reaches that lot.
   doubts::reasons doubts;
-  std::vector<doubts::receipt_search> receipts;  // one for each supplier lot
-  /// By plant: the start of the earliest period of making or receipt. It may be open.
-  std::map<std::string, timestamp> periods_from;
+  std::vector<doubts::receipt_search> receipts;            // one for each supplier lot
+  std::map<std::string, doubts::recalled_period> periods;  // by plant
 
  private:
   struct plant_search {
@@ -47,6 +46,7 @@ class origin_search {
   void take(const plant_search& site, const scopes::lot_evidence& lot,
             const scopes::judgement& judged);
   void judge_reports(doubts::records& known, const std::vector<parked_flow>& reports);
+  void look_for_equipment(doubts::records& known);
   void check_names(doubts::records& known);
 
   const scopes::definition& given_;

@@ -12,10 +12,13 @@ struct plant_scope {
   std::string plant = {};    // empty = all
 };
 
-/// What a standing hold in that plant covers.
-[[nodiscard]] inline plant_scope scope_in_plant(scopes::definition given,
-                                                const std::string& plant) {
-  return {std::move(given), plant == enterprise_plant ? std::string() : plant};
+/// Adds what a standing hold in that plant covers. If several plants hold one scope under one id,
+/// it is meant for all plants.
+inline void add_hold_scope(std::vector<plant_scope>& to, const scopes::definition& given,
+                           const std::string& plant) {
+  for (auto& known : to)
+    if (scopes::is_same(known.given, given)) return known.plant.clear();
+  to.push_back({given, plant == enterprise_plant ? std::string() : plant});
 }
 
 struct question {

@@ -336,8 +336,7 @@ void search::add_scope_evidence(doubts::recall_evidence& evidence) {
                     [&](const auto& site) { return unread.plants.contains(site.first); });
       evidence.more_receipts.push_back(std::move(receipts));
     }
-    for (const auto& [site, from] : one.periods_from)
-      evidence.periods_from.emplace_back(site, from);
+    for (const auto& [site, period] : one.periods) evidence.periods.push_back(period);
   }
   for (const auto& name : asked_.unknown_parameters)
     evidence.met.push_back(doubts::unknown_parameter(name));

@@ -34,7 +34,7 @@ void take_hold(recall_request& to, json_value view) {
     for (const auto& one : health::items(part, "scopes"))
       if (auto given = scope_in(one)) {
         to.scopes.push_back(*given);
-        to.asked.scopes.push_back(actors::recall::scope_in_plant(*given, part.text("plant")));
+        add_hold_scope(to.asked.scopes, *given, part.text("plant"));
       }
   for (const auto& gap : health::items(view, "incomplete"))
     to.asked.hold_gaps.push_back(gap.text());

@@ -310,7 +310,7 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
     for (const auto& part : whole_.parts)
       for (const auto& given : part.scopes)
         if (part.in_force() && may_read(part.plant))
-          reach.scopes.push_back(actors::recall::scope_in_plant(given, part.plant));
+          add_hold_scope(reach.scopes, given, part.plant);
     for (const auto& one : lots_) {
       reach.reached.insert({one.plant, one.member.batch});
       if (!is_traced(one)) continue;

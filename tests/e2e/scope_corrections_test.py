@@ -1,0 +1,51 @@
+"""Late and corrected reports bring lots into the scope of a hold or a recall."""
+
+import unittest
+
+from scope_case import Scopes
+from scope_shop import days, dec
+from shop import amount, becomes
+
+
+class Corrections(Scopes):
+    def test_a_lot_that_has_lost_an_inherited_hold_is_held_by_a_wider_scope(self):
+        self.shop.deliver("N1", dec(20), "NUT")
+        self.shop.repack("B1", "N1", dec(21), "BUN")
+        self.shop.place(self.hold, material="NUT")
+        self.assert_stock("N1 B1")
+        self.shop.send("qms", "batches/N1/release-hold", {"hold": self.hold, "reason": "Retested"})
+        becomes(lambda: self.shop.holds("B1"), [])
+        self.shop.place(self.hold, material="BUN", widen=True)
+        self.assert_stock("B1", "N1")
+
+    def test_a_late_component_of_an_assembly_holds_its_products(self):
+        self.shop.deliver("LA", dec(1), "LOCK-A")
+        self.shop.deliver("LB", dec(1), "LOCK-B")
+        self.shop.repack("DOOR", "LB", dec(2), "AXLE")
+        self.shop.repack("T", "DOOR", dec(3), "BOX", quantity=2)
+        self.shop.place(self.hold, material="BOX", contains="LOCK-A")
+        self.assert_stock(free="T")
+        self.shop.send("mes", "batches/DOOR/made-from", {"report": "LATE", "inputs": [{"batch": "LA"} | amount(1)]})
+        self.assert_stock("T", "DOOR LA")
+
+    def test_work_counts_for_the_next_lot_when_its_output_is_reversed(self):
+        self.shop.start("O", quantity=20, op10="LINE-1")
+        self.shop.work("O", dec(23, "08:00"), dec(23, "09:00"), equipment="LINE-2")
+        self.shop.produce("A", 10, "O", report="PA", occurred_at=dec(23))
+        self.shop.output("O", "B", dec(27), equipment="LINE-1")
+        self.shop.place(self.hold, equipment="LINE-2")
+        self.assert_stock("A", "B")
+        self.shop.send("qms", "batches/A/release-hold", {"hold": self.hold, "reason": "Booked by mistake"})
+        self.shop.send("mes", "orders/O/reverse-production", {"report": "PA", "reason": "Wrong lot"})
+        self.assert_stock("B")
+
+    def test_a_receipt_is_made_when_its_made_from_report_says_so(self):
+        self.shop.deliver("F", dec(1), supplier="MILL")
+        self.shop.deliver("B", dec(30), "BUN")
+        body = {"report": "R", "occurred_at": dec(20), "inputs": [{"batch": "F", "already_issued": True} | amount(1)]}
+        self.shop.send("erp", "batches/B/made-from", body)
+        self.assert_recalls("B", made=days(20, 20))
+
+
+if __name__ == "__main__":
+    unittest.main()
