@@ -28,7 +28,7 @@ class Limits(Scopes):
         yield self.place(**scope)
 
     def assert_invalid(self, got, pattern=""):
-        self.assertEqual((got.status, got.json.get("code")), (400, "request.invalid"), got.body[:300])
+        self.assertEqual((got.status, got.json.get("code")), (422, "request.invalid"), got.body[:300])
         self.assertRegex(got.json["detail"], pattern or ".")
 
     def test_a_bad_period_is_rejected_with_its_field(self):

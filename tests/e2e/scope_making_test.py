@@ -41,6 +41,10 @@ class Making(Scopes):
         self.assert_recalls("A E F", made=["2025-12-22", "2025-12-26"])
         self.assertEqual(lots(self.view(made="..2025-12-22")), ["A"])
 
+    def test_the_ends_of_a_period_are_compared_in_the_plants_zone(self):
+        self.shop.make("B", dec(23, "13:15"))
+        self.assert_recalls("B", made="2025-12-23T14:00..2025-12-23T13:30:00Z")
+
     def test_a_day_has_25_hours_when_summer_time_ends(self):
         for lot, at in {"A": "25T21:59", "B": "25T22:00", "C": "26T22:59", "D": "26T23:00"}.items():
             self.shop.make(lot, f"2025-10-{at}:00Z")

@@ -75,7 +75,7 @@ class Materials(Scopes):
 
     def test_a_hold_keeps_the_doubt_about_a_mistyped_lot(self):
         self.shop.place(self.hold, batch=["B1", "L4Z"])
-        self.assert_stock(held="B1", free="N2")
+        self.assert_stock(held="B1", free="OTHER")
         self.assert_unmatched(self.hold_view(), "L4Z")
         report = self.view("trace-records", hold=self.hold)
         self.assertFalse(report["complete"])

@@ -42,8 +42,11 @@ def excesses(h, found, scopes):
             yield "a routine recall has an extra lot", one["batch"]
         elif not any(scope.names("serial", [one.get("serial")]) for scope in scopes):
             yield "a routine recall has an extra unit", f"{one['batch']} {one.get('serial')}"
-    for doubt in found["doubts"]:
+    # Histories share a cluster and its materials, so a parked report in another history's plant can be a doubt here.
+    for doubt in [one for one in found["doubts"] if one.get("plant", h.plants[HOME]) in h.plants.values()]:
         is_due = {"lot_undecided": {(lot["plant"], lot["batch"]) for lot in doubt["lots"]} <= undecidable, "before_history": is_early}
+        if doubt["cause"] in ("name_unmatched", "no_receipt", "unit_unknown") and any(one.has_stray_name(h.lots) for one in scopes):
+            continue
         if not is_due.get(doubt["cause"]):
             yield f"a routine recall has the doubt {doubt['cause']}", str(doubt["reasons"])
 

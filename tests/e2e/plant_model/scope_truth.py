@@ -3,6 +3,7 @@
 from scope_floor import BOUGHT
 
 PERIODS = "made", "received", "expires"
+IDENTIFIERS = "batch", "serial", "supplier_lot"
 
 
 class Scope:
@@ -51,6 +52,12 @@ class Scope:
         """The lots that match as a whole, and their descendants. No unit is an input, so a scope of units has no other lots."""
         origins = {lot for lot in lots if self.matches(lot.facts())}
         return origins if "serial" in self.values else with_descendants(origins, lots)
+
+    def has_stray_name(self, lots):
+        """Whether it names a lot, unit or supplier lot that does not exist together with its other names."""
+        names = {field: text for field, text in self.words.items() if field in ("material", "supplier", *IDENTIFIERS)}
+        singles = [Scope(self.clock, names | {field: value}) for field in IDENTIFIERS for value in self.values.get(field, ())]
+        return not all(any(single.matches(lot.facts()) for lot in lots) for single in singles)
 
     def undecidable(self, lots):
         """`made-from` has no field for equipment, so even full evidence leaves open on which line a lot was repacked."""
