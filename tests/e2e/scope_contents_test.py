@@ -70,6 +70,16 @@ class Contents(Scopes):
         self.shop.deliver("SECOND", dec(23))
         self.assert_recalls("", "NAMELESS SECOND", **WITHDRAWN)
 
+    def test_a_receipt_at_local_midnight_has_an_exact_time(self):
+        self.shop.deliver("F", dec(22, "23:00"), supplier="MILL")
+        self.assert_recalls("F", received="2025-12-22T22:00..2025-12-23T03:00")
+
+    def test_a_part_of_a_component_does_not_contain_it(self):
+        self.stock_locks()
+        self.trailer("T", 3, "LOCK-A", "LOCK-A")
+        self.shop.split("LOCK-A", "PART")
+        self.assert_recalls("T", contains="LOCK-A")
+
     def stock_locks(self):
         for lock in "LOCK-A", "LOCK-B":
             self.shop.deliver(lock, "2025-01-10T12:00:00Z", lock, supplier="ACME")

@@ -67,6 +67,15 @@ class Making(Scopes):
             self.shop.output(order, order, dec(day + 1, "05:00"))
         self.assert_recalls("IN", **CHRISTMAS)
 
+    def test_a_parked_consumption_is_work_too(self):
+        self.shop.deliver("F", dec(1))
+        self.shop.hold("F")
+        self.shop.start("O", "BUN", line("FLOUR"))
+        self.shop.use("O", "F", "FLOUR", occurred_at=dec(22), output_batch="B", status=202)
+        self.shop.output("O", "B", dec(27))
+        found = self.view(made=days(23, 25))
+        self.assertIn("B", lots(found) + lots(found, "possible_batches"))
+
     def test_a_long_order_has_only_some_lots_in_the_period(self):
         self.shop.start("O", quantity=40)
         for day in 21, 24, 27:
