@@ -76,6 +76,14 @@ class Making(Scopes):
         found = self.view(made=days(23, 25))
         self.assertIn("B", lots(found) + lots(found, "possible_batches"))
 
+    def test_a_lot_is_in_the_making_between_its_first_work_and_a_much_later_output(self):
+        self.shop.deliver("F", dec(1))
+        for lot, time in ("TIMED", {"occurred_at": dec(15)}), ("DATED", {"posting_date": "2025-12-15"}):
+            self.shop.start(lot, "BUN", line("FLOUR"))
+            self.shop.use(lot, "F", "FLOUR", output_batch=lot, **time)
+            self.shop.output(lot, lot, dec(28))
+        self.assert_recalls("TIMED DATED", made="2025-12-17T06:00..2025-12-17T11:00")
+
     def test_a_long_order_has_only_some_lots_in_the_period(self):
         self.shop.start("O", quantity=40)
         for day in 21, 24, 27:
