@@ -70,9 +70,13 @@ class Contents(Scopes):
         self.shop.deliver("SECOND", dec(23))
         self.assert_recalls("", "NAMELESS SECOND", **WITHDRAWN)
 
-    def test_a_receipt_at_local_midnight_has_an_exact_time(self):
+    def test_a_report_at_local_midnight_may_have_only_a_day(self):
         self.shop.deliver("F", dec(22, "23:00"), supplier="MILL")
-        self.assert_recalls("F", received="2025-12-22T22:00..2025-12-23T03:00")
+        self.shop.make("B", dec(22, "23:00"))
+        for lot, field in ("F", "received"), ("B", "made"):
+            self.assert_recalls(lot, **{field: days(23, 23)})
+            self.assert_recalls("", lot, **{field: "2025-12-22T22:00..2025-12-23T03:00"})
+            self.assert_recalls("", lot, **{field: "2025-12-23T14:00..2025-12-23T15:00"})
 
     def test_a_part_of_a_component_does_not_contain_it(self):
         self.stock_locks()

@@ -33,10 +33,12 @@ work work_of(const Report& report, timestamp released_at, timestamp received_at,
     if (report.started.given() && !out.until.given()) out.until = received_at;
     if (out.until < out.from) std::swap(out.from, out.until);
   }
-  out.exact = out.from.given();
+  const bool is_instant = out.from.given() && out.from == out.until;
+  if (is_instant) out.until = instant_or_day(out.from, zone).until;
+  out.exact = out.from.given() && (!is_instant || out.from == out.until);
   out.equipment = report.equipment;
   out.shows = WorkEvidence::both;
-  if (out.exact) return out;
+  if (out.from.given()) return out;
   const auto when =
       day_of(report.posting_date, zone)
           .value_or(span_of(released_at.given() ? std::min(released_at, received_at) : received_at,

@@ -205,6 +205,7 @@ result<int> run_recall(api_session& api, everyday_options o) {
     query->emplace_back("direction", o.backward ? "up" : "down");
     return show_trace_records(api, *query, o.xlsx);
   }
+  o.hold.is_standing = o.lots.empty();
   if (!o.hold.id.empty()) return hold_recalled_lots(api, *query, o.hold);
   return o.drill.run ? run_drill(o, *query) : show_recall(api, "recall", *query);
 }

@@ -3,7 +3,9 @@
 #include "nodes/cli/everyday/recall_hold.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <set>
+#include <thread>
 
 #include "actors/policy/rules.hpp"
 #include "cluster/base/sha256.hpp"
@@ -35,6 +37,7 @@ class hold_placer {
         step.set("scope", true);
       else
         step.set("supplier_lot", body.text("supplier_lot"));
+      if (is_decided(sent) && step.has("scope")) sent = await_search(path);
       note(std::move(step), sent, is_decided(sent));
     }
   }
@@ -64,6 +67,7 @@ class hold_placer {
          sent, is_decided(sent) || has_hold);
   }
 
+  [[nodiscard]] bool is_standing() const { return hold_.is_standing; }
   [[nodiscard]] const json_value::array& steps() const { return steps_; }
   [[nodiscard]] const json_value::array& failures() const { return failures_; }
 
@@ -75,6 +79,19 @@ class hold_placer {
   result<json_value> place(const std::string& path, const json_value& body) {
     const auto key = sha256_hex(body.has("widen") ? path + "/widen" : path).substr(0, 12);
     return api_.post(path + "/place-hold", body, "qms, ops", '-' + key);
+  }
+
+  /// The lots are held only when the plants have searched for them.
+  result<json_value> await_search(const std::string& path) {
+    constexpr std::chrono::milliseconds poll_pause{100};
+    const auto deadline =
+        std::chrono::steady_clock::now() + std::chrono::seconds(api_.options().timeout_s);
+    for (;; std::this_thread::sleep_for(poll_pause)) {
+      auto found = api_.get(path);
+      if (!found || found->at("/state/contained_at") != nullptr) return found;
+      if (std::chrono::steady_clock::now() > deadline)
+        return wrong_usage("it is placed, but has not reached all its lots yet");
+    }
   }
 
   static bool is_decided(const result<json_value>& sent) {
@@ -119,7 +136,8 @@ result<void> hold_origins(api_session& api, hold_placer& placer, const query_par
   const auto is_one = [](const auto& field) {
     return (field.key == "batch" || field.key == "serial") && field.value.items().size() == 1;
   };
-  if (!named.empty() && scope.has("batch") && std::ranges::all_of(scope.members(), is_one)) {
+  if (!placer.is_standing() && !named.empty() && scope.has("batch") &&
+      std::ranges::all_of(scope.members(), is_one)) {
     for (const auto& lot : value_at(recall, "/batches").items())
       if (value_at(lot, "/received").truth()) placer.hold_lot(lot);
     return {};

@@ -7,6 +7,7 @@ namespace millrace::cli {
 
 struct recall_hold {
   std::string id, reason, type = "quality";
+  bool is_standing = false;  // also if the query names only one lot
 };
 
 /// `query` is that of the recall. Exits with 1 if a lot could not be held, or the recall could not

@@ -39,7 +39,11 @@ class Clock:
         return (self.date(moment) - self.first_day).days
 
     def now(self):
-        return datetime.datetime.now(UTC) if self.is_live else self.midnight(0) + self.hour * HOUR
+        """Nothing happens at the stroke of midnight, because a report with that time cannot be told from one with only a day."""
+        if self.is_live:
+            return datetime.datetime.now(UTC)
+        moment = self.midnight(0) + self.hour * HOUR
+        return moment + INSTANT * (moment == self.midnight(self.day(moment)))
 
     def begin_step(self, c):
         self.is_live |= self.hour > LAST_HOUR
