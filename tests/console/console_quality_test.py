@@ -2,34 +2,13 @@
 
 import gzip
 import subprocess
-import threading
 import unittest
 
 import counterparts  # noqa: F401
-from console_world import TOKENS, Plant, Systems, browse, each, token
+from console_world import TOKENS, CountingSystems, Plant, browse, each, token
 from millrace_cluster import Cluster, eventually
 from odata_server import PASSWORD, USER
 from s4_erp import BLOCKED, S4
-
-
-class CountingSystems(Systems):
-    """They also answer a stock query, with Millrace's own stock. Hamburg's MES lacks two housings."""
-
-    cluster = None
-
-    def handle(self, request):
-        if request.path.endswith("/down"):
-            return 503, {}
-        if request.method == "POST" and "stock_query" in request.json.get("type", ""):
-            threading.Thread(target=self.report, args=(*request.path.split("/")[1].split("-"), request.json["data"])).start()
-        return super().handle(request)
-
-    def report(self, plant, system, query):
-        lots = self.cluster.get(f"/v1/plants/{plant}/stock?material={query['material']}")["items"]
-        missing = 2 if (plant, system, query["material"]) == ("hamburg", "mes", "HOUSING") else 0
-        lines = [{"batch": lot["batch"], **each(int(lot["quantity"]) - missing)} for lot in lots]
-        body = {"run": query["run"], "system": system, "part": 1, "last": True, "lines": lines}
-        self.cluster.command(system, plant, f"stock-reconciliations/{query['reconciliation']}/report-stock", body)
 
 
 def spread(cluster, systems):

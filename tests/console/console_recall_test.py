@@ -3,7 +3,7 @@
 import subprocess
 import unittest
 
-from console_world import TOKENS, Plant, Systems, browse, each
+from console_world import TOKENS, CountingSystems, Plant, browse, each
 from millrace_cluster import Cluster, eventually
 
 
@@ -38,7 +38,8 @@ def bake(cluster, systems):
 
 class Recall(unittest.TestCase):
     def test_from_a_failed_check_to_a_closed_recall(self):
-        with Systems() as systems, Cluster(settings=TOKENS) as cluster:
+        with CountingSystems() as systems, Cluster(settings=TOKENS) as cluster:
+            systems.cluster = cluster
             bake(cluster, systems)
             browse("recall.mjs", cluster)
             words = [cluster.nodes[0].program, "hold", "show", "H-20", "--url", cluster.url, "--token", "dev-qms"]

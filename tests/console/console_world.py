@@ -4,6 +4,7 @@ import hashlib
 import itertools
 import json
 import subprocess
+import threading
 
 from millrace_cluster import ROOT, Stub, eventually, tied
 
@@ -45,6 +46,26 @@ class Systems(Stub):
             return status, {"message": reason}
         self.booked.append({"endpoint": endpoint, **request.json})
         return 200, {"document": str(next(self.documents))}
+
+
+class CountingSystems(Systems):
+    """They also answer a stock query, with Millrace's own stock. Hamburg's MES lacks two housings."""
+
+    cluster = None
+
+    def handle(self, request):
+        if request.path.endswith("/down"):
+            return 503, {}
+        if request.method == "POST" and "stock_query" in request.json.get("type", ""):
+            threading.Thread(target=self.report, args=(*request.path.split("/")[1].split("-"), request.json["data"])).start()
+        return super().handle(request)
+
+    def report(self, plant, system, query):
+        lots = self.cluster.get(f"/v1/plants/{plant}/stock?material={query['material']}")["items"]
+        missing = 2 if (plant, system, query["material"]) == ("hamburg", "mes", "HOUSING") else 0
+        lines = [{"batch": lot["batch"], **each(int(lot["quantity"]) - missing)} for lot in lots]
+        body = {"run": query["run"], "system": system, "part": 1, "last": True, "lines": lines}
+        self.cluster.command(system, plant, f"stock-reconciliations/{query['reconciliation']}/report-stock", body)
 
 
 class Plant:

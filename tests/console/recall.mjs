@@ -114,11 +114,11 @@ await run({
     await user.sees("School Canteen");
     await user.follow("Back");
     await user.press("Run a drill");
-    for (const system of ["WMS", "MES", "ERP"]) await user.dialog.getByLabel(system).uncheck();
     await user.submit("Start drill");
     await user.sees("Recall drill: 41 lots");
     await user.follow("Drills");
-    await user.sees("41 lots");
+    await user.follow(/^Lot .* and \d+ more$/);
+    await user.sees(/^Recall drill: Lot .* more$/);
   },
 
   async "a doubt leads to its exception, and its lots can be held"(user, page) {

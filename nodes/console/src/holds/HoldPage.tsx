@@ -3,7 +3,7 @@ import { ApiError } from "../api/client";
 import { Action } from "../forms/Action";
 import { count, label, quantity } from "../lib/format";
 import { dataHref, href } from "../lib/router";
-import { sum } from "../lib/util";
+import { sum, unique } from "../lib/util";
 import { Doubts, doubtText } from "../lots/Doubts";
 import { scopeText } from "../lots/scope";
 import { Badge, Status } from "../ui/Badge";
@@ -50,7 +50,7 @@ export function HoldCard({ id, plant }: { id: string; plant?: string }) {
 }
 
 /** The form starts with the hold's latest scope. */
-const widenHref = ({ hold, plant, scopes = [] }: WholeHold) =>
+const widenHref = ({ hold, plant, scopes }: WholeHold) =>
   href("/recall/scope", { ...scopes.at(-1), widen: hold, widen_plant: plant });
 
 /** With `remedies`, the gaps get a card with buttons. */
@@ -131,7 +131,7 @@ function Actions(hold: WholeHold) {
           Close recall
         </Action>
       )}
-      {[...hold.parts, ...hold.containments].some(inForce) && (
+      {[...hold.parts, ...hold.containments, ...hold.orders].some(inForce) && (
         <Action style="primary" owners={[hold.authority]} form={() => releaseForm(hold)}>
           Release…
         </Action>
@@ -162,6 +162,8 @@ function Risks({ parts, escaped, problems }: WholeHold) {
 }
 
 function HoldFacts(hold: WholeHold) {
+  const scopes = unique(hold.scopes.map(scopeText));
+  const hasOwnScope = scopes.length > (hold.supplier_lot || hold.material ? 1 : 0);
   return (
     <Facts
       items={{
@@ -169,8 +171,8 @@ function HoldFacts(hold: WholeHold) {
         "Supplier lot": hold.supplier_lot && `${hold.supplier_lot}${hold.supplier ? ` from ${hold.supplier}` : ""}`,
         Material: hold.material,
         Location: hold.location,
-        Scope: !!hold.scopes?.length && hold.scopes.map((one, at) => <div key={at}>{scopeText(one)}</div>),
-        [hold.scopes?.length ? "Later lots" : "Later receipts"]:
+        Scope: hasOwnScope && scopes.map((text) => <div key={text}>{text}</div>),
+        [hasOwnScope ? "Later lots" : "Later receipts"]:
           hold.containments.length > 0 &&
           hold.containments.map((one) => (
             <div key={one.plant}>

@@ -11,10 +11,10 @@ import { type WholeHold, scopeOf } from "./wholeHold";
 
 type Preview = Get<"/v1/views/holds/{id}/release-preview">;
 
-const stepName = ({ plant, batch, ...scope }: Preview["steps"][number]) =>
-  batch
-    ? `Lot ${batch} in ${plant}`
-    : `${scopeOf(scope) || "The hold's scope"} in ${plant === "enterprise" ? "all plants" : plant}`;
+function stepName({ plant, batch, order, ...scope }: Preview["steps"][number]) {
+  const what = batch ? `Lot ${batch}` : order ? `Order ${order}` : scopeOf(scope);
+  return `${what} in ${plant === "enterprise" ? "all plants" : plant}`;
+}
 
 function ReleasePreview({ steps, held, other_holds, recall, complete, incomplete }: Preview) {
   return (
@@ -56,7 +56,7 @@ export async function releaseForm({ hold, plant }: WholeHold): Promise<Form> {
     steps,
     stepName,
     async (step, fields) => {
-      const { parked } = await send(step.path, { ...fields, ...(step.batch && { hold }) });
+      const { parked } = await send(step.path, { ...fields, ...((step.batch ?? step.order) && { hold }) });
       if (parked) waiting.push(stepName(step));
     },
     complete ? "The release is accepted for every plant." : "The release covers only a part of the hold.",

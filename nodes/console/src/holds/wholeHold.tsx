@@ -3,7 +3,8 @@ import { useGet } from "../api/query";
 import type { Get, Schemas } from "../api/types";
 import { label } from "../lib/format";
 import { href } from "../lib/router";
-import { type Scope, scopeText } from "../lots/scope";
+import { unique } from "../lib/util";
+import { coversText } from "../lots/scope";
 import { Badge, Status } from "../ui/Badge";
 
 export type WholeHold = Get<"/v1/views/holds/{id}">;
@@ -29,13 +30,15 @@ export function HoldStatus({ status, problems, not_notified }: HoldSummary) {
   );
 }
 
+type Covered = Pick<HoldSummary, "supplier_lot" | "material" | "location" | "covers">;
+
 /** What a hold covers besides its lots; empty for a hold that was placed on lots. */
-export const scopeOf = (hold: { supplier_lot?: string; material?: string; location?: string; scopes?: Scope[] }) =>
-  [
+export function scopeOf(hold: Covered) {
+  const named = [
     hold.supplier_lot && `Supplier lot ${hold.supplier_lot}`,
     hold.material && `Material ${hold.material}`,
     hold.location && `Location ${hold.location}`,
-    ...(hold.scopes ?? []).map(scopeText),
-  ]
-    .filter(Boolean)
-    .join(hold.scopes?.length ? " + " : ", ");
+  ].filter(Boolean);
+  const scopes = unique(hold.covers?.split(" | ") ?? []); // Each plant can have the same scope.
+  return named.length && scopes.length <= 1 ? named.join(", ") : scopes.map(coversText).join(" + ");
+}

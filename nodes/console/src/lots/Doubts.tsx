@@ -92,9 +92,9 @@ const WRONG_NAMES = ["name_unmatched", "parameter_unknown", "no_receipt", "unit_
 const OF_ENDPOINTS = /^(input_.*|push_refused|blocks_unread)$/;
 
 /** The page on which the cause is removed. */
-function pageFor({ cause, class: type, plant, subject, sign_at }: Doubt, scopeHref: string) {
+function pageFor({ cause, reasons, plant, subject, sign_at }: Doubt, scopeHref: string) {
   if (WRONG_NAMES.includes(cause)) return ["Correct the name", scopeHref];
-  if (type === "misfit") return ["Open the exception", href("/problems", { exception: subject })];
+  if (reasons[0]?.startsWith("exception ")) return ["Open the exception", href("/problems", { exception: subject })];
   if (cause === "records_kept") return ["Open the records", href("/problems", { plant, tab: "rejected_records" })];
   if (/^links?_unposted$/.test(cause)) return ["Open the exceptions", href("/problems", { tab: "exceptions" })];
   if (OF_ENDPOINTS.test(cause) && plant && subject)

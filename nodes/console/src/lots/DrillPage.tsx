@@ -16,7 +16,7 @@ import { Table } from "../ui/Table";
 import { ActorLink, Time } from "../ui/values";
 import { BalanceTable } from "./BalanceTable";
 import { Signatures } from "./records";
-import { type Subject, fieldsOf, subjectName, subjectOf, useSubject } from "./scope";
+import { type Subject, coversText, fieldsOf, subjectName, subjectOf, useSubject } from "./scope";
 
 type Drill = Post<"/v1/recall-drills">;
 type Report = Drill["report"];
@@ -83,8 +83,13 @@ export function DrillList() {
               columns={{
                 Drill: ({ address, state }) => {
                   const { plant, id } = parseAddress(address);
-                  const subject = subjectOf({ ...state, ...state.scope });
-                  return <a href={href("/recall/drill", { ...subject, kept_in: plant, id })}>{subjectName(subject)}</a>;
+                  const subject = subjectOf(state);
+                  const { covers } = state;
+                  return (
+                    <a href={href("/recall/drill", { ...subject, covers, kept_in: plant, id })}>
+                      {covers ? coversText(covers) : subjectName(subject)}
+                    </a>
+                  );
                 },
                 Started: ({ state }) => <Time at={state.started_at} plant={state.plant} />,
                 By: ({ state }) => state.by,
@@ -102,11 +107,11 @@ export function DrillList() {
 }
 
 export function DrillPage() {
-  const { kept_in, id = "" } = useRoute().query;
+  const { kept_in, id = "", covers } = useRoute().query;
   const subject = useSubject();
   const own = useStore(lastDrill);
   const kept = useQuery(id, async () => (kept_in ? keptDrill(kept_in, id) : null), Infinity);
-  const title = `Recall drill: ${subjectName(subject)}`;
+  const title = `Recall drill: ${covers ? coversText(covers) : subjectName(subject)}`;
   if (kept_in && !kept.data) return <Loaded query={kept}>{() => null}</Loaded>;
   const last = kept.data ?? (own?.of === url("", subject) ? own : null);
   if (!last)

@@ -36,7 +36,10 @@ function impactOf({ pages, last }: Awaited<ReturnType<typeof trace>>, hold?: Who
     name,
     shipments,
   }));
-  const raised = [...(hold?.doubts ?? []), ...pages.flatMap((page) => page.doubts)];
+  // The preview repeats the hold's own doubts as text, without their remedies.
+  const isRepeat = ({ cause, reasons }: Preview["doubts"][number]) =>
+    cause === "hold_incomplete" && reasons.every((text) => hold?.incomplete.includes(text));
+  const raised = [...(hold?.doubts ?? []), ...pages.flatMap((page) => page.doubts).filter((one) => !isRepeat(one))];
   const doubts = [...Map.groupBy(raised, ({ id }) => id).values()]
     .map((same) => ({ ...same[0]!, reasons: unique(same.flatMap(({ reasons }) => reasons)) }))
     .filter(({ cause }) => cause !== "more_pages");

@@ -74,6 +74,10 @@ export function scopeText(scope: Scope) {
   return capitalize([...lists, ...periods].join("; "));
 }
 
+/** The node's words for a scope, with the console's names of lots. */
+export const coversText = (covers: string) =>
+  capitalize(covers.replace(/(?<=^|; )batch /, "lot ").replace(/(?<=^|; )supplier_lot /, "supplier lot "));
+
 export function subjectName(subject: Subject) {
   const { supplier_lot, supplier, batch, serial } = subject;
   if (isOneSupplierLot(subject)) return `Supplier lot ${supplier_lot![0]}${supplier ? ` from ${supplier[0]}` : ""}`;
