@@ -79,7 +79,7 @@ await run({
     const returned = { receipt: "RT-1", material: "BUN", stock: "returns", customer: "Corner Market", ...each(30) };
     await api("plants/hamburg/batches/BUN-2/receive", returned, "erp");
     await user.sees(/40 pcs\s*30 pcs\s*10 pcs\s*Settled/, buns);
-    await user.sees(/100 pcs\s*2 of 3\s*1 of 3\s*60 pcs\s*30 pcs\s*30 pcs\s*40 pcs/, user.row("Total", table));
+    await user.sees(/100\spcs\s*2 of 3\s*1 of 3\s*60\spcs\s*30\spcs\s*30\spcs\s*40\spcs/, user.row("Total", table));
     await user.inspect("recall-hold");
 
     const [download] = await Promise.all([page.waitForEvent("download"), user.press("Export customers")]);
@@ -94,6 +94,7 @@ await run({
     await user.sees("Still open then: Harbour Hotel; Park Kiosk", user.card("Decisions"));
     await user.follow("Recall report");
     await user.sees("Prepared by");
+    await user.sees("made from 3 Nov 2025 14:00", page.locator(".facts"));
     await user.sees("Settled", buns);
     await user.sees("Still open then: Harbour Hotel; Park Kiosk");
     await user.inspect("recall-report");

@@ -117,7 +117,10 @@ export function CustomerTable({ hold, pageSize }: { hold: WholeHold; pageSize?: 
   const having = (has: (line: Line) => unknown) => customers(lines) - customers(lines.filter((one) => !has(one)));
   const share = (has: (line: Line) => unknown) => `${having(has)} of ${customers(lines)}`;
   const sumOf = (name: Amount) =>
-    totalByUnit(lines.flatMap((one) => (one[name] ? { quantity: one[name], unit: one.unit } : [])));
+    totalByUnit(lines.flatMap((one) => (one[name] ? { quantity: one[name], unit: one.unit } : []))).replace(
+      /(?<=\d) /g,
+      "\u00a0",
+    );
   const hasPlants = unique(lines.map(({ plant }) => plant)).length > 1;
   // Recorded before quantities named their product, and for a customer with several.
   const unassigned = hold.customers.filter(

@@ -171,7 +171,14 @@ function HoldFacts(hold: WholeHold) {
         "Supplier lot": hold.supplier_lot && `${hold.supplier_lot}${hold.supplier ? ` from ${hold.supplier}` : ""}`,
         Material: hold.material,
         Location: hold.location,
-        Scope: hasOwnScope && scopes.map((text) => <div key={text}>{text}</div>),
+        Scope:
+          hasOwnScope &&
+          scopes.map((text, at) => (
+            <div key={text}>
+              {scopes.length > 1 && <strong>{at + 1}. </strong>}
+              {text}
+            </div>
+          )),
         [hasOwnScope ? "Later lots" : "Later receipts"]:
           hold.containments.length > 0 &&
           hold.containments.map((one) => (

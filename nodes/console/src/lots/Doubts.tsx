@@ -88,6 +88,8 @@ async function holdLotsForm(doubt: Doubt, placed?: HoldName): Promise<Form> {
   };
 }
 
+/** The command that the button Sign sends. */
+const SIGNATURE = /sign explain-difference with doubt \S+ at (that lot|lot \S+$)/;
 const WRONG_NAMES = ["name_unmatched", "parameter_unknown", "no_receipt", "unit_unknown"];
 const OF_ENDPOINTS = /^(input_.*|push_refused|blocks_unread)$/;
 
@@ -136,7 +138,7 @@ export function Doubts({ doubts, pageSize = 10, ...context }: Context & { doubts
         pageSize={pageSize}
         columns={{
           Finding: (doubt) => <Findings doubt={doubt} max={pageSize === Infinity ? Infinity : SHOWN_MAX} />,
-          Remedy: ({ remedy }) => remedy && <Prose text={capitalize(remedy)} />,
+          Remedy: ({ remedy }) => remedy && <Prose text={capitalize(remedy.replace(SIGNATURE, "sign this doubt"))} />,
           Actions: (doubt) => <Remedies doubt={doubt} {...context} />,
         }}
       />

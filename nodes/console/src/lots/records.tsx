@@ -7,7 +7,7 @@ import { Card, Facts } from "../ui/layout";
 import { Table } from "../ui/Table";
 import { toast } from "../ui/Toast";
 import { ActorLink, Day, Time } from "../ui/values";
-import { requestView } from "./scope";
+import { requestView, withPeriods } from "./scope";
 
 export type Records = Get<"/v1/views/trace-records">;
 
@@ -48,7 +48,7 @@ export function ReportFacts({
     <Card>
       <Facts
         items={{
-          Subject: subject,
+          Subject: withPeriods(subject),
           Reason: reason,
           "Hold placed by": placed_by,
           "Hold placed": placed_at && <Time at={placed_at} plant={plant} />,

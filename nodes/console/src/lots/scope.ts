@@ -74,9 +74,19 @@ export function scopeText(scope: Scope) {
   return capitalize([...lists, ...periods].join("; "));
 }
 
+const END = String.raw`\d{4}-\d\d-\d\d(?:T[\d:+Z-]+)?`;
+const PERIOD = new RegExp(String.raw`(?<= )(?:${END}\.\.(?:${END})?|\.\.${END})`, "g");
+
+/** Spells out the periods in a text from the node. */
+export const withPeriods = (text: string) => text.replace(PERIOD, periodText);
+
 /** The node's words for a scope, with the console's names of lots. */
 export const coversText = (covers: string) =>
-  capitalize(covers.replace(/(?<=^|; )batch /, "lot ").replace(/(?<=^|; )supplier_lot /, "supplier lot "));
+  capitalize(
+    withPeriods(covers)
+      .replace(/(?<=^|; )batch /, "lot ")
+      .replace(/(?<=^|; )supplier_lot /, "supplier lot "),
+  );
 
 export function subjectName(subject: Subject) {
   const { supplier_lot, supplier, batch, serial } = subject;
