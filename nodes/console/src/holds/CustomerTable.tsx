@@ -110,9 +110,7 @@ function Returned(line: Line) {
   );
 }
 
-export function CustomerTable({ hold, pageSize }: { hold: WholeHold; pageSize?: number }) {
-  const lines = hold.customer_table;
-  if (!lines.length) return null;
+function totalsOf(lines: Line[]) {
   const customers = (of: Line[]) => unique(of.map(({ customer }) => customer)).length;
   const having = (has: (line: Line) => unknown) => customers(lines) - customers(lines.filter((one) => !has(one)));
   const share = (has: (line: Line) => unknown) => `${having(has)} of ${customers(lines)}`;
@@ -121,6 +119,21 @@ export function CustomerTable({ hold, pageSize }: { hold: WholeHold; pageSize?: 
       /(?<=\d) /g,
       "\u00a0",
     );
+  return {
+    Customer: "Total",
+    Sent: sumOf("sent"),
+    Informed: share(({ informed_at }) => informed_at),
+    Replied: share(({ replied_at }) => replied_at),
+    "On hand": sumOf("on_hand"),
+    Returned: sumOf("returned"),
+    Destroyed: sumOf("destroyed"),
+    Open: sumOf("open"),
+  };
+}
+
+export function CustomerTable({ hold, pageSize }: { hold: WholeHold; pageSize?: number }) {
+  const lines = hold.customer_table;
+  if (!lines.length) return null;
   const hasPlants = unique(lines.map(({ plant }) => plant)).length > 1;
   // Recorded before quantities named their product, and for a customer with several.
   const unassigned = hold.customers.filter(
@@ -164,16 +177,7 @@ export function CustomerTable({ hold, pageSize }: { hold: WholeHold; pageSize?: 
               </Action>
             ),
         }}
-        totals={{
-          Customer: "Total",
-          Sent: sumOf("sent"),
-          Informed: share(({ informed_at }) => informed_at),
-          Replied: share(({ replied_at }) => replied_at),
-          "On hand": sumOf("on_hand"),
-          Returned: sumOf("returned"),
-          Destroyed: sumOf("destroyed"),
-          Open: sumOf("open"),
-        }}
+        totals={totalsOf(lines)}
       />
       {unassigned.map(({ plant, customer, returned, unit }) => (
         <p key={`${plant}/${customer}`} class="toolbar muted">
