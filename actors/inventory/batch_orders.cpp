@@ -454,14 +454,15 @@ made produce(step& s, const lot::ProduceT& c) {
   event.use = c.use;
   event.serials = c.serials;
   event.serial_managed = known->serial_managed;
-  event.expires = expiry_of(*known, c.expires, c.occurred_at.given() ? c.occurred_at : s.ctx.now());
+  event.dated = in_force(s.ctx, feature::scopes);
+  const auto made_at = event.dated ? stated_time(s, c.occurred_at, c.posting_date) : c.occurred_at;
+  event.expires = expiry_of(*known, c.expires, made_at.given() ? made_at : s.ctx.now());
   event.occurred_at = c.occurred_at;
   event.posting_date = c.posting_date;
   event.recognised_at = recognition_of(c, event.stock);
   event.indexed = s.any_size;
   event.in_plant_since = earlier_arrival(s, c.occurred_at, c.posting_date);
   event.places_units = !c.serials.empty() && in_force(s.ctx, feature::holds_follow_stock);
-  event.dated = in_force(s.ctx, feature::scopes);
   if (event.dated) event.named_expiry = c.expires;
   const auto expires = event.expires;
   emit_with_inputs(s, std::move(event), c);

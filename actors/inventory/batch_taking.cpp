@@ -145,6 +145,7 @@ made take_in(step& s, const lot::TakeInT& c) {
   if (const auto wrong = check_serials(s, c.serials, *quantity)) return serials_refusal(*wrong);
   if (const auto why = number_in_use(s, c.packed, c.location)) return refusal(*why);
   lot::TakenInT event;
+  event.dated = in_force(s.ctx, feature::scopes);
   event.on_the_way = c.movement == transfer_in_two_steps && c.location == transit_location &&
                      in_force(s.ctx, feature::time_of_need);
   event.batch = c.batch;

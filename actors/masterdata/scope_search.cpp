@@ -78,6 +78,7 @@ class scope_search {
     if (asked_) return;
     given_ = s_.ctx.row<sp::ScopesRowT>("scopes", id_)->scopes.at(progress_.searched);
     asked_.emplace(given_, std::string(s_.ctx.plant()), plant_time_zone(s_.ctx));
+    asked_->is_local = home_ != enterprise_plant;
     const auto* site = s_.ctx.look_up_state<millrace::plant::schema>(s_.ctx.plant());
     auto plan = scopes::searches_for(*asked_, site != nullptr && site->dated, progress_.begun_at);
     named_ = std::move(plan.lots);

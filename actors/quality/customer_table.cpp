@@ -62,8 +62,11 @@ void add_record(std::span<customer_line> of_customer, const customer_record& rec
     return line.plant == record.plant && line.unit == row.unit;
   };
   const bool fits_one = row.returned && std::ranges::count_if(of_customer, has_its_unit) == 1;
+  // A plant of the origins also lists what other plants have shipped, and takes records for that.
+  const bool has_shipped =
+      std::ranges::count(of_customer, record.plant, &customer_line::plant) != 0;
   for (auto& line : of_customer) {
-    if (line.plant != record.plant) continue;
+    if (line.plant != record.plant && (has_shipped || line.informed_at.given())) continue;
     line.informed_at = row.informed_at;
     line.replied_at = row.replied_at;
     line.method = row.method;

@@ -46,6 +46,8 @@ class FieldTables:
         if value.get("type") == "array":
             count = f", at most {value['maxItems']:,} items" if self.is_input and "maxItems" in value else ""
             return f"list of {self.type_of(value['items'])}{count}"
+        if "anyOf" in value:
+            return f"{self.type_of(value['anyOf'][0])}, or a list"
         if "enum" in value:
             return "one of " + code_list(value["enum"])
         if "oneOf" in value:

@@ -4,7 +4,7 @@ import unittest
 
 from scope_case import Scopes
 from scope_shop import days, dec
-from shop import amount, becomes
+from shop import amount, becomes, line
 
 
 class Corrections(Scopes):
@@ -45,6 +45,49 @@ class Corrections(Scopes):
         body = {"report": "R", "occurred_at": dec(20), "inputs": [{"batch": "F", "already_issued": True} | amount(1)]}
         self.shop.send("erp", "batches/B/made-from", body)
         self.assert_recalls("B", made=days(20, 20))
+
+
+class IncompleteReports(Scopes):
+    def test_a_missing_confirmation_does_not_shift_work_to_an_earlier_lot(self):
+        self.shop.start("O", quantity=20, op10="LINE-1")
+        self.shop.output("O", "EARLY", dec(23, "10:00"))
+        self.shop.work("O", dec(23, "14:00"), dec(23, "16:00"))
+        self.shop.output("O", "LATE", dec(23, "16:00"))
+        self.assert_recalls("LATE", equipment="LINE-1", made=f"{dec(23, '14:30')}..{dec(23, '15:30')}")
+
+    def test_work_without_a_start_may_have_begun_after_the_previous_report(self):
+        self.shop.start("O", quantity=30, op10="LINE-1")
+        for lot, at in ("A", dec(23, "14:00")), ("B", dec(23, "22:00")), ("C", dec(24, "06:00")):
+            self.shop.confirm(f"C-{lot}", 10, "O", occurred_at=at)
+            self.shop.output("O", lot, at)
+        scope = {"equipment": "LINE-1", "made": f"{dec(23, '16:00')}..{dec(23, '18:00')}"}
+        self.assert_recalls("", "B", **scope)
+        self.shop.place(self.hold, **scope)
+        self.assert_stock("B", "A C")
+
+    def test_an_unreported_input_may_contain_the_component(self):
+        self.shop.define("MIX", line("NUT"))
+        for lot, component in ("WITH", "MIX"), ("WITHOUT", "FLOUR"):
+            self.shop.deliver(f"L-{component}", dec(1), component, supplier="MILL")
+            self.shop.start(f"O-{lot}", "CAKE", line(component, 1))
+            self.shop.output(f"O-{lot}", lot, dec(23))
+        self.assert_recalls("", "WITH", material="CAKE", contains="NUT")
+        self.shop.place(self.hold, material="CAKE", contains="NUT")
+        self.assert_stock("WITH", "WITHOUT")
+
+    def test_a_shelf_life_starts_on_the_posting_date(self):
+        self.shop.define("RUSK", shelf_life_days=3650)
+        self.shop.make("B", None, "RUSK", posting_date="2025-12-21")
+        self.assert_recalls("B", material="RUSK", expires="2035-12-19")
+
+    def test_a_scope_for_one_plant_covers_what_other_plants_have_sent(self):
+        other = self.new_shop()
+        for lot, day in ("IN", 24), ("OUT", 20):
+            other.make(lot, dec(day))
+            other.split(lot, lot, command="transfer-plant", plant=self.plant)
+        self.assert_recalls("IN", material="BUN", made=days(23, 25))
+        self.shop.place(self.hold, material="BUN", made=days(23, 25))
+        self.assert_stock("IN")
 
 
 if __name__ == "__main__":

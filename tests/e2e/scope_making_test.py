@@ -33,11 +33,12 @@ class Making(Scopes):
         for lot, at in times.items():
             self.shop.make(lot, at, "ROLL" if lot == "C" else "BUN")
         self.assert_recalls("B C D", **CHRISTMAS)
-        periods = {"2025-12-23": "B C", "2025-12-26..": "E F", "2025-12-23T00:00..2025-12-23T00:30": "B C",
-                   "2025-12-22T23:30:00Z..2025-12-25T23:00:00Z": "C D E", "2025-12-23T01:30:00+02:00..2025-12-25": "C D"}
+        # B and E have the time of midnight, which may stand for their whole day.
+        periods = {"2025-12-23": ("B C", ""), "2025-12-26..": ("E F", ""), "2025-12-23T00:00..2025-12-23T00:30": ("C", "B"),
+                   "2025-12-22T23:30:00Z..2025-12-25T23:30:00Z": ("C D F", "B E"), "2025-12-23T01:30:00+02:00..2025-12-25": ("C D", "B")}
         for period, expected in periods.items():
             with self.subTest(period):
-                self.assert_recalls(expected, made=period)
+                self.assert_recalls(*expected, made=period)
         self.assert_recalls("A E F", made=["2025-12-22", "2025-12-26"])
         self.assertEqual(lots(self.view(made="..2025-12-22")), ["A"])
 

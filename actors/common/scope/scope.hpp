@@ -70,6 +70,7 @@ struct scope {
   const definition& given;
   std::string plant, zone;
   std::vector<span> made, received, expires;
+  bool is_local = false;  // it applies in no other plant, so nothing arrives as a descendant
 
   [[nodiscard]] bool asks_receipts() const {
     return !given.supplier.empty() || !given.supplier_lot.empty() || !received.empty();

@@ -90,6 +90,7 @@ search_plan searches_for(const scope& asked, bool by_day, timestamp now) {
     out.lists.push_back({"batch", "sources", "several"});
   } else if (!received.empty()) {
     add(out.lists, "batch", "entered", received);
+    if (asked.is_local) add(out.lists, "batch", "bought", given.material);
   } else if (!made.empty()) {
     add(out.lists, "batch", "entered", made);
     add(out.lists, "batch", "bought", given.material);

@@ -66,8 +66,12 @@ judgement judge_fields(const scope& asked, const lot_evidence& lot) {
   auto received = if_so(!asked.asks_receipts());
   for (const auto& one : lot.receipts) received = std::max(received, judge_receipt(asked, one));
   auto origin = std::min(received, judge_making(asked, lot));
-  if (lot.lacks_source)
-    origin = std::max(origin, undecided("the lot that it came from is not known"));
+  if (const auto before = span_of({}, lot.unread_source_at); before.until.given()) {
+    constexpr std::string_view because = "it is a part of a lot whose records were not read";
+    origin =
+        std::max(origin, std::min({undecided(because), within(asked.made, before, false, because),
+                                   within(asked.received, before, false, because)}));
+  }
   const auto found = std::min(origin, judge_expiry(asked, lot));
   const bool by_unit = !asked.given.serial.empty();
   if (found.is == verdict::out || (by_unit && lot.units.empty())) return {};

@@ -37,7 +37,7 @@ struct lot_evidence {
   timestamp likely_expiry = {};      // that the lot may have had before a change
   std::set<std::string> units = {};  // those of the scope that it has or had
   contents has = {};
-  bool lacks_source = false;  // it is a part of a lot that could not be read
+  timestamp unread_source_at = {};  // when it last took stock from a lot that could not be read
 };
 
 struct judgement {

@@ -18,6 +18,12 @@ class content_search {
   contents of(const lot_id& id) {
     static_cast<void>(reach(id, {}));
     for (std::size_t n = 0; n < lots_.size(); ++n) read(n, id.plant);
+    for (const auto& [input, output, link] : edges_) {
+      // A split or a transfer puts nothing into a lot.
+      const bool is_part = link.order.empty() && lots_[input].material == lots_[output].material;
+      if (!is_part && has(components_, lots_[input].material))
+        pass({verdict::in}, link, lots_[output].has);
+    }
     for (bool has_changed = true; has_changed;) {
       has_changed = false;
       for (auto edge = edges_.rbegin(); edge != edges_.rend(); ++edge)
@@ -47,10 +53,6 @@ class content_search {
     const auto id = lots_[n].id;
     const auto* state = reader_.lot(id);
     if (state != nullptr) lots_[n].material = state->material;
-    if (has(components_, lots_[n].material)) {
-      if (n != 0) lots_[n].has.whole = verdict::in;  // the component does not contain itself
-      return;
-    }
     const bool lacks_inputs = state == nullptr || state->opening_stock || state->counted_in ||
                               (state->inputs == 0 && state->order.empty());
     if (lacks_inputs && plans_component(state == nullptr ? home : id.plant, lots_[n].material))
@@ -58,7 +60,8 @@ class content_search {
     if (state == nullptr) return;
     for (const auto& row : reader_.work(id, *state))
       for (const auto& name : row.unreported)
-        if (has(components_, name)) lots_[n].has.whole = verdict::undecided;
+        if (has(components_, name) || plans_component(id.plant, name))
+          lots_[n].has.whole = verdict::undecided;
     for (auto& row : reader_.inputs(id, *state)) {
       if (!row.link || row.removed_at.given()) continue;
       const auto& link = *row.link;

@@ -45,15 +45,19 @@ void note_history(lot::StateT& state, const lot::PastRecordedT& e, timestamp at)
 
 void evolve_dates(lot::StateT& state, const lot::EventUnion& event, timestamp at) {
   if (const auto* e = event.AsReceived(); e != nullptr && e->dated_at.given()) {
-    state.dated |= state.movements == 0 || state.arrived.is_zero();
+    state.dated |= state.arrived.is_zero();
     const bool is_older = e->opening_stock || e->counted_in;
     note_entry(state, is_older ? timestamp() : e->dated_at, is_older ? at : e->dated_at, at);
     if (!e->supplier.empty() || !e->supplier_lot.empty()) state.bought = e->material;
     note_arriving_expiry(state, e->expires, e->named_expiry.given());
   }
   if (const auto* e = event.AsProduced(); e != nullptr && e->dated) {
-    state.dated |= state.movements == 0 || state.arrived.is_zero();
+    state.dated |= state.arrived.is_zero();
     note_arriving_expiry(state, e->expires, e->named_expiry.given());
+  }
+  if (const auto* e = event.AsTakenIn(); e != nullptr && e->dated) {
+    state.dated |= state.arrived.is_zero();
+    if (!e->plant.empty()) state.bought = e->material;
   }
   if (const auto* e = event.AsInputLinked(); e != nullptr && state.entries)
     if (const auto& link = *e->link; is_made_from(link.order) && link.at.given())

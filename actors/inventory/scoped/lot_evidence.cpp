@@ -22,7 +22,7 @@ class arrivals {
       : reader_(reader), state_(state), id_(std::move(id)), zone_(asked.zone), to_(to) {}
 
   void collect() {
-    if (state_.inputs != 0)
+    if (state_.inputs != 0 || !state_.awaiting.empty())
       for (const auto& [key, row] : reader_.rows(id_, "made_from", {}))
         is_linked_ |= !unpack_table<lot::MadeFromRowT>(row).reversed;
     is_linked_ |= state_.past && state_.past->made;
@@ -168,8 +168,8 @@ void add_origin(const scope& asked, lot_reader& reader, const lot_id& id, const 
       to.work.insert(to.work.end(), row.work.begin(), row.work.end());
 }
 
-/// A part is usually recalled as a descendant of its lot. If the scope names only the part, it was
-/// made and received when that lot was.
+/// A part is usually recalled as a descendant of its lot. If the scope reaches only the part, it
+/// was made and received when that lot was.
 void add_origins_of_part(const scope& asked, lot_reader& reader, const lot::StateT& state,
                          lot_evidence& to) {
   std::set<lot_id> seen{{asked.plant, to.id}};
@@ -181,8 +181,10 @@ void add_origins_of_part(const scope& asked, lot_reader& reader, const lot::Stat
       const lot_id whole{row.link->plant.empty() ? part.plant : row.link->plant, row.link->batch};
       if (!seen.insert(whole).second) continue;
       const auto* source = reader.can_scan(whole) ? reader.lot(whole) : nullptr;
-      to.lacks_source |= source == nullptr;
-      if (source == nullptr) continue;
+      if (source == nullptr) {
+        to.unread_source_at = std::max(to.unread_source_at, row.link->at);
+        continue;
+      }
       add_origin(asked, reader, whole, *source, to);
       open.emplace_back(whole, source);
     }
@@ -230,7 +232,12 @@ judgement judge_lot(const scope& asked, lot_reader& reader, const std::string& i
   lot_evidence found{id, state.erp_id, state.material};
   if (asked.asks_receipts() || asked.asks_work()) {
     add_origin(asked, reader, {asked.plant, id}, state, found);
-    if (!asked.given.batch.empty() || !asked.given.serial.empty())
+    const auto is_foreign = [](const lot::GenealogyUpRowT& row) {
+      return row.link && row.link->order.empty() && !row.link->plant.empty();
+    };
+    if (!asked.given.batch.empty() || !asked.given.serial.empty() ||
+        (asked.is_local && !asked.given.material.empty() && asked.given.equipment.empty() &&
+         std::ranges::any_of(reader.inputs({asked.plant, id}, state), is_foreign)))
       add_origins_of_part(asked, reader, state, found);
   }
   if (!asked.expires.empty()) add_expiries(asked, reader, state, found);

@@ -132,7 +132,9 @@ std::optional<serials> covered_by(step& s, own_lot_reader& reader, const scope_h
   const auto zone = plant_time_zone(s.ctx);
   std::set<std::string> units;
   for (const auto& given : standing.scopes) {
-    const auto found = scopes::judge_lot({given, plant, zone}, reader, id, s.next);
+    scopes::scope asked(given, plant, zone);
+    asked.is_local = standing.hold->hold->home != enterprise_plant;
+    const auto found = scopes::judge_lot(asked, reader, id, s.next);
     if (found.lot.is != scopes::verdict::out) return serials();
     units.insert(found.units.begin(), found.units.end());
   }

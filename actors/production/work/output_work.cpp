@@ -61,6 +61,13 @@ class work_assignment {
       lot.last_output = one.done.until;
       one.lot = &lot;
     }
+    start_ = order.state.released_at;
+    const auto note_start = [this](const work& done) {
+      start_ = start_.given() ? std::min(start_, done.from) : done.from;
+    };
+    for (const auto& one : outputs_) note_start(one.done);
+    for (const auto& one : order.confirmations) note_start(time_of(one));
+    for (const auto& one : order.consumptions) note_start(time_of(one));
   }
 
   void add_to(output_work& to) {
@@ -70,22 +77,18 @@ class work_assignment {
     for (const auto& one : outputs_) assign_production(one);
     for (auto& [id, lot] : lots_) {
       add_unreported_operations(lot);
-      if (lot.first_certain < lot.last_certain) {
-        work between;
-        between.from = lot.first_certain;
-        between.until = lot.last_certain;
-        between.exact = true;
-        weigh(lot, between);
-      }
+      add_time_between(lot, lot.first_certain, lot.last_certain, false);
+      add_time_between(lot, lot.first_possible, lot.last_output, true);
       if (lot.best.is != verdict::out) to[id].work.push_back(lot.witness);
     }
   }
 
  private:
   struct output_lot {
-    timestamp last_output;
+    timestamp first_possible, last_output;
     timestamp first_certain, last_certain;         // it was being made between them
     std::map<std::string, std::string> equipment;  // by operation, as last confirmed
+    std::set<std::string> unconfirmed;             // operations that only its outputs name
     finding best;
     work witness;
   };
@@ -98,6 +101,7 @@ class work_assignment {
   struct confirmed {
     const po::ConfirmationT* report;
     work done;
+    decimal total = {};  // that has passed the operation, up to and including this work
   };
 
   template <class Report>
@@ -125,10 +129,31 @@ class work_assignment {
       done.from = std::min(done.from, done.until);
     }
     weigh(lot, done);
-    if (done.shared || done.shows == WorkEvidence::equipment) return;
+    if (done.shows == WorkEvidence::equipment) return;
+    lot.first_possible =
+        lot.first_possible.given() ? std::min(lot.first_possible, done.from) : done.from;
+    if (done.shared) return;
     const auto first = done.exact ? done.from : done.until;
     lot.first_certain = lot.first_certain.given() ? std::min(lot.first_certain, first) : first;
     lot.last_certain = std::max(lot.last_certain, done.exact ? done.until : done.from);
+  }
+
+  /// A lot is being made from its first work to its last output, also while it waits.
+  void add_time_between(output_lot& lot, timestamp first, timestamp last, bool is_doubtful) {
+    work between;
+    between.from = first;
+    between.until = last;
+    between.exact = true;
+    between.shared = is_doubtful;
+    if (first < last) weigh(lot, between);
+  }
+
+  /// Work whose start nobody reported may have been on its equipment since `earliest`.
+  void add_possible_start(output_lot& lot, work done, timestamp earliest) {
+    done.from = std::min(done.from, earliest);
+    done.exact = false;
+    done.shows = WorkEvidence::equipment;
+    weigh(lot, done);
   }
 
   /// The position of the first output at or after that time.
@@ -147,7 +172,18 @@ class work_assignment {
     }
     for (auto& [operation, all] : by_operation) {
       std::ranges::stable_sort(all, {}, [](const confirmed& one) { return one.done.until; });
+      add_up(all);
       assign_operation(all, scrap_after(operation));
+    }
+  }
+
+  /// What was finished before a piece of work started has passed the operation, confirmed or not.
+  void add_up(std::vector<confirmed>& all) const {
+    decimal total;
+    for (auto& one : all) {
+      const auto earlier = one.report->started.given() ? first_from(one.done.from) : 0;
+      if (earlier != 0) total = std::max(total, outputs_[earlier - 1].total);
+      one.total = total += one.report->yield;
     }
   }
 
@@ -168,14 +204,13 @@ class work_assignment {
   [[nodiscard]] std::vector<bool> drained(const std::vector<confirmed>& all,
                                           const std::multimap<timestamp, decimal>& scrap) const {
     std::vector<bool> out;
-    decimal entered;
+    decimal entered, scrapped;
     auto next = all.begin();
     auto lost = scrap.begin();
     for (const auto& one : outputs_) {
-      for (; next != all.end() && next->done.until <= one.done.until; ++next)
-        entered += next->report->yield;
-      for (; lost != scrap.end() && lost->first <= one.done.until; ++lost) entered -= lost->second;
-      out.push_back(one.total >= entered);
+      for (; next != all.end() && next->done.until <= one.done.until; ++next) entered = next->total;
+      for (; lost != scrap.end() && lost->first <= one.done.until; ++lost) scrapped += lost->second;
+      out.push_back(one.total + scrapped >= entered);
     }
     return out;
   }
@@ -183,13 +218,18 @@ class work_assignment {
   void assign_operation(const std::vector<confirmed>& all,
                         const std::multimap<timestamp, decimal>& scrap) {
     const auto is_drained = drained(all, scrap);
-    decimal yield;
-    for (const auto& [report, done] : all) {
-      const auto before = std::exchange(yield, yield + report->yield);
-      auto take = [&, of = report, one = done](output_lot& lot, bool is_certain) mutable {
-        one.shared = !is_certain;
-        add(lot, one);
-        if (is_certain) lot.equipment[of->operation] = one.equipment;
+    const bool is_all_confirmed = all.back().total >= outputs_.back().total;
+    auto previous = start_;
+    for (const auto& one : all) {
+      const auto& [report, done, yield] = one;
+      const auto before = yield - report->yield;
+      const auto earliest = std::exchange(previous, done.until);
+      const auto take = [&](output_lot& lot, bool is_certain) {
+        auto part = one.done;
+        part.shared = !is_certain;
+        add(lot, part);
+        if (!one.report->started.given()) add_possible_start(lot, part, earliest);
+        if (is_certain) lot.equipment[one.report->operation] = part.equipment;
       };
       if (const auto named = lots_.find(report->output_batch); named != lots_.end()) {
         take(named->second, true);
@@ -202,7 +242,11 @@ class work_assignment {
       while (first != 0 && outputs_[first - 1].total > before) --first;
       if (done.exact) first = std::min(first, first_from(done.from.plus_ms(1)));
       for (auto n = first; n < next; ++n) take(*outputs_[n].lot, true);
-      if (next != 0 && report->yield.is_positive() && outputs_[next - 1].total >= yield) continue;
+      if (next != 0 && report->yield.is_positive() && outputs_[next - 1].total >= yield) {
+        // With a confirmation missing, the quantities prove nothing.
+        if (!is_all_confirmed && next < outputs_.size()) take(*outputs_[next].lot, false);
+        continue;
+      }
       for (auto n = next; n < outputs_.size(); ++n) {
         const auto earlier = n == 0 ? decimal() : outputs_[n - 1].total;
         // First in, first out is the rule; any other order is possible.
@@ -253,8 +297,12 @@ class work_assignment {
     if (done.equipment.empty())
       done.equipment =
           known == one.lot->equipment.end() ? work_center_of(operation) : known->second;
-    one.lot->equipment.try_emplace(operation, done.equipment);
     add(*one.lot, done);
+    if (known != one.lot->equipment.end() && !one.lot->unconfirmed.contains(operation)) return;
+    one.lot->equipment.try_emplace(operation, done.equipment);
+    one.lot->unconfirmed.insert(operation);
+    const auto earlier = first_from(done.from);
+    add_possible_start(*one.lot, done, earlier == 0 ? start_ : outputs_[earlier - 1].done.until);
   }
 
   void add_unreported_operations(output_lot& lot) {
@@ -272,20 +320,25 @@ class work_assignment {
   const scope& asked_;
   const order_reports& order_;
   std::map<std::string, output_lot> lots_;
+  timestamp start_;              // the release, or the first report if that is dated earlier
   std::vector<output> outputs_;  // by time
 };
 
-void add_unlinked_components(output_work& to, const std::string& component,
-                             const order_reports& order) {
-  std::set<std::string> lots;
-  for (const auto& gap : unreported_inputs(order.state, {}, component, {})) lots.insert(gap.output);
+/// Any input counts, because the scope's component may be inside it.
+void add_unlinked_inputs(output_work& to, const order_reports& order) {
+  std::set<std::pair<std::string, std::string>> lacking;  // lot and material
+  for (const auto& line : order.state.components)
+    for (const auto& gap : unreported_inputs(order.state, {}, line.material, {}))
+      for (const auto& name : gap.materials) lacking.emplace(gap.output, name);
   for (const auto& input : order.state.inputs)
-    if (input.parked && !input.removed && input.material == component)
+    if (input.parked && !input.removed)
       for (const auto& one : order.state.outputs)
-        if (input.output.empty() || input.output == one.batch) lots.insert(one.batch);
-  for (const auto& id : lots)
-    if (const auto found = to.find(id); found != to.end())
-      found->second.unreported.push_back(component);
+        if (input.output.empty() || input.output == one.batch)
+          lacking.emplace(one.batch, input.material);
+  for (const auto& [id, name] : lacking)
+    if (const auto found = to.find(id);
+        found != to.end() && std::ranges::count(found->second.unreported, name) == 0)
+      found->second.unreported.push_back(name);
 }
 
 }  // namespace
@@ -316,7 +369,7 @@ void add_work(output_work& to, const scope& asked, const order_reports& order) {
   for (const auto& one : order.productions)
     if (is_in_force(one) && !one.batch.empty()) to[one.batch].order = order.id;
   if (asked.asks_work()) work_assignment(asked, order).add_to(to);
-  for (const auto& component : asked.given.contains) add_unlinked_components(to, component, order);
+  if (!asked.given.contains.empty()) add_unlinked_inputs(to, order);
 }
 
 work work_of_parked(work stated, const po::StateT& order, timestamp reported_at) {

@@ -27,7 +27,7 @@ using row_source =
 /// By lot. Every output lot gets an entry.
 using output_work = std::map<std::string, millrace::batch::WorkRowT>;
 /// Adds the piece of work that speaks most for each lot being in the scope, unless all are out of
-/// it, and the scope's components that may be in the lot without a link.
+/// it, and the materials that may be in the lot without a link.
 void add_work(output_work& to, const scope& asked, const order_reports& order);
 
 /// What a parked report says, completed from its order. `stated` has only its times and equipment.

@@ -77,6 +77,7 @@ void origin_search::list_candidates(records& known) {
   for (std::size_t i = 0; i < plants_.size(); ++i) {
     const auto master = masters[i] ? masters[i]->as<plant::StateT>() : plant::StateT();
     auto& site = sites_.emplace_back(plant_search{{given_, plants_[i], master.time_zone}});
+    site.asked.is_local = plants_.size() == 1;
     for (const auto* all : {&site.asked.made, &site.asked.received})
       for (const auto& one : *all) {
         auto& first = periods.try_emplace(plants_[i], doubts::recalled_period{plants_[i], one.from})

@@ -87,7 +87,7 @@ def operate(h, c, order, operation, pieces, lot, started):
     if order.omits == "confirmations":
         return said, None
     time = time_evidence(h, c, "time", order, finished)
-    if hours and ("occurred_at" in time or h.clock.date(started) != h.clock.date(finished)):
+    if c.routine or hours and ("occurred_at" in time or h.clock.date(started) != h.clock.date(finished)):
         time = {"started": stamp(started), "finished": stamp(finished)}
     return said, {"confirmation": c.new("confirmation", "C"), "yield": str(len(pieces)), "unit": "EA"} | said | time
 

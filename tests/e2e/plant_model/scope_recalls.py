@@ -35,7 +35,7 @@ def excesses(h, found, scopes):
     """Only for a history with full evidence."""
     allowed = keys(h, [lot for scope in scopes for lot in scope.lots(h.lots)])
     undecidable = keys(h, [lot for scope in scopes for lot in scope.undecidable(h.lots)])
-    first = min(piece.receipt.at for lot in h.lots for piece in lot.pieces if piece.receipt)
+    first = min((piece.receipt.at for lot in h.lots for piece in lot.pieces if piece.receipt), default=h.clock.now())
     is_early = any(start < first for scope in scopes for field in ("made", "received") for start, _ in scope.values.get(field, ()))
     for one in found["batches"]:
         if (one["plant"], one["batch"]) not in allowed:
