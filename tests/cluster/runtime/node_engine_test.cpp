@@ -179,11 +179,13 @@ BOOST_FIXTURE_TEST_CASE(an_unknown_plant_is_said_so, fixture) {
 
 BOOST_FIXTURE_TEST_CASE(many_commands_to_many_actors_all_count, fixture) {
   auto sink = std::make_shared<collector>();
-  constexpr int actors = 50, rounds = 200;
+  constexpr int actors = 50, rounds = 200, rounds_in_flight = 10;
   for (int round = 0; round < rounds; ++round) {
     std::vector<request> batch;
     for (int a = 0; a < actors; ++a)
       batch.push_back(command(std::to_string(a), counter_command::add, 1));
+    // Each command has a deadline, so its wait in the queue must not depend on the machine's speed.
+    if (round % rounds_in_flight == 0) sink->wait(static_cast<std::size_t>(actors * round));
     engine->submit(std::move(batch), sink);
   }
   const auto replies = sink->wait(actors * rounds);
