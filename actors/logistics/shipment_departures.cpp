@@ -363,9 +363,13 @@ decimal repeatable_part(step& s, const goods::StateT& before, const compared_lin
   if (!in_force(s.ctx, feature::same_goods) || !expects_item(before, now.line.item)) return {};
   // Any system but the ERP may have sent `ship` itself, and now reports a further truck.
   if (is_news_to_erp(s.ctx)) unmatched -= shipped_on_request(before, now);
+  const auto& item = *find_item(s.next, now.line.item);
+  // An item without a plan is always full, so only the document shows that it is the same truck.
+  if (item.unplanned && !now.report.document.empty())
+    unmatched -= known_from_others(before, now) -
+                 known_from_others(before, {now.report, now.line, now.sender, false});
   if (source == listed_by::sender) return std::min(unmatched, of_item);
   // Allocations and pallets may have lost the earlier goods already. Only a plan shows otherwise.
-  const auto& item = *find_item(s.next, now.line.item);
   if (item.unplanned) return {};
   return std::min({unmatched, of_item, gone_of(item) + of_item - item.quantity});
 }

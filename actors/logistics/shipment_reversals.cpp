@@ -30,12 +30,33 @@ goods::ReversalRequestedT select(const goods::StateT& state, const goods::Revers
   return out;
 }
 
+/// A departure that stays, and of which only the rest beyond a selected departure was booked.
+/// Reversing the selected one would also take back goods that this sender still reports as gone.
+const goods::DepartureT* dependent_departure(const goods::StateT& state, const goods::ReverseT& c,
+                                             const goods::ReversalRequestedT& selected) {
+  for (const auto first : selected.departures) {
+    const auto& gone = state.departures[first];
+    for (auto i = first + 1; i < state.departures.size(); ++i) {
+      const auto& later = state.departures[i];
+      if (stands(later) && later.reported.is_positive() && !is_selected(c, later) &&
+          later.by != gone.by && later.item == gone.item && later.batch == gone.batch)
+        return &later;
+    }
+  }
+  return nullptr;
+}
+
 }  // namespace
 
 made reverse(step& s, const goods::ReverseT& c) {
   if (!in_force(s.ctx, feature::corrections)) return needs_upgrade("reverse");
   if (is_busy(s.next)) return made::refuse(Refusal::busy, "An operation waits for its batches.");
   auto event = select(s.next, c);
+  if (const auto* later = dependent_departure(s.next, c, event))
+    return made::refuse(Refusal::report_differs,
+                        "Report " + later->report +
+                            " of another client includes these goods. Reverse that report first. "
+                            "If it is right, send it again afterwards under a new id.");
   const bool were_discarded = reverse_discarded(s, c);
   if (event.departures.empty() && event.shipped.empty())
     return were_discarded

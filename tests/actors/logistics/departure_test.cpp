@@ -245,6 +245,24 @@ BOOST_FIXTURE_TEST_CASE(only_the_new_part_of_a_line_is_posted_or_reversed, dock)
   BOOST_TEST(stock() == "10");
 }
 
+BOOST_FIXTURE_TEST_CASE(without_a_plan_a_larger_report_of_another_document_is_new, dock) {
+  report(System::wms, truck("W", "D1", 40));
+  report(System::erp, truck("E", "D2", 60));
+  BOOST_TEST(stock() == "0");
+}
+
+BOOST_FIXTURE_TEST_CASE(a_reversal_takes_no_goods_from_a_report_that_stays, dock) {
+  report(System::wms, truck("W", "DN", 40));
+  report(System::erp, truck("E", "DN", 100));
+  const std::string first = R"({"report":"W","reason":"miscounted"})";
+  BOOST_TEST(post("shipments/S/reverse", System::wms, first).code == "shipment.report_differs");
+  BOOST_TEST(stock() == "0");
+  must("shipments/S/reverse", System::erp, R"({"report":"E","reason":"to be sent again"})");
+  must("shipments/S/reverse", System::wms, first);
+  report(System::erp, truck("E2", "DN", 100));
+  BOOST_TEST(stock() == "0");
+}
+
 BOOST_AUTO_TEST_CASE(a_partly_known_line_books_its_new_serial_numbers) {
   const auto units = [](const std::string& id, int count, const std::string& serials) {
     return R"({"report":")" + id + R"(","customer":"C","lines":[{"batch":"U","serials":[)" +
