@@ -9,6 +9,7 @@
 #include "actors/inventory/facts/facts.hpp"
 #include "actors/inventory/held/held_stock.hpp"
 #include "actors/inventory/held/moved_holds.hpp"
+#include "actors/inventory/held/used_holds.hpp"
 #include "actors/inventory/portions/decisions.hpp"
 #include "actors/inventory/records/movement_keys.hpp"
 #include "cluster/base/sha256.hpp"
@@ -47,7 +48,9 @@ bool has_undecided_outputs(step& s, const lot::HoldEntryT& hold) {
     const bool regraded = moved && moved->movement == "309" && moved->hold == hold.hold;
     const bool decided = (regraded && hold.source.starts_with("nonconformance/")) ||
                          is_rework_of(s, hold, *row->link);
-    if (!decided && (goes_downstream(hold) || (moved && moved->hold == hold.hold))) return true;
+    if (decided) continue;
+    if (goes_downstream(hold) || (moved && moved->hold == hold.hold)) return true;
+    if (follows_use(s, hold, *row->link)) return true;
   }
   return false;
 }
