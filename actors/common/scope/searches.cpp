@@ -73,6 +73,7 @@ bool extend(std::unique_ptr<span>& all, const span& more) {
 
 search_plan searches_for(const scope& asked, bool by_day, timestamp now) {
   const auto& given = asked.given;
+  by_day &= given.expires.empty();  // a part has no days of its own, but can have its own expiry
   const auto none = std::set<std::string>();
   const auto made = by_day ? ranges_of(asked.made, now) : none;
   const auto received = by_day ? ranges_of(asked.received, now) : none;

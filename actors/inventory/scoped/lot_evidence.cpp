@@ -236,6 +236,7 @@ judgement judge_lot(const scope& asked, lot_reader& reader, const std::string& i
       return row.link && row.link->order.empty() && !row.link->plant.empty();
     };
     if (!asked.given.batch.empty() || !asked.given.serial.empty() ||
+        (!asked.expires.empty() && !state.other_expiries.empty()) ||
         (asked.is_local && !asked.given.material.empty() && asked.given.equipment.empty() &&
          std::ranges::any_of(reader.inputs({asked.plant, id}, state), is_foreign)))
       add_origins_of_part(asked, reader, state, found);

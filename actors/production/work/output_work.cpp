@@ -259,8 +259,28 @@ class work_assignment {
     }
   }
 
-  /// A component feeds the outputs until more of it is issued. Its report shows the time only if
-  /// it states one, because components are often booked long after their use.
+  /// By output: whether, by the plan, issued material was still in process after it. Confirmations
+  /// show that better, so an order that has any gets none.
+  [[nodiscard]] std::vector<bool> rests_of(const std::string& material_id) const {
+    std::vector<bool> out(outputs_.size());
+    decimal planned, issued;
+    for (const auto& line : order_.state.components)
+      if (line.material == material_id) planned += line.planned;
+    if (!order_.confirmations.empty() || !planned.is_positive()) return out;
+    std::vector<decimal> issued_before(outputs_.size() + 1);
+    for (const auto& one : order_.consumptions)
+      if (is_in_force(one) && one.material == material_id)
+        issued_before[first_from(time_of(one).from)] +=
+            one.planned_quantity.is_positive() ? one.planned_quantity : one.quantity;
+    for (std::size_t n = 0; n < outputs_.size(); ++n) {
+      issued += issued_before[n];
+      out[n] = decimal::proportion(planned, outputs_[n].total, order_.state.quantity) < issued;
+    }
+    return out;
+  }
+
+  /// A component feeds the outputs until more of it is issued and it is used up. Its report shows
+  /// the time only if it states one, because components are often booked long after their use.
   void assign_consumptions() {
     std::map<std::string, std::set<std::size_t>> issues;  // by material: before which outputs
     std::vector<std::pair<const po::MovementT*, work>> all;
@@ -273,13 +293,16 @@ class work_assignment {
       if (!states_time(one)) done.shows = WorkEvidence::equipment;
       if (states_time(one) || !one.equipment.empty()) all.emplace_back(&one, std::move(done));
     }
+    std::map<std::string, std::vector<bool>> left_over;
+    for (const auto& [material_id, places] : issues) left_over[material_id] = rests_of(material_id);
     for (auto& [report, done] : all) {
       if (const auto named = lots_.find(report->output_batch); named != lots_.end())
         add(named->second, done);
       if (!report->output_batch.empty() && !report->unassigned) continue;
       const auto first = first_from(done.until);
       const auto later = issues[report->material].upper_bound(first);
-      const auto end = later == issues[report->material].end() ? outputs_.size() : *later;
+      auto end = later == issues[report->material].end() ? outputs_.size() : *later;
+      while (end < outputs_.size() && left_over[report->material][end - 1]) ++end;
       for (auto n = first; n < end; ++n) {
         done.shared = outputs_[n].done.until != outputs_[first].done.until;
         add(*outputs_[n].lot, done);

@@ -172,6 +172,8 @@ void origin_search::take_receipt(plant_search& site, const std::string& lot,
       found.push_back({site.asked.plant, lot});
     return;
   }
+  // If its first receipt named no supplier, a lot's state has that of a later one.
+  if (scopes::has(given_.supplier_lot, number)) site.lots.insert(lot);
   const auto is_its_supplier = [key = spelling_key(from.supplier)](const std::string& name) {
     return key.empty() || spelling_key(name) == key;
   };

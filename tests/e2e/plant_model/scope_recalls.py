@@ -31,14 +31,14 @@ def omissions(h, found, pieces):
             yield "a recall omits a shipment in its scope", f"{piece.shipment} of {lot}"
 
 
-def excesses(h, found, scopes):
-    """Only for a history with full evidence."""
+def excesses(h, found, scopes, is_hold):
+    """Only for a history with full evidence. A hold also takes the lots that no report can decide."""
     allowed = keys(h, [lot for scope in scopes for lot in scope.lots(h.lots)])
     undecidable = keys(h, [lot for scope in scopes for lot in scope.undecidable(h.lots)])
     first = min((piece.receipt.at for lot in h.lots for piece in lot.pieces if piece.receipt), default=h.clock.now())
     is_early = any(start < first for scope in scopes for field in ("made", "received") for start, _ in scope.values.get(field, ()))
     for one in found["batches"]:
-        if (one["plant"], one["batch"]) not in allowed:
+        if (one["plant"], one["batch"]) not in (allowed | undecidable if is_hold else allowed):
             yield "a routine recall has an extra lot", one["batch"]
         elif not any(scope.names("serial", [one.get("serial")]) for scope in scopes):
             yield "a routine recall has an extra unit", f"{one['batch']} {one.get('serial')}"
@@ -59,7 +59,7 @@ async def check_recall(h, query, scopes):
         status, found = await h.site.client.request("GET", path)
         if status != 200:
             raise Failed(Failure(f"a recall returned {status}", f"{path}: {found}"))
-        faults[:] = [*omissions(h, found, pieces), *(excesses(h, found, scopes) if h.setup.is_routine() else ())]
+        faults[:] = [*omissions(h, found, pieces), *(excesses(h, found, scopes, "hold" in query) if h.setup.is_routine() else ())]
         if found["complete"] == bool(found["doubts"]):
             faults.append(("a recall's doubts contradict its status", str(found["doubts"])))
         return not faults
