@@ -154,6 +154,8 @@ class WireConformance(unittest.TestCase):
         self.send("GET", "/v1/plants/past/history/review")
         for query in ("hold=H&plant=hamburg", "plant=past&batch=SE-107", "plant=hamburg&batch=OUT&direction=up&format=xlsx"):
             self.send("GET", f"/v1/views/trace-records?{query}")
+        for view in ("trace-records", "hold-preview"):
+            self.send("POST", f"/v1/views/{view}?plant=past", {"batch": ["SE-107"]})
 
     def administer(self):
         backup = run("cluster", "backup", self.traffic / "backup", "--url", self.cluster.url)

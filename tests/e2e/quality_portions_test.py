@@ -567,7 +567,7 @@ class StandingHolds(Case):
         self.assertEqual((self.s.holds("A"), self.customers()), ([f"H-{self.s.plant}"], ["K1"]))
 
     def test_a_scope_that_would_hold_nothing_is_rejected(self):
-        for scope in {}, {"material": "TYPO"}, {"material": "C", "supplier_lot": "L"}:
+        for scope in {}, {"material": "TYPO"}, {"location": "X", "supplier_lot": "L"}:
             self.assertEqual(self.s.outcome("qms", "supplier-containments/H/place-hold", {"reason": "test"} | scope), "request.invalid")
 
 

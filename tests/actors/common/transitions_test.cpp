@@ -385,6 +385,7 @@ BOOST_AUTO_TEST_CASE(supplier_status) {
       {Command::CheckReceipts, process(contained<ns::CheckReceiptsT>()), stays},
       {Command::CheckLot, from<subject>("batch/HSG-1", check_lot()), stays},
       {Command::ListReceipts, process(contained<ns::ListReceiptsT>()), stays},
+      {Command::WorkFound, process(contained<ns::WorkFoundT>()), stays},
       {Command::Lift, process(contained<ns::LiftT>()), stays},
       {Command::ContinueContainment, process(contained<ns::ContinueContainmentT>()), stays},
       {Command::ContainmentEnded, process(contained<ns::ContainmentEndedT>()), stays},

@@ -244,6 +244,7 @@ BOOST_AUTO_TEST_CASE(every_quality_by_every_command) {
        cells("= = = = released retest = =")},
       {Command::Reindex, by_order(ReindexT()), cells("=")},
       {Command::ListOrders, by_order(fill<ListOrdersT>()), cells("=")},
+      {Command::HeedScopes, by_order(HeedScopesT()), cells("=")},
       {Command::FollowQuality, by_lot(FollowQualityT()), cells("=")},
       {Command::HandleUnits, by_lot(fill_with<HandleUnitsT>([](auto& c) {
          c.handling = Handling::unpack;

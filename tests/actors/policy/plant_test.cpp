@@ -15,7 +15,7 @@ namespace {
 
 CommissionedT commissioned() {
   CommissionedT e;
-  e.indexed = true;
+  e.indexed = e.dated = true;
   e.region = "eu";
   e.time_zone = "Europe/Berlin";
   return e;

@@ -92,18 +92,18 @@ BOOST_AUTO_TEST_CASE(an_exception_that_is_given_up_takes_its_links_back) {
         .when(consume(), System::mes)
         .when_parked("batch/HSG-0001", "consumption/G-1", code, "x")
         .when_refused("batch/HSG-0001", "consumption/G-1", code)
-        .then_effects({"tell batch/HSG-0001"})
+        .then_effects({"tell batch/HSG-0001", "tell discard_log/all"})
         .then_state([](const StateT& s) { BOOST_CHECK(s.inputs.at(0).removed); });
   released()
       .when(consume(), System::mes)
       .when_parked("batch/HSG-0001", "consumption/G-1", "batch.unknown", "x")
       .when_refused("batch/HSG-0001", "consumption/G-1", "batch.unknown")
-      .then_effects({});
+      .then_effects({"tell discard_log/all"});
   released()  // the lot has come meanwhile, with too little, and has linked what it knew
       .when(consume(), System::mes)
       .when_parked("batch/HSG-0001", "consumption/G-1", "batch.unknown", "x")
       .when_refused("batch/HSG-0001", "consumption/G-1", "batch.short_stock")
-      .then_effects({"tell batch/HSG-0001"});
+      .then_effects({"tell batch/HSG-0001", "tell discard_log/all"});
 }
 
 BOOST_AUTO_TEST_CASE(a_corrected_exception_posts_what_the_lot_posted) {

@@ -8,6 +8,7 @@ import subprocess
 SIGNATURE = {"meaning": "approved", "reason": "plant model"}
 TEXTS = """reason person text note description code defect_code scrap_reason equipment instrument carrier mes_id qms_id purchase_order
     reviewer root_cause origin source cause name action title""".split()
+SCOPE_FIELDS = {("supplier-containments/place-hold", "equipment")}  # these select lots, so they are more than a text
 
 
 def timestamp(seconds=0.0):
@@ -50,6 +51,8 @@ class Api:
         """The body without its empty fields, and with the texts that are required. `details` adds all texts and dates."""
         schema, extra = self.commands[command], {}
         for name in schema.get("properties", {}) if details else schema.get("required", ()):
+            if (command, name) in SCOPE_FIELDS:
+                continue
             if name in TEXTS and "enum" not in self.resolved(schema["properties"][name]):
                 extra[name] = f"the {name}"
             elif name == "signature":
