@@ -48,6 +48,7 @@ made log_discarded_report(step& s, goods::ReportDepartureT c) {
       }
   if (c.lines.empty()) c.lines.emplace_back();  // it may have taken any lot
   std::vector<discards::entry> entries;
+  entries.reserve(c.lines.size());
   for (const auto& line : c.lines)
     entries.push_back(discarded_line(s, c.report, line, c.customer, s.ctx.parked_as()));
   discards::record(s.d, s.ctx, std::move(entries));

@@ -229,6 +229,7 @@ made made_from_answered(step& s, const answer& a) {
 
 made discard_made_from(step& s, const lot::MadeFromT& c) {
   std::vector<discards::entry> entries;
+  entries.reserve(c.inputs.size());
   for (const auto& input : c.inputs) entries.push_back(discarded_input(s, c.report, input, {}));
   discards::record(s.d, s.ctx, std::move(entries));
   return s.done();

@@ -118,9 +118,14 @@ class records {
 
   /// For what is too large to keep: reads anew, and calls `take` once with each item. It may ask
   /// for more.
-  void visit(query asked, std::function<void(const item&)> take) {
-    auto keeps = [visitor = std::move(take)](const item& one) { return visitor(one), false; };
-    wanted_.push_back(&visited_.emplace_back(std::move(asked), answer{std::move(keeps)}));
+  template <class Take>
+  void visit(query asked, Take take) {
+    auto& read = visited_.emplace_back(std::move(asked), answer{});
+    read.second.keeps = [visitor = std::move(take)](const item& one) mutable {
+      visitor(one);
+      return false;
+    };
+    wanted_.push_back(&read);
   }
   void visit_exceptions(const std::string& plant, std::function<void(const exception&)> take) {
     wanted_.push_back(&visited_.emplace_back(query{source::exceptions, {plant, {}, {}}},
