@@ -1,5 +1,8 @@
 #!/usr/bin/env python3
-"""Each rule of the lot and of the recall, and each string that the lot stores, has one owner. This finds code that would become a second one."""
+"""Each rule of the lot and of the recall, and each string that the lot stores, has one owner.
+
+This finds code that would become a second one.
+"""
 
 import re
 import sys

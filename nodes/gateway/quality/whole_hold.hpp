@@ -31,7 +31,7 @@ struct hold_part {
   std::vector<std::string> doubt_causes;  // as the last review found them
   actors::doubts::reasons unproven;       // why its plant's systems may no longer have the hold
   std::vector<actors::scopes::definition> scopes = {};  // of a standing hold or a quality event
-  std::string order;                      // if it covers one
+  std::string order;                                    // if it covers one
 
   /// Takes what is known about the systems of its plant.
   void judge(const actors::doubts::plant_systems& systems);
