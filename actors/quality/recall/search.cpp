@@ -50,8 +50,8 @@ need search::next() {
   return need_ ? *std::exchange(need_, std::nullopt) : ended();
 }
 
-void search::then(stage next, std::optional<need> first) {
-  stage_ = next;
+void search::then(stage following, std::optional<need> first) {
+  stage_ = following;
   need_ = std::move(first);
 }
 

@@ -69,7 +69,7 @@ class search {
 
  private:
   using stage = void (search::*)();
-  void then(stage next, std::optional<need> first = {});
+  void then(stage following, std::optional<need> first = {});
 
   void start();
   void read_scoped_plants();
