@@ -168,6 +168,14 @@ void add_origin(const scope& asked, lot_reader& reader, const lot_id& id, const 
       to.work.insert(to.work.end(), row.work.begin(), row.work.end());
 }
 
+/// Whether the lot's state alone shows that it came from a supplier that the scope excludes.
+bool has_other_source(const scope& asked, const lot::StateT& state) {
+  if (state.supplier.empty() || !state.sources.empty() || state.past) return false;
+  const receipt only{std::string(trim_blanks(state.supplier)),
+                     std::string(trim_blanks(state.supplier_lot)), std::nullopt};
+  return judge_source(asked, only).is == verdict::out;
+}
+
 /// A part is usually recalled as a descendant of its lot. If the scope reaches only the part, it
 /// was made and received when that lot was.
 void add_origins_of_part(const scope& asked, lot_reader& reader, const lot::StateT& state,
@@ -180,12 +188,13 @@ void add_origins_of_part(const scope& asked, lot_reader& reader, const lot::Stat
       if (!row.link || row.removed_at.given() || !row.link->order.empty()) continue;
       const lot_id whole{row.link->plant.empty() ? part.plant : row.link->plant, row.link->batch};
       if (!seen.insert(whole).second) continue;
-      const auto* source = reader.can_scan(whole) ? reader.lot(whole) : nullptr;
-      if (source == nullptr) {
+      const auto* source = reader.lot(whole);
+      if (source != nullptr && reader.can_scan(whole)) {
+        add_origin(asked, reader, whole, *source, to);
+      } else if (source == nullptr || !has_other_source(asked, *source)) {
         to.unread_source_at = std::max(to.unread_source_at, row.link->at);
         continue;
       }
-      add_origin(asked, reader, whole, *source, to);
       open.emplace_back(whole, source);
     }
   }
