@@ -34,6 +34,7 @@ class mailer final : public transport {
 
   result<void> probe() override { return exchange({}, {}); }
 
+  [[nodiscard]] bool outlives_errors() const override { return true; }
   [[nodiscard]] std::size_t group_size(std::span<const message> waiting) const override {
     std::size_t count = 1, bytes = waiting[0].body.size();
     while (count < waiting.size() && (bytes += waiting[count].body.size()) <= mail_bytes_wanted)

@@ -74,7 +74,7 @@ sent_message log_entry(std::span<const message> group, const send_result& outcom
 
 message_sender::message_sender(transport& to, feed_source& source, message_store& store,
                                std::optional<std::uint64_t> sent_before)
-    : transport_(to), source_(source), store_(store), sent_before_(sent_before) {
+    : transport_(&to), source_(source), store_(store), sent_before_(sent_before) {
   std::set<std::string> queues;
   for (const auto& one : store_.kept())
     if (queues.insert(queue_of(one)).second && one.is_waiting)
@@ -140,7 +140,7 @@ result<bool> message_sender::settle_unsent(const message& one) {
     outcome = set_aside(kept_form(one), one);
   } else if (one.fault) {
     outcome = keep_failed(kept_form(one), one, attempt_refused(one.fault->detail));
-  } else if (const auto all = transport_.recipients(); !all.empty() && open_recipients().empty()) {
+  } else if (const auto all = transport_->recipients(); !all.empty() && open_recipients().empty()) {
     // Nobody gets it now, so it must not be given up at the limit.
     outcome = set_aside(kept_form(one, all.front()), one);
     if (outcome) outcome = finish(one, {});
@@ -161,14 +161,14 @@ result<std::vector<message>> message_sender::take_group(pass& run) {
            !has_kept(actor_of(one));
   };
   std::vector<message> group{run.rest.front()};
-  const auto size_max = run.singly > 0 || !group[0].once.empty() ? 1 : transport_.group_size_max();
+  const auto size_max = run.singly > 0 || !group[0].once.empty() ? 1 : transport_->group_size_max();
   while (group.size() < std::min(size_max, run.rest.size()) &&
          !store_.ends_group(group.back().event->id) && can_join(run.rest[group.size()]))
     group.push_back(run.rest[group.size()]);
-  group.resize(transport_.group_size(group));
+  group.resize(transport_->group_size(group));
   run.rest.erase(run.rest.begin(), run.rest.begin() + std::ssize(group));
   if (run.singly > 0) --run.singly;
-  if (run.rest.empty() && group.size() < size_max && transport_.names_groups())
+  if (run.rest.empty() && group.size() < size_max && transport_->names_groups())
     if (const auto noted = store_.note_group_end(group.back().event->id); !noted)
       return noted.error();
   return group;
@@ -212,7 +212,7 @@ result<void> message_sender::follow_failure(pass& run, std::span<const message> 
 
 result<void> message_sender::send_kept(const renderer& render) {
   if (auto read = store_.refresh(); !read) return read;
-  const auto recipients = transport_.recipients();
+  const auto recipients = transport_->recipients();
   std::set<std::string> stalled;
   unsigned count = 0;
   for (const auto& kept : std::vector(store_.kept())) {
@@ -250,7 +250,7 @@ result<void> message_sender::send_again(kept_message kept, const renderer& rende
     const auto was_sent = one.once.empty() ? result<bool>(false) : store_.was_sent(one.once);
     if (!was_sent) return was_sent.error();
     if (*was_sent) return store_.remove(kept);
-    if (!transport_.recipients().empty() && open_recipients().empty()) return {};
+    if (!transport_->recipients().empty() && open_recipients().empty()) return {};
   }
   const auto outcome =
       attempt_group({&one, 1}, is_for_all ? open_recipients() : std::vector{kept.recipient}, &kept);
@@ -311,7 +311,7 @@ send_result message_sender::attempt_group(std::span<const message> group,
   const auto began = steady::now();
   if (unknown_since) options.repeat_age = std::chrono::floor<milliseconds>(began - *unknown_since);
   const transcript recording;
-  auto outcome = transport_.attempt_send(group, options);
+  auto outcome = transport_->attempt_send(group, options);
   auto entry = log_entry(group, outcome);
   entry.duration = std::chrono::floor<milliseconds>(steady::now() - began);
   entry.wire = transcript::take();
@@ -332,7 +332,7 @@ send_result message_sender::attempt_group(std::span<const message> group,
 
 result<void> message_sender::finish(const message& one, const send_result& outcome) {
   histories_.erase(one.event->id);
-  for (const auto& recipient : transport_.recipients()) {
+  for (const auto& recipient : transport_->recipients()) {
     const auto refusal = outcome.refusals.find(recipient);
     const bool is_queued = has_kept(recipient);
     if (!is_queued && refusal == outcome.refusals.end()) continue;
@@ -372,7 +372,7 @@ error message_sender::pause(const attempt_result& verdict, const message& one) {
 }
 
 std::vector<std::string> message_sender::open_recipients() const {
-  auto out = transport_.recipients();
+  auto out = transport_->recipients();
   std::erase_if(out, [&](const std::string& one) { return has_kept(one); });
   return out;
 }

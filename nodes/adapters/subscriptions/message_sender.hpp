@@ -21,6 +21,8 @@ class message_sender {
   message_sender(transport& to, feed_source& source, message_store& store,
                  std::optional<std::uint64_t> sent_before);
 
+  /// Replaces the transport, and keeps what is known of earlier attempts.
+  void use(transport& to) { transport_ = &to; }
   /// Succeeds once each message is sent or set aside.
   [[nodiscard]] result<void> send(std::vector<message> messages);
   /// Sends some of the kept messages whose turn it is.
@@ -65,7 +67,7 @@ class message_sender {
   [[nodiscard]] bool has_kept(const std::string& queue) const;
   [[nodiscard]] bool is_full(bool for_recipient) const;
 
-  transport& transport_;
+  transport* transport_;
   feed_source& source_;
   message_store& store_;
   std::optional<std::uint64_t> sent_before_;

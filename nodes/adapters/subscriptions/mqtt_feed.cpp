@@ -43,6 +43,7 @@ class topic_publisher final : public transport {
     return true;
   }
 
+  [[nodiscard]] bool outlives_errors() const override { return true; }
   [[nodiscard]] std::size_t group_size_max() const override { return unconfirmed_messages_max; }
   [[nodiscard]] std::size_t group_size(std::span<const message> waiting) const override {
     return std::min(waiting.size(), unconfirmed_messages_max);

@@ -17,14 +17,34 @@ using actor_name = std::pair<std::string, std::string>;  // kind and id
 
 constexpr std::chrono::minutes probe_interval{5};
 
+/// For a program's own source, which has no journal. A rejected message then stops the feed.
+class absent_store final : public message_store {
+ public:
+  [[nodiscard]] bool can_keep() const override { return false; }
+  result<void> refresh() override { return {}; }
+  [[nodiscard]] const std::vector<kept_message>& kept() const override { return none_; }
+  result<std::string> event_of(const kept_message&) override { return missing(); }
+  result<void> keep(const kept_message&, const std::string&) override { return missing(); }
+  result<void> remove(const kept_message&) override { return missing(); }
+  result<bool> was_sent(const std::string&) override { return missing(); }
+  result<void> note_sent(const std::string&) override { return missing(); }
+  [[nodiscard]] bool is_resumed() const override { return false; }
+  [[nodiscard]] bool ends_group(const std::string&) const override { return false; }
+  result<void> note_group_end(const std::string&) override { return {}; }
+
+ private:
+  static error missing() { return {"node.not_ready", "This needs a running plant."}; }
+
+  std::vector<kept_message> none_;
+};
+
 class subscription_sink final : public feed_sink {
  public:
   subscription_sink(endpoint_context context, transport_opener opener, feed_source& source)
       : context_(std::move(context)), opener_(opener), source_(source) {}
 
   result<receiver_state> open(const feed_identity&, std::uint32_t) override {
-    if (!sender_)
-      if (const auto started = start(); !started) return started.error();
+    if (const auto ready = sender_ ? renew_transport() : start(); !ready) return ready.error();
     if (const auto reached = keep_in_touch(); !reached) return reached.error();
     return receiver_state{.may_lack_states = std::exchange(has_connected_, false)};
   }
@@ -49,18 +69,30 @@ class subscription_sink final : public feed_sink {
 
  private:
   result<void> start() {
-    auto* store = source_.store();
-    if (store == nullptr) return error{"node.not_ready", "A subscription needs a running plant."};
+    auto* store = source_.store() != nullptr ? source_.store() : &absent_store_;
     auto rules = event_rules::of(context_.settings);
     auto opened = rules ? opener_(context_, *rules) : rules.error();
     if (!opened) return opened.error();
-    const auto head = context_.reader->changes(std::nullopt);
-    if (!head) return head.error();
     if (auto read = store->refresh(); !read) return read;
+    std::optional<std::uint64_t> sent_before;
+    if (store->is_resumed()) {
+      const auto head = context_.reader->changes(std::nullopt);
+      if (!head) return head.error();
+      sent_before = head->next.index;
+    }
     rules_ = *std::move(rules);
     transport_ = std::move(*opened);
-    sender_.emplace(*transport_, source_, *store,
-                    store->is_resumed() ? std::optional(head->next.index) : std::nullopt);
+    sender_.emplace(*transport_, source_, *store, sent_before);
+    return {};
+  }
+
+  result<void> renew_transport() {
+    if (transport_->outlives_errors()) return {};
+    auto opened = opener_(context_, rules_);
+    if (!opened) return opened.error();
+    sender_->use(**opened);
+    transport_ = std::move(*opened);
+    next_probe_ = {};
     return {};
   }
 
@@ -148,6 +180,7 @@ class subscription_sink final : public feed_sink {
   endpoint_context context_;
   transport_opener opener_;
   feed_source& source_;
+  absent_store absent_store_;
   event_rules rules_;
   std::unique_ptr<transport> transport_;
   std::optional<message_sender> sender_;

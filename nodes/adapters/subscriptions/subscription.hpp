@@ -34,6 +34,8 @@ class transport {
   [[nodiscard]] virtual send_result attempt_send(std::span<const message> group,
                                                  const send_options& options);
 
+  /// Whether it stays usable after an error. If not, it is replaced by a new one.
+  [[nodiscard]] virtual bool outlives_errors() const { return false; }
   /// For `endpoint test`, which must not disturb the running subscription.
   [[nodiscard]] virtual result<void> test() { return probe(); }
   /// Called at least every ten seconds if the receiver retains states. True if it had to connect,
