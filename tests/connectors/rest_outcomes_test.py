@@ -332,6 +332,19 @@ class Outcomes(unittest.TestCase):
         self.assertEqual((request.headers["webhook-id"], self.keys()), ("msg_a%2Eb_1_1", ['"msg_a.b_1_1"']))
         self.assertEqual(request.headers["authorization"], basic("mill:p:w"))
 
+    @endpoint(username="mill", password_file="{secret}")
+    def test_a_refused_password_is_not_repeated_at_once(self):
+        times = []
+
+        def respond(_):
+            times.append(time.monotonic())
+            return (401, {}) if len(times) == 1 else BOOKED
+
+        self.erp.respond = respond
+        self.confirm()
+        self.until("posted")
+        self.assertGreaterEqual(times[1] - times[0], 2)  # a slow machine only lengthens this
+
     @endpoint(token_url="{url}/token", client_id="mill", client_secret_file="{secret}", csrf_path="/csrf")
     def test_oauth2_and_csrf_tokens_are_reused_and_renewed(self):
         def respond(request):

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "nodes/adapters/kit/servers/logon_pause.hpp"
 #include "nodes/adapters/transcript.hpp"
 #include "nodes/adapters/webhook_signature.hpp"
 #include "nodes/common/json_value.hpp"
@@ -167,6 +168,7 @@ http_outcome guarded_client::perform(http_request request, const http_headers& e
 }
 
 std::optional<http_headers> guarded_client::credentials() const {
+  if (access_.logons && !access_.logons->check()) return std::nullopt;
   const std::lock_guard lock(mutex_);
   if (clock::now() >= valid_until_) return std::nullopt;
   return credentials_;
@@ -179,12 +181,16 @@ result<http_headers> guarded_client::log_in(long timeout_ms) {
 
 result<http_headers> guarded_client::log_in(clock::time_point started, clock::time_point deadline) {
   const std::lock_guard alone(login_mutex_);
+  if (access_.logons)
+    if (const auto allowed = access_.logons->check(); !allowed) return allowed.error();
   if (auto known = credentials()) return *std::move(known);
   if (!access_.session_cookie.empty() && logon_failed_at_ > started) return logon_failure_;
   auto headers = fixed_headers(access_);
   std::chrono::milliseconds lifetime = std::chrono::seconds(token_lifetime_s_max);
   if (!access_.token_url.empty()) {
     const auto issued = fetch_oauth_token(headers, deadline);
+    if (!issued && access_.logons && issued.error().code == "auth.invalid")
+      return access_.logons->note_refusal({issued.error().code, issued.error().detail + '.'});
     if (!issued) return issued.error();
     lifetime = *issued;
   }

@@ -19,7 +19,7 @@ struct http_outcome : http_answer {
   std::string failure;        // never contains the URL's query
   bool sent = false;          // the request may have reached the system
   bool truncated = false;     // the body exceeded the size limit and is incomplete
-  bool login_failed = false;  // no OAuth2 or CSRF token could be obtained
+  bool login_failed = false;  // no token could be obtained, or logons pause
   std::int64_t retry_after_s = 0;
   /// Those that were sent or handed out, including tokens that were fetched at run time.
   std::vector<std::string> credentials = {};

@@ -4,6 +4,7 @@
 
 #include "nodes/adapters/kit/guarded_client.hpp"
 #include "nodes/adapters/kit/redaction.hpp"
+#include "nodes/adapters/kit/servers/logon_pause.hpp"
 
 namespace millrace {
 namespace {
@@ -52,6 +53,23 @@ void hide_echoed_secrets(http_outcome& response, const http_request& request,
       connectors::redact_secrets(std::move(response.body), secrets,
                                  response.ok() ? connectors::redacted_in_data_bytes_min
                                                : connectors::redacted_in_errors_bytes_min);
+}
+
+/// Only a password can lock a user out, so a refused token causes no pause. The response to OPTIONS
+/// does not count, because many servers give it without looking at the credentials.
+void note_logon(const connectors::logon_pause& logons, const http_request& request,
+                http_outcome& response) {
+  const bool has_password = std::ranges::any_of(request.headers, [](const auto& header) {
+    return curl_strequal(header.first.c_str(), "Authorization") != 0 &&
+           header.second.starts_with("Basic ");
+  });
+  if (request.method == "OPTIONS") return;
+  if (response.ok()) logons.end();
+  if (response.status != 401 || !has_password) return;
+  const auto allowed = logons.check();  // requests that were under way together count once
+  response.failure = allowed
+                         ? logons.note_refusal({"auth.invalid", "The password is refused."}).detail
+                         : allowed.error().detail;
 }
 
 }  // namespace
@@ -184,6 +202,7 @@ http_outcome guarded_transfer::finish(CURLcode how) {
     else if (is_credential_header(name))
       add_if_long(value.substr(value.rfind(' ') + 1), outcome_.credentials);
   }
+  if (client_.access_.logons) note_logon(*client_.access_.logons, request_, outcome_);
   return std::move(outcome_);
 }
 

@@ -2,11 +2,16 @@
 // All secrets are resolved values; every member is optional.
 #pragma once
 
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
 namespace millrace {
+
+namespace connectors {
+class logon_pause;
+}
 
 using http_headers = std::vector<std::pair<std::string, std::string>>;
 
@@ -26,6 +31,8 @@ struct http_access {
   /// The start of a cookie's name. If the CSRF response sets it, later requests omit the password.
   /// Requests that are under way then share one logon, also if it fails.
   std::string session_cookie = {};
+  /// If set, no request is made for a while after a password or client secret has been refused.
+  std::shared_ptr<const connectors::logon_pause> logons = {};
 };
 
 }  // namespace millrace

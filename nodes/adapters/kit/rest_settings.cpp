@@ -2,6 +2,7 @@
 #include "nodes/adapters/kit/rest_settings.hpp"
 
 #include "nodes/adapters/kit/guarded_client.hpp"
+#include "nodes/adapters/kit/servers/logon_pause.hpp"
 
 namespace millrace::connectors {
 
@@ -114,6 +115,9 @@ void apply_rest_settings(const setting_values& values, rest_endpoint& endpoint) 
   endpoint.resend_unknown = values.text("on_unknown") != "stop";
   endpoint.quote_idempotency_key = values.boolean("quote_idempotency_key");
   endpoint.access = http_access_of(values, false);
+  auto login = values;  // those of a configuration file lack the URL
+  if (!values.has("secret_url")) login.values["url"] = {endpoint.url};
+  endpoint.access.logons = std::make_shared<logon_pause>(login);
   if (const auto path = values.text("csrf_path"); !path.empty())
     endpoint.access.csrf_url = join_url(endpoint.url, path);
 }

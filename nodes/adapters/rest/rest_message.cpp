@@ -223,6 +223,7 @@ attempt_result verdict_of(const rest_answer& answer, std::string_view document_p
     out.what = verdict::gone;
   } else if (status == 401 || status == 403 || status == 407) {
     out.endpoint_failure = true;
+    if (!answer.failure.empty()) out.detail += ". " + answer.failure;
   } else if (status == 404 && !answer.replayed) {
     out.endpoint_failure = out.answered = true;  // the outbox finds out which is at fault
   } else if (status == 423 || (status == 409 && wait_s > 0 && !answer.replayed)) {

@@ -39,14 +39,10 @@ class webhook final : public transport {
         secrets_(std::move(secrets)),
         is_mapped_(rules.source() != nullptr),
         pages_(given.has("mapping") ? rules.source() : mapping::canonical().get()),
-        paths_(rules.sample_paths()),
-        logons_(given),
-        has_credentials_(given.has("username") || given.has("token") || given.has("token_url") ||
-                         given.has("secret_headers")) {}
+        paths_(rules.sample_paths()) {}
 
   /// Any response will do, because many receivers that take messages refuse OPTIONS.
   result<void> probe() override {
-    if (auto allowed = log_in(); !allowed) return allowed;
     const auto response = ask_options("");
     if (response.status != 0) return {};
     return error{"client.connection", "Cannot reach the receiver: " + response.failure + '.'};
@@ -66,6 +62,7 @@ class webhook final : public transport {
                      (is_logon ? ". Check the credentials." : ". Check the URL.")};
   }
 
+  [[nodiscard]] bool outlives_errors() const override { return true; }
   [[nodiscard]] std::size_t group_size_max() const override { return batch_; }
   [[nodiscard]] bool names_groups() const override { return true; }
 
@@ -84,7 +81,6 @@ class webhook final : public transport {
   }
 
   send_result attempt_send(std::span<const message> group, const send_options& options) override {
-    if (const auto allowed = log_in(); !allowed) return {attempt_failed(allowed.error().detail)};
     const auto& first = group.front();
     attempt facts;
     facts.may_repeat = options.repeat_age.has_value();
@@ -93,10 +89,8 @@ class webhook final : public transport {
       facts.may_repeat = false;
     }
     const auto response = client_->send(request_of(group));
-    return {
-        with_logon_pause(judge_response(rest_answer_of(response), response.header("content-type"),
-                                        *pages_, first.exchange, facts, first.knows_errors),
-                         response)};
+    return {judge_response(rest_answer_of(response), response.header("content-type"), *pages_,
+                           first.exchange, facts, first.knows_errors)};
   }
 
  private:
@@ -108,28 +102,11 @@ class webhook final : public transport {
   std::optional<attempt_result> look_up(const mapped_request& request,
                                         const send_options& options) {
     const auto response = client_->send(lookup_http_request(url_, request.lookup, timeout_ms_));
-    if (auto known = verdict_of_lookup(rest_answer_of(response), request))
-      return with_logon_pause(*std::move(known), response);
+    if (auto known = verdict_of_lookup(rest_answer_of(response), request)) return known;
     if (!options.repeat_age || *options.repeat_age >= settle_) return std::nullopt;
     auto out = attempt_failed(unsettled_attempt().detail);
     out.retry_after_ms = static_cast<std::uint32_t>((settle_ - *options.repeat_age).count());
     return out;
-  }
-
-  /// Fetches the OAuth2 token if one is due.
-  result<void> log_in() {
-    if (auto allowed = logons_.check(); !allowed) return allowed;
-    const auto credentials = client_->log_in(timeout_ms_);
-    if (credentials) return {};
-    const error why{"client.connection", credentials.error().detail + '.'};
-    return credentials.error().code == "auth.invalid" ? logons_.note_refusal(why) : why;
-  }
-
-  attempt_result with_logon_pause(attempt_result verdict, const http_outcome& response) {
-    if (verdict.what == attempt_result::verdict::acknowledged) logons_.end();
-    if (has_credentials_ && (response.status == 401 || response.status == 403))
-      verdict.detail = logons_.note_refusal({"client.connection", verdict.detail + '.'}).detail;
-    return verdict;
   }
 
   [[nodiscard]] http_request request_of(std::span<const message> group) const {
@@ -161,8 +138,6 @@ class webhook final : public transport {
   bool is_mapped_;
   const mapping* pages_;  // says which web pages are no acknowledgement
   std::set<std::string> paths_;
-  logon_pause logons_;
-  bool has_credentials_;
 };
 
 result<std::unique_ptr<transport>> open_webhook(const endpoint_context& context,
@@ -185,6 +160,7 @@ result<std::unique_ptr<transport>> open_webhook(const endpoint_context& context,
       return error{"config.invalid", "A secret in secret_headers has the form X-Api-Key: VALUE."};
     access.headers.emplace_back(line.substr(0, colon), trim_blanks(line.substr(colon + 1)));
   }
+  access.logons = std::make_shared<logon_pause>(given);
   auto client = guarded_client::open(std::move(access));
   if (!client) return client.error();
   return std::unique_ptr<transport>(
