@@ -7,25 +7,42 @@
 #include "nodes/adapters/mapping_rules.hpp"
 
 namespace millrace::connectors {
+namespace {
 
-std::string lot_freed_by(const mapping& map, const attempt& a, const std::string& time_zone) {
-  if (a.kind != "hold" || &map == mapping::canonical().get()) return {};
-  const auto envelope = delivery_of(a);
-  if (!envelope) return {};
-  template_renderer render(map.file(), *envelope, {a.plant, time_zone, a.reference});
-  const auto rule = choose_rule(map.file(), *envelope, render);
-  return rule && rule->frees_lot ? envelope->find("data")->text("batch") : std::string();
+/// Holds on quantities add up in the system, so the end of one takes nothing from another.
+bool covers(const json_value& hold, const freed_stock& freed) {
+  if (hold.text("status") == "future" || hold.has("cleared_at")) return false;
+  if (freed.part_of.empty()) return true;
+  if (hold.text("hold") == freed.part_of) return false;
+  const auto* units = hold.find("serials");
+  if (units == nullptr || units->items().empty()) return !hold.has("quantity");
+  return std::ranges::find_first_of(units->items(), freed.serials) != units->items().end();
 }
 
-result<void> check_lot_is_free(plant_reader& plant, const std::string& lot) {
-  const auto state = plant.state("batch", lot);
+}  // namespace
+
+std::optional<freed_stock> stock_freed_by(const mapping& map, const attempt& a,
+                                          const std::string& time_zone) {
+  if (a.kind != "hold" || &map == mapping::canonical().get()) return std::nullopt;
+  const auto envelope = delivery_of(a);
+  if (!envelope) return std::nullopt;
+  template_renderer render(map.file(), *envelope, {a.plant, time_zone, a.reference});
+  const auto rule = choose_rule(map.file(), *envelope, render);
+  if (!rule || rule->frees == chosen_rule::extent::own_hold) return std::nullopt;
+  const auto& data = *envelope->find("data");
+  if (rule->frees == chosen_rule::extent::lot) return freed_stock{data.text("batch")};
+  const auto* units = data.find("serials");
+  return freed_stock{data.text("batch"), data.text("hold"),
+                     units != nullptr ? units->items() : json_value::array()};
+}
+
+result<void> check_stock_is_free(plant_reader& plant, const freed_stock& freed) {
+  const auto state = plant.state("batch", freed.lot);
   if (!state) return state.error().code == "actor.unknown" ? result<void>() : state.error();
-  const auto is_in_force = [](const json_value& hold) {
-    return hold.text("status") != "future" && !hold.has("cleared_at");
-  };
   const auto *holds = state->find("holds"), *more = state->at("/more_holds/in_force");
   if ((more != nullptr && more->integer() > 0) ||
-      (holds != nullptr && std::ranges::any_of(holds->items(), is_in_force)))
+      (holds != nullptr &&
+       std::ranges::any_of(holds->items(), [&](const auto& one) { return covers(one, freed); })))
     return withheld_lift();
   return {};
 }

@@ -32,6 +32,22 @@ bool names_lua_member(std::string_view code, const std::string& name) {
   return false;
 }
 
+bool calls_function_of(std::string_view expression, std::string_view script) {
+  const auto is_of_name = [](char c) {
+    return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_';
+  };
+  for (auto end = expression.find('('); end != std::string_view::npos;
+       end = expression.find('(', end + 1)) {
+    auto begin = end;
+    while (begin > 0 && is_of_name(expression[begin - 1])) --begin;
+    const std::string name(expression.substr(begin, end - begin));
+    if (!name.empty() && (script.find("function " + name) != std::string_view::npos ||
+                          script.find(name + " = function") != std::string_view::npos))
+      return true;
+  }
+  return false;
+}
+
 /// Searches templates for one pointer.
 class pointer_search {
  public:
@@ -68,8 +84,8 @@ class pointer_search {
     const auto expression = lua_text_of(own);
     const auto* shared = file_.find("script");
     // The shared script matters only to an expression that calls one of its functions.
-    const bool calls = shared != nullptr && expression.find('(') != std::string::npos;
-    const auto code = expression + '\n' + (calls ? lua_text_of(*shared) : "");
+    const auto script = shared != nullptr ? lua_text_of(*shared) : "";
+    const auto code = expression + '\n' + (calls_function_of(expression, script) ? script : "");
     const auto end = std::string_view(expression).substr(0, expression.find_last_not_of(" \n") + 1);
     std::string parent = "message";
     for (std::size_t at = 1; at < wanted_.size(); at = wanted_.find('/', at) + 1) {
@@ -99,13 +115,14 @@ class pointer_search {
   std::string wanted_;  // ends with '/'
 };
 
-/// Whether the lift concerns a part of the lot, and the rule passes that part on.
-bool names_part(const json_value& file, const json_value& rule, const json_value& envelope) {
+/// Whether the lift concerns a part of the lot, and the rule passes that part on. A mention in
+/// the shared script is too weak to count.
+bool names_part(const json_value& rule, const json_value& envelope) {
   return std::ranges::any_of(std::array{"/data/serials", "/data/quantity"}, [&](const char* at) {
     const auto* part = envelope.at(at);
     const bool is_given =
         part != nullptr && (part->is_array() ? !part->items().empty() : !part->text().empty());
-    return is_given && reads_pointer(file, rule, at);
+    return is_given && reads_pointer(json_value::make_object(), rule, at);
   });
 }
 
@@ -195,10 +212,10 @@ result<chosen_rule> choose_rule(const json_value& file, const json_value& envelo
                  ? withheld_lift()
                  : error{"mapping.ignored", std::string(actors::ignored_detail_start) + type +
                                                 ": " + rule.text("ignore")};
-    const bool frees_lot =
-        is_lift && !considers_last && !names_hold(file, rule) && !names_part(file, rule, envelope);
-    if (frees_lot && stays_held) return withheld_lift();
-    return chosen_rule{&rule, frees_lot};
+    if (!is_lift || considers_last || names_hold(file, rule)) return chosen_rule{&rule};
+    if (names_part(rule, envelope)) return chosen_rule{&rule, chosen_rule::extent::part};
+    if (stays_held) return withheld_lift();
+    return chosen_rule{&rule, chosen_rule::extent::lot};
   }
   return lacks("whose \"when\" fits this ");
 }

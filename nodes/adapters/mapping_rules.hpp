@@ -26,8 +26,9 @@ namespace millrace {
 
 struct chosen_rule {
   const json_value* node = nullptr;  // in the file
-  /// A lift that names neither the hold nor `last`, and so ends all holds on the lot in the system.
-  bool frees_lot = false;
+  /// A lift that names neither the hold nor `last` ends all holds in the system: those on the lot,
+  /// or on the part that it passes on.
+  enum class extent : std::uint8_t { own_hold, part, lot } frees = extent::own_hold;
 };
 
 /// The first rule that fits the envelope, which `render` reads. Errors: mapping.no_delivery,

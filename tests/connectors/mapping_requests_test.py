@@ -258,6 +258,20 @@ class Lifts(OnOneNode):
         rule = {"requests": [FLAG[LIFT] | {"name": "unblock", "when": {"/data/last": True}}]}
         self.assert_only_the_last_lift_frees_the_lot(mapping_of(FLAG | {LIFT: rule}))
 
+    def test_a_lift_of_units_is_withheld_while_another_hold_covers_them(self):
+        self.must("erp", "materials/U/define", MATERIAL | {"serial_managed": True})
+        self.must("erp", "batches/U/receive", {"material": "U", "quantity": "3", "unit": "EA", "serials": ["S1", "S2", "S3"]})
+        units = self.enterContext(Stub())
+        rules = {kind: {"path": path, "body": {"$from": "/data/serials", "default": []}} for kind, path in ((PLACE, "/on"), (LIFT, "/off"))}
+        self.connect(mapping_of(rules), url=units.url)
+        for hold, serials in ("H1", ["S1"]), ("H2", ["S1", "S2"]), ("H3", ["S3"]):
+            self.must("qms", "batches/U/place-hold", {"hold": hold, "type": "quality", "reason": "burrs", "serials": serials})
+            self.until(hold, "enforced")
+        for hold in "H1", "H3", "H2":
+            self.must("qms", "batches/U/release-hold", {"hold": hold, "reason": "fine"})
+            self.until(hold, "released")
+        self.assertEqual([one.json for one in units.requests if one.path == "/off"], [["S3"], ["S1", "S2"]])
+
     def test_a_late_lift_leaves_a_lot_blocked_that_is_held_again(self):
         self.connect(mapping_of(FLAG))
         self.hold("H1")

@@ -161,8 +161,9 @@ result<mapped_record> endpoint_mapping::map(const result<json_value>& record,
 result<mapped_request> endpoint_mapping::render(const attempt& a) {
   const auto name = outbound_->needs_time_zone() ? zone() : std::string();
   if (!name) return name.error();
-  if (const auto lot = lot_freed_by(*outbound_, a, *name); !lot.empty() && reader_)
-    if (const auto is_free = check_lot_is_free(*reader_, lot); !is_free) return is_free.error();
+  if (const auto freed = stock_freed_by(*outbound_, a, *name); freed && reader_)
+    if (const auto is_free = check_stock_is_free(*reader_, *freed); !is_free)
+      return is_free.error();
   return preview(a);
 }
 

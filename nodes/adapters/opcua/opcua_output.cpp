@@ -242,7 +242,7 @@ class machine_output final : public blocking_output {
     if (!task) return attempt_unmapped(task.error(), a);
     if (task->is_lot_hold && task->lifts) {
       if (task->data.text("last") != "true") return attempt_booked("still held");
-      if (const auto free = check_lot_is_free(*plant_, task->data.text("batch")); !free)
+      if (const auto free = check_stock_is_free(*plant_, {task->data.text("batch")}); !free)
         return free.error().code == "mapping.ignored" ? attempt_booked("still held")
                                                       : attempt_deferred(free.error().detail);
     }

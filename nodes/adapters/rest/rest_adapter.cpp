@@ -266,7 +266,9 @@ class curl_rest_adapter final : public rest_adapter {
   result<mapped_request> map_message(outgoing& m) const {
     const auto& map = *m.at->map;
     const mapping_context context{m.what.plant, time_zone_of(m.what.plant), m.what.reference};
-    if (m.at->reader) m.freed_lot = connectors::lot_freed_by(map, m.what, context.time_zone);
+    if (m.at->reader)
+      if (auto freed = connectors::stock_freed_by(map, m.what, context.time_zone))
+        m.freed = std::make_shared<connectors::freed_stock>(*std::move(freed));
     if (!m.at->has_request_lists) return request_of(model_, m.what, map, context.time_zone);
     const auto text = envelope_of(model_, m.what);
     const auto envelope = text ? json_value::parse(*text) : text.error();

@@ -159,7 +159,7 @@ bool rest_transfer::needs_lookup() const {
 
 bool rest_transfer::needs_blocking() const {
   const auto& m = messages_.front();
-  return !credentials_ || needs_lookup() || m.list || !m.freed_lot.empty();
+  return !credentials_ || needs_lookup() || m.list || m.freed;
 }
 
 std::optional<attempt_result> rest_transfer::look_up() {
@@ -179,8 +179,8 @@ std::optional<attempt_result> rest_transfer::look_up() {
 
 batch_end rest_transfer::run_blocking(const rest_options& options) {
   auto& first = messages_.front();
-  if (const auto lot = std::exchange(first.freed_lot, {}); !lot.empty())
-    if (const auto is_free = connectors::check_lot_is_free(*at().reader, lot); !is_free) {
+  if (const auto freed = std::exchange(first.freed, {}))
+    if (const auto is_free = connectors::check_stock_is_free(*at().reader, *freed); !is_free) {
       conclude(first, connectors::attempt_unmapped(is_free.error(), first.what), nullptr);
       return batch_end::heard;
     }

@@ -14,6 +14,9 @@
 namespace millrace {
 
 class request_list;
+namespace connectors {
+struct freed_stock;
+}
 
 [[nodiscard]] http_request lookup_http_request(std::string_view url, const lookup_request& lookup,
                                                long timeout_ms);
@@ -33,7 +36,7 @@ struct outgoing {
   mapped_request request = {};
   std::shared_ptr<request_list> list = {};  // if its rule has several; `request` is the first
   bool is_listed = false;                   // it is one request of another message's `list`
-  std::string freed_lot = {};               // it must not be sent while this lot has a hold
+  std::shared_ptr<const connectors::freed_stock> freed = {};  // not sent while this has a hold
 
   /// Until shortly before the outbox abandons the attempt.
   [[nodiscard]] long remaining_ms() const;
