@@ -45,6 +45,28 @@ class UnaccountedWork(Scopes):
             self.shop.output("O", lot, dec(day), 4)
         self.check("B", "MORE REST", made="2025-12-10")
 
+    def test_an_output_beyond_the_yield_may_come_off_a_machine_of_the_line(self):
+        self.shop.work("O", *SHIFT, 90)
+        self.shop.output("O", "B", SHIFT[1], 90, equipment="PACKER")
+        self.shop.output("O", "MORE", dec(11), 4, equipment="PACKER")
+        self.check("B", "MORE", made="2025-12-10")
+
+    def test_an_output_beyond_the_yield_may_have_the_last_work_of_its_own_line(self):
+        for line, lot, end in ("LINE-1", "A", dec(10, "14:00")), ("LINE-2", "B", SHIFT[1]):
+            self.shop.send("erp", f"work-centers/{line}/define", {"name": line})
+            self.shop.work("O", SHIFT[0], end, 45, equipment=line)
+            self.shop.output("O", lot, end, 45, equipment=line)
+        self.shop.output("O", "MORE", dec(11), 4, equipment="LINE-1")
+        self.check("A B", "MORE", made="2025-12-10")
+
+    def test_a_completed_order_gets_no_confirmation_for_its_further_outputs(self):
+        self.shop.work("O", *SHIFT, 90)
+        self.shop.output("O", "B", SHIFT[1], 90)
+        for lot, day in ("MORE", 11), ("REST", 12):
+            self.shop.output("O", lot, dec(day), 4)
+        self.shop.send("erp", "orders/O/complete-technically", {})
+        self.check("B", "MORE REST", made="2025-12-10")
+
     def test_a_parked_confirmation_is_held_and_stays_a_doubt_when_it_is_discarded(self):
         scope = {"equipment": "LINE-1", "made": "2025-12-10"}
         self.shop.start("OTHER", op10="LINE-1")

@@ -39,6 +39,10 @@ bool machine_relations::is_machine_of(const std::string& machine, const std::str
   return all && std::ranges::count(*all, machine) != 0 && !machines_at(machine);
 }
 
+bool machine_relations::are_two_work_centers(const std::string& one, const std::string& other) {
+  return one != other && !one.empty() && !other.empty() && machines_at(one) && machines_at(other);
+}
+
 millrace::batch::WorkT machine_relations::related(millrace::batch::WorkT work) {
   if (work.equipment.empty() || allows(wanted_, work.equipment)) return work;
   const auto found = std::ranges::find_if(wanted_, [&](const std::string& name) {

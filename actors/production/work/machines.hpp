@@ -34,6 +34,8 @@ class machine_relations {
   /// Work on a machine of the scope's line, or on the line of its machine, becomes presumed work on
   /// the scope's equipment. Other work stays as it is.
   [[nodiscard]] millrace::batch::WorkT related(millrace::batch::WorkT work);
+  /// False if either name may be a machine of the other.
+  [[nodiscard]] bool are_two_work_centers(const std::string& one, const std::string& other);
 
  private:
   const std::optional<names>& machines_at(const std::string& name);

@@ -261,6 +261,12 @@ class work_assignment {
     const auto is_drained = drained(all, scrap);
     const bool is_all_confirmed = all.back().total >= outputs_.back().total;
     std::map<std::string, timestamp> previous;  // by equipment, since machines work in parallel
+    std::map<std::string, const confirmed*> last;
+    bool is_open = order_.state.life < po::Life::technically_completed;
+    for (const auto& one : all) {
+      last[one.done.equipment] = &one;
+      is_open &= !one.report->final;
+    }
     std::array<std::size_t, 2> reworked_from{outputs_.size(), outputs_.size()};
     for (const auto& one : all) {
       const auto& report = *one.report;
@@ -275,7 +281,8 @@ class work_assignment {
       };
       const auto take_possibly = [&](output_lot& lot) { take(lot, false); };
       share_with_side_outputs(one, take_possibly);
-      if (&one == &all.back()) share_with_surplus(one, take_possibly);
+      if (&one == last[one.done.equipment])
+        share_with_surplus(one, all.back().total, is_open, take_possibly);
       // Reworked pieces may be in any later output. Once is enough for work with the same verdict.
       if (report.rework.is_positive()) {
         auto possible = one.done;
@@ -310,22 +317,18 @@ class work_assignment {
     }
   }
 
-  /// Whether the output's own report puts that operation on other equipment.
-  [[nodiscard]] bool is_made_elsewhere(const output& one, const confirmed& other) const {
-    return !one.report->equipment.empty() && !other.done.equipment.empty() &&
-           one.report->equipment != other.done.equipment &&
-           operation_of_output(order_.state, *one.report) == other.report->operation;
-  }
-
-  /// Outputs beyond the operation's whole yield may have its last work. While the operation is
-  /// open, one from other equipment has work of its own, which is not confirmed yet.
+  /// Outputs beyond the operation's whole yield may have the last work of each equipment. While the
+  /// operation is open, the work of later ones, or of another work center, may still be confirmed.
   template <class Take>
-  void share_with_surplus(const confirmed& last, Take take) {
+  void share_with_surplus(const confirmed& last, decimal yield, bool is_open, Take take) {
     for (auto n = first_from(last.done.from); n < outputs_.size(); ++n) {
-      if (outputs_[n].total <= last.total) continue;
-      if (!last.report->final && is_made_elsewhere(outputs_[n], last)) continue;
+      const auto& report = *outputs_[n].report;
+      if (outputs_[n].total <= yield) continue;
+      if (is_open && operation_of_output(order_.state, report) == last.report->operation &&
+          machines_.are_two_work_centers(report.equipment, last.done.equipment))
+        continue;
       take(*outputs_[n].lot);
-      if (!last.report->final) break;  // the work of later ones may still be confirmed
+      if (is_open) break;
     }
   }
 
