@@ -88,9 +88,9 @@ result<void> take(pr::StateT& state, const pr::ReleaseStartedT& e, timestamp sta
   auto held = std::move(state.held);
   const auto runs = state.runs + 1;
   const auto round = state.round;
-  const auto hold_messages = std::pair(state.holds_sent, state.holds_failed);
+  const auto hold_messages = std::tuple(state.holds_sent, state.holds_failed, state.holds_ignored);
   state = pr::StateT();
-  std::tie(state.holds_sent, state.holds_failed) = hold_messages;
+  std::tie(state.holds_sent, state.holds_failed, state.holds_ignored) = hold_messages;
   state.reservations = std::move(kept);
   state.held = std::move(held);
   state.runs = runs;
@@ -181,8 +181,9 @@ void take(pr::StateT& state, const pr::CallEndedT& e, timestamp stamp) {
     state.change = e.end;
   } else if (e.call == "cancel") {
     state.cancel = e.end;
-  } else if (e.call == "hold" && (state.holds_sent != 0 || state.holds_failed)) {
-    if (state.holds_sent != 0) --state.holds_sent;  // otherwise a dead letter was sent again
+  } else if (e.call == "hold" && state.holds_sent != 0) {
+    if (e.end != pr::Call::dead) --state.holds_sent;  // a dead letter ends once more
+    state.holds_ignored = e.not_sent;
     state.holds_failed = e.end != pr::Call::acknowledged;
   }
   state.reason = e.reason;

@@ -265,7 +265,10 @@ void cancel(draft& work, const pr::CancelT& c) {
 
 void note_holds(draft& work, const pr::NoteHoldsT& c) {
   const bool turned = work.next.holds.empty() != c.holds.empty();
-  const bool with_mes = c.with_mes || is_dispatched(work.next);
+  // A dead dispatch may be retried. The stop waits behind it.
+  const bool with_mes =
+      c.with_mes || is_dispatched(work.next) ||
+      (work.next.mes == pr::Call::dead && in_force(work.ctx, feature::whole_holds));
   pr::HoldsNotedT event;
   event.holds = c.holds;
   event.reason = c.reason;
@@ -298,6 +301,7 @@ made on_call(const pr::StateT& state, const delivered& in, context& ctx) {
   event.call = in.tag;
   event.end = call_end(in.end);
   event.document = in.document;
+  event.not_sent = in.not_sent && in_force(ctx, feature::whole_holds);
   event.reason = event.end == pr::Call::acknowledged ? std::string() : std::string(in.detail);
   const bool agreed = event.end == pr::Call::acknowledged;
   const auto reason = event.reason;

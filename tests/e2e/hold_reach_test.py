@@ -1,6 +1,7 @@
 """A hold's status, list entry and release cover its orders and the products of its places, and name the lots that it lacks."""
 
 import concurrent.futures
+import json
 import unittest
 
 from millrace_cluster import Cluster, Stub, eventually, run
@@ -98,13 +99,51 @@ class Orders(Case):
         self.hold("batches/L")
         self.assertEqual(self.view("enforced")["orders"], [])
 
-    def test_an_order_is_enforced_when_the_mes_has_stopped_it(self):
-        response = [200]
+    def connect_mes(self, response, **settings):
         mes = self.enterContext(Stub(lambda _: (response[0], {})))
-        endpoint = {"name": "mes", "system": "mes", "connector": "rest", "settings": {"url": mes.url}}
+        endpoint = {"name": "mes", "system": "mes", "connector": "rest", "settings": {"url": mes.url} | settings}
         self.assertEqual(self.cluster.request("POST", "/v1/plants/hamburg/endpoints", endpoint).status // 100, 2)
         self.shop.release(10)
-        eventually("the MES has the order", lambda: self.shop.state("order-releases/O")["mes"] == "acknowledged")
+        end = "acknowledged" if response[0] == 200 else "dead"
+        eventually(f"the dispatch is {end}", lambda: self.shop.state("order-releases/O")["mes"] == end)
+        return mes
+
+    def resolve_dead_letter(self, verb, *more):
+        letter = eventually("there is a dead letter", lambda: self.cluster.get("/v1/deadletters?plant=hamburg")["items"])[0]
+        self.assertEqual(run("dlq", verb, letter["id"], *more, "--url", self.cluster.url).returncode, 0)
+
+    def test_a_stop_follows_a_dispatch_that_is_retried(self):
+        response = [422]
+        mes = self.connect_mes(response)
+        self.hold("orders/O")
+        self.view("contained")
+        response[0] = 200
+        self.resolve_dead_letter("retry")
+        self.view("enforced")
+        self.assertIn(b'"held":true', mes.requests[-1].body)
+
+    def test_an_mes_whose_mapping_ignores_the_stop_is_not_notified(self):
+        rules = {"production.order.dispatch.v1": {"path": "/orders", "body": {}}, "*": {"ignore": "It takes only orders."}}
+        self.connect_mes([200], mapping=json.dumps({"mapping": "mes", "version": 1, "deliveries": rules}))
+        self.hold("orders/O")
+        self.assertEqual(self.view("enforced")["not_notified"], ["mes"])
+
+    def test_a_discarded_stop_does_not_count_for_a_later_one(self):
+        response = [200]
+        mes = self.connect_mes(response)
+        response[0] = 422
+        self.hold("orders/O")
+        self.view("partially_enforced")
+        self.shop.send("qms", "orders/O/release-hold", {"hold": "H", "reason": "Fine"})
+        self.hold("orders/O")
+        mes.respond = lambda request: (503 if b'"held":true' in request.body else 200, {})
+        self.resolve_dead_letter("discard", "--reason", "Outdated")
+        eventually("the second stop is tried", lambda: sum(b'"held":true' in one.body for one in mes.requests) > 1)
+        self.assertEqual(self.view("contained")["waits_for"], ["mes"])
+
+    def test_an_order_is_enforced_when_the_mes_has_stopped_it(self):
+        response = [200]
+        mes = self.connect_mes(response)
         response[0] = 503
         self.hold("orders/O")
         eventually("the MES has been asked", lambda: any(b'"held":true' in one.body for one in mes.requests))

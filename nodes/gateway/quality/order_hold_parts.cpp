@@ -34,9 +34,12 @@ void judge_by_mes(hold_part& of_order, const actor_view& release) {
   const auto state = unpack_table<millrace::order_release::StateT>(release.state);
   const bool is_untold =
       state.mes != Call::none && std::ranges::count(state.holds, of_order.id) == 0;
-  if (!is_untold && state.holds_sent == 0 && !state.holds_failed) return;
+  if (!is_untold && state.holds_sent == 0 && !state.holds_failed) {
+    if (state.holds_ignored) of_order.not_notified = {System::mes};
+    return;
+  }
   of_order.status =
-      is_untold || state.holds_sent != 0 ? Status::contained : Status::partially_enforced;
+      state.holds_failed && !is_untold ? Status::partially_enforced : Status::contained;
   of_order.enforced_at = {};
   of_order.waits_for = {"mes"};
 }
