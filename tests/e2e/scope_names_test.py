@@ -109,6 +109,13 @@ class Units(Scopes):
             self.assertTrue(json.loads(done.stdout)["all_held"])
         self.assertEqual([self.shop.allocation("U", unit) for unit in UNITS[:3]], [HELD, HELD, FREE])
 
+    def test_a_repeated_recall_names_a_unit_that_was_released(self):
+        words = "serial=N001", "serial=N002", "--hold", self.hold, "--reason", "Crack"
+        self.assertTrue(self.cli_recall(*words)["all_held"])
+        self.shop.send("qms", "batches/U/release-hold", {"hold": self.hold, "reason": "Fine", "serials": ["N001"]})
+        got = self.cli_recall(*words, code=(0, 1))
+        self.assertEqual((got["all_held"], self.shop.allocation("U", "N001")), (False, FREE))
+
     def test_an_unknown_unit_is_rejected_or_a_doubt(self):
         for number, unit in enumerate(("N010-N020", "N030,N031")):
             for path, field in ("batches/U", "serials"), ("supplier-containments/{}", "serial"):

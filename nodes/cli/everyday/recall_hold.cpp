@@ -88,6 +88,25 @@ class hold_placer {
     }
   }
 
+  /// So does a unit that was released while its lot keeps the hold for others.
+  void check_released_units(const json_value& recall) {
+    std::map<std::pair<std::string, std::string>, std::vector<json_value>> recalled;
+    for (const auto& lot : value_at(recall, "/batches").items())
+      if (lot.has("serial"))
+        recalled[{lot.text("plant"), lot.text("batch")}].emplace_back(lot.text("serial"));
+    for (const auto& [id, serials] : recalled) {
+      const auto lot = json_value::make_object({{"plant", id.first}, {"batch", id.second}});
+      const auto open = open_entry(lot);
+      const auto held = open ? value_at(*open, "/serials") : json_value();
+      for (const auto& serial : serials)
+        if (!held.items().empty() && std::ranges::count(held.items(), serial) == 0)
+          note(lot,
+               wrong_usage("its unit " + serial.text() +
+                           " does not have this hold. Use a new hold id."),
+               false);
+    }
+  }
+
   [[nodiscard]] bool is_standing() const { return hold_.is_standing; }
   [[nodiscard]] const json_value::array& steps() const { return steps_; }
   [[nodiscard]] const json_value::array& failures() const { return failures_; }
@@ -197,7 +216,10 @@ result<int> hold_recalled_lots(api_session& api, const query_parameters& query,
   for (const auto& doubt : value_at(*recall, "/doubts").items())
     if (doubt.text("cause") != "lot_undecided")  // the standing hold takes those
       std::ranges::for_each(value_at(doubt, "/lots").items(), hold_whole);
-  if (placer.is_standing()) placer.check_releases(*recall);
+  if (placer.is_standing()) {
+    placer.check_releases(*recall);
+    placer.check_released_units(*recall);
+  }
 
   auto gaps = placer.failures();  // and what the recall could not read, so that it named no lots
   for (const auto& doubt : value_at(*recall, "/doubts").items())
