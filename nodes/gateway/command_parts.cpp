@@ -96,7 +96,7 @@ static result<bytes> signed_table_of(const core& g, const table_model& command,
 result<bytes> take_body(const core& g, const table_model& command, std::string_view body,
                         request& r) {
   auto table = signed_table_of(g, command, body, r);
-  // A fact is never rejected for the level. Its actor keeps it until the upgrade is finished.
+  // A fact is never rejected for the level. A new leader keeps it until the upgrade is finished.
   if (!table || command.fact || !g.in_force) return table;
   if (const auto ok = check_field_levels(*command.plan, *table, g.in_force); !ok) return ok.error();
   return table;
