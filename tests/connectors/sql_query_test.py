@@ -181,6 +181,10 @@ class OnPostgres(Vendor, unittest.TestCase):
         self.catch_up()
         self.insert((2, "20:00"))
         self.assertEqual(sorted(one["batch"] for one in self.catch_up()["batches"]), ["F1", "F2", "L"])
+        self.must("qms", "batches/L/place-hold", hold=self.plant, type="quality", reason="test")
+        self.insert((3, "10:00"))
+        view = self.cluster.get(f"/v1/views/holds/{self.plant}?fresh=true")
+        self.assertTrue("F3" in [one["batch"] for one in view["lots"]] or view["status"] == "placing" or view["doubts"], view)
 
     def test_a_count_that_times_out_is_a_doubt_and_new_rows_are_still_read(self):
         self.database.run("CREATE FUNCTION slow(nr int) RETURNS bool IMMUTABLE LANGUAGE plpgsql AS "

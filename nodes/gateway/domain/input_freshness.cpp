@@ -149,4 +149,16 @@ std::vector<input_reading> input_freshness::readings() const {
   return out;
 }
 
+void await_inputs(core& g, const call_ptr& c, std::set<std::string> plants,
+                  std::function<void()> then) {
+  g.engine.plants(on_thread_of<std::vector<plant_status>>(
+      c, [&g, c, wanted = std::move(plants), next = std::move(then)](const auto& all) {
+        if (!all) return c->fail(all.error());
+        const auto unavailable = std::make_shared<std::set<std::string>>();
+        std::make_shared<input_freshness>(g, c, *all)
+            ->check(std::make_shared<read_group>(g, c, unavailable.get()), wanted,
+                    input_freshness::concern::all_movements, [unavailable, next] { next(); });
+      }));
+}
+
 }  // namespace millrace::gateway

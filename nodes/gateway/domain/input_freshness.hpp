@@ -53,4 +53,8 @@ class input_freshness : public std::enable_shared_from_this<input_freshness> {
   bool waits_ = true;
 };
 
+/// Only lets the inputs of these plants catch up. A later check names those that have not.
+void await_inputs(core& g, const call_ptr& c, std::set<std::string> plants,
+                  std::function<void()> then);
+
 }  // namespace millrace::gateway

@@ -7,6 +7,7 @@
 #include "actors/policy/rules.hpp"
 #include "actors/quality/doubts/unheld_lots.hpp"
 #include "actors/quality/doubts/unread.hpp"
+#include "nodes/gateway/domain/input_freshness.hpp"
 #include "nodes/gateway/domain/read_records.hpp"
 #include "nodes/gateway/domain/recall_request.hpp"
 #include "nodes/gateway/quality/acknowledgers.hpp"
@@ -574,6 +575,22 @@ void serve_hold(core& g, const call_ptr& c, void (hold_view::*serve)()) {
   });
 }
 
+/// With `fresh`, the hold is read after its plants' inputs have caught up, so that it has the lots
+/// that they report.
+void show_hold(core& g, const call_ptr& c) {
+  const auto show = [&g, c] { serve_hold(g, c, &hold_view::show); };
+  if (c->target.get("fresh") != "true" || !c->target.get("cursor").empty() ||
+      !is_actor_id(c->param("id")))
+    return show();
+  find_holds(g, c, c->param("id"), [&g, c, show](const found_holds& found) {
+    std::set<std::string> plants;
+    for (const auto& one : found.holds)
+      for (const auto& part : one.parts)
+        if (c->who.may_access(part.plant)) plants.insert(part.plant);
+    await_inputs(g, c, std::move(plants), show);
+  });
+}
+
 }  // namespace
 
 void add_hold_view_routes(route_table& routes) {
@@ -608,7 +625,7 @@ void add_hold_view_routes(route_table& routes) {
               .response = "WholeHold",
               .tag = "quality",
               .label = "list"},
-             [](core& g, const call_ptr& c) { serve_hold(g, c, &hold_view::show); });
+             show_hold);
   routes.add({.route = "GET /v1/views/holds/{id}/release-preview",
               .summary = "List the commands that release a hold everywhere, and what would remain",
               .needs = api::access::read,
