@@ -28,7 +28,9 @@ using lots::Status;
 using lots::Verdict;
 
 constexpr std::string_view ask_start = "start", ask_usage = "usage", ask_cancel = "cancel",
-                           ask_hold = "hold";
+                           ask_hold = "hold", ask_namesakes = "namesakes";
+
+constexpr std::uint32_t namesakes_max = 1000;
 
 bool exists(const lots::StateT& state) { return !state.batch.empty() && state.refused.empty(); }
 
@@ -50,11 +52,32 @@ std::string verdict_before(const lot::StateT& known, const std::string& qms_id, 
   return {};
 }
 
+bool later_verdict_corrects(const std::string& qms_id, context& ctx) {
+  return !qms_id.empty() && rule_of(ctx, "inspection.later_verdict") == "retest";
+}
+
+/// An earlier verdict that was never decided would keep its stock from the corrected one. The lot
+/// is told directly, so that it knows before the new inspection starts.
+void cancel_undecided(made& d, const lots::CreateT& c, context& ctx) {
+  const auto* known = ctx.look_up<batch>(c.batch);
+  if (known == nullptr || !later_verdict_corrects(c.qms_id, ctx)) return;
+  for (const auto& one : known->lots) {
+    const auto* earlier =
+        one.open && one.via.empty() ? ctx.look_up<inspection>(one.inspection) : nullptr;
+    if (earlier == nullptr || earlier->qms_id != c.qms_id || earlier->pending) continue;
+    lots::CancelT cancel;
+    cancel.reason = "Replaced by inspection " + std::string(ctx.id());
+    lot::CancelInspectionT tell;
+    tell.inspection = one.inspection;
+    tell.reason = cancel.reason;
+    d.tell<lot::schema>(c.batch, tell, Lane::release);
+    d.ask<lots::schema>(one.inspection, cancel, ask_cancel, Lane::release);
+  }
+}
+
 /// The inspection that a new one retests; empty if none.
 std::string retested_inspection(const lots::CreateT& c, context& ctx) {
-  if (!c.retest_of.empty() || c.qms_id.empty() ||
-      rule_of(ctx, "inspection.later_verdict") != "retest")
-    return c.retest_of;
+  if (!c.retest_of.empty() || !later_verdict_corrects(c.qms_id, ctx)) return c.retest_of;
   const auto* known = ctx.look_up<batch>(c.batch);
   return known != nullptr ? verdict_before(*known, c.qms_id, ctx) : std::string();
 }
@@ -100,6 +123,7 @@ made create(const lots::StateT& state, const lots::CreateT& c, context& ctx) {
     start.handling_unit = c.handling_unit;
     start.receipt = c.receipt;
   }
+  cancel_undecided(d, c, ctx);
   d.ask<lot::schema>(c.batch, start, ask_start, Lane::release);
   return std::move(d.wait());
 }
@@ -445,7 +469,31 @@ made started(const lots::StateT& state, const answer& a, context& ctx) {
   const bool planned = resolve(released, created.material, ctx);
   d.emit(std::move(created));
   if (planned) d.emit(std::move(released));
+  if (later_verdict_corrects(state.qms_id, ctx))
+    d.find("inspection", {{"qms_id", state.qms_id}}, ask_namesakes, namesakes_max);
   d.settle(command);
+  return d;
+}
+
+/// If the quality system's inspection now names another lot, the first lot was freed untested.
+made hold_former_lots(const lots::StateT& state, const answer& a, context& ctx) {
+  made d;
+  for (const auto id : a.found) {
+    const auto* earlier = ctx.look_up<inspection>(id);
+    if (earlier == nullptr || earlier->batch == state.batch ||
+        earlier->status != Status::usage_decided || earlier->created_at > state.created_at ||
+        !frees_stock(earlier->decision, earlier->quantities))
+      continue;
+    const auto* known = ctx.look_up<batch>(earlier->batch);
+    if (known == nullptr || verdict_before(*known, state.qms_id, ctx) != id) continue;
+    lot::PlaceHoldT hold;
+    hold.hold = id;
+    hold.type = lot::HoldType::quality;
+    hold.reason =
+        "inspection " + state.qms_id + " of the quality system now names lot " + state.batch;
+    hold.source = "inspection/" + std::string(id);
+    d.ask<lot::schema>(earlier->batch, hold, ask_hold, Lane::hold);
+  }
   return d;
 }
 
@@ -516,6 +564,7 @@ decision<inspection::schema> inspection::decide(const schema::state& state,
 decision<inspection::schema> inspection::on_answer(const schema::state& state, const answer& a,
                                                    context& ctx) {
   if (a.tag == ask_start) return started(state, a, ctx);
+  if (a.tag == ask_namesakes) return hold_former_lots(state, a, ctx);
   if (a.tag == ask_usage) return decided(state, a, ctx);
   if (a.tag == inspections::ask_sample) return inspections::drawn(state, a);
   return {};  // a hold that is there already is as good as one that was placed

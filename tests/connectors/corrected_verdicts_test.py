@@ -58,6 +58,21 @@ class CorrectedVerdicts(MappedCase):
         self.expect("batches/L", quality="released", allocatable="10")
         self.expect_lot([], unrestricted=10)
 
+    def test_a_verdict_that_moves_to_another_lot_holds_the_first(self):
+        self.allow()
+        self.must("erp", "batches/OTHER/receive", {"material": "4711", "quantity": "5", "unit": "KGM", "stock": "quality_inspection"})
+        self.verdict(1, "accept")
+        self.verdict(2, "accept", lot="OTHER")
+        self.expect_held("L")
+        self.expect("batches/OTHER", allocatable="5")
+
+    def test_a_correction_replaces_an_undecided_inspection(self):
+        self.allow()
+        self.verdict(1, "accept", "rejected", pressure="12")
+        self.verdict(2, "accept")
+        self.expect("inspections/Q-7-1", status="cancelled")
+        self.expect("batches/L", quality="released", allocatable="10")
+
     def test_a_correction_does_not_free_a_later_delivery(self):
         self.allow()
         self.verdict(1, "reject", quantity="10")
