@@ -120,6 +120,16 @@ class Responses(Hook, unittest.TestCase):
         self.hold(self.name)
         self.assertEqual(self.kept("rejected")[0]["reason"], "HTTP 200 rejected: channel_not_found")
 
+    def test_an_error_in_a_text_or_in_xml_is_a_rejection(self):
+        bodies = ["Webhook message delivery failed with error: HTTP error 429", '{"errcode": 130101}', "<R><Status>ERROR</Status></R>"]
+        answers = iter([*bodies, "<R><Error></Error></R>"])
+        self.listen(lambda _: (200, next(answers)), mapping=LOTS)
+        for number in range(4):
+            self.receive(f"{self.name}-{number}")
+        self.kept("rejected", "rejected", "rejected")
+        self.wait_caught_up()
+        self.assertEqual((len(self.receiver.requests), len(self.rejected())), (4, 3))
+
     def test_any_page_in_a_200_is_no_acknowledgement(self):
         self.listen(lambda _: (200, "<html><h1>Welcome to nginx</h1></html>", {"Content-Type": "text/html"}), types=RECEIVED)
         self.receive(self.name)

@@ -72,10 +72,21 @@ std::string reported_error(const rest_answer& answer, std::string_view pointer) 
   return shortened(text);
 }
 
-/// The failure that a JSON object states in one of the usual ways; empty if it states none.
+/// As in "ERROR: locked", "Delivery failed with error 429" or <Status>Error</Status>.
+bool is_text_of_failure(const std::string& body) {
+  const auto text = fold_case(body);
+  const auto element = text.find("<error>");
+  return text.starts_with("error") || text.find("failed with") != std::string::npos ||
+         text.find(">error</") != std::string::npos ||
+         (element != std::string::npos && text.compare(element, 9, "<error></") != 0 &&
+          text.compare(element, 9, "<error>0<") != 0 &&
+          text.compare(element, 13, "<error>false<") != 0);
+}
+
+/// The failure that a body states in one of the usual ways; empty if it states none.
 std::string stated_failure(const rest_answer& answer) {
   const auto parsed = json_value::parse(answer.body);
-  if (!parsed) return {};
+  if (!parsed) return is_text_of_failure(answer.body) ? reason_of(answer.body) : std::string();
   std::string failure, error;
   bool states_success = false;
   for (const auto& [key, value] : parsed->members()) {
@@ -86,6 +97,7 @@ std::string stated_failure(const rest_answer& answer) {
     if (((is_flag || is_status) && text == "false") || (is_flag && text == "0") ||
         (is_status && (text == "error" || text == "fail" || text == "failed" || text == "failure")))
       failure = key + " is " + value.text();
+    if (name == "errcode" && !text.empty() && text != "0") failure = key + " is " + value.text();
     if (error.empty() && (name == "error" || name == "errors"))
       error = reported_error(answer, '/' + key);
   }

@@ -68,11 +68,10 @@ namespace millrace {
                                                    const mapping& map,
                                                    const mapped_request& request, const attempt& a,
                                                    bool knows_errors) {
-  auto out = knows_errors ? verdict_of(response, request, a)
-                          : verdict_without_mapping(response, request, a);
-  if (out.what != attempt_result::verdict::acknowledged ||
-      !is_unexpected_page(map, content_type, response.body))
-    return out;
+  auto out = verdict_of(response, request, a);
+  if (out.what != attempt_result::verdict::acknowledged) return out;
+  if (!is_unexpected_page(map, content_type, response.body))
+    return knows_errors ? out : verdict_without_mapping(response, request, a);
   attempt_result unknown;
   unknown.detail = "HTTP " + std::to_string(response.status) +
                    " with an HTML page, which may be a logon page or a proxy's. Check the URL and "
