@@ -15,7 +15,7 @@ struct freed_stock {
   json_value::array serials = {};  // of that part; none if it is a quantity
 };
 
-/// Nothing unless the attempt is a lift whose rule names neither the hold nor `last`.
+/// Nothing unless the attempt is a lift that frees stock without naming its hold.
 [[nodiscard]] std::optional<freed_stock> stock_freed_by(const mapping& map, const attempt& a,
                                                         const std::string& time_zone);
 

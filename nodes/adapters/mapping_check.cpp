@@ -125,7 +125,7 @@ class mapping_checker {
         found(at + '/' + std::string(name), "must be a list of strings");
   }
 
-  void path(const std::string& at, const json_value* node) {
+  void path(const std::string& at, const json_value* node, bool in_each = false) {
     if (node == nullptr || !node->is_string()) return found(at, "must be a string");
     const auto value = node->text();
     if (!value.empty() && value[0] != '/' && value[0] != '?')
@@ -133,7 +133,7 @@ class mapping_checker {
     if (!std::ranges::all_of(value,
                              [](unsigned char c) { return c > 0x20 && c < 0x7f && c != '#'; }))
       found(at, "must be ASCII without '#' or control characters; write a blank as %20");
-    text(at, value, false);
+    text(at, value, in_each);
   }
 
   void response(const std::string& at, const json_value& node) {
@@ -186,14 +186,14 @@ class mapping_checker {
   }
 
   void request(const std::string& at, const json_value& node) {
-    path(at + "/path", node.find("path"));
+    path(at + "/path", node.find("path"), node.has("each"));
     response(at, node);
     if (node.text("method") == "GET") {
       if (node.has("body")) found(at + "/body", "is not allowed in a GET");
       return;
     }
     if (!node.has("body")) return found(at + "/body", "is missing");
-    body(at + "/body", *node.find("body"), false);
+    body(at + "/body", *node.find("body"), node.has("each"));
   }
 
   void requests(const std::string& at, const json_value& list) {
@@ -234,7 +234,12 @@ class mapping_checker {
     } else {
       only(node, at,
            {"name", "description", "when", "search", "method", "path", "body", "document",
-            "document_optional", "error", "on_202", "retry_on", "lookup", "repeatable"});
+            "document_optional", "error", "on_202", "retry_on", "lookup", "repeatable", "each"});
+      if (const auto* list = node.find("each")) {
+        pointer(at + "/each", *list, false);
+        if (node.text("repeatable") != "true" || node.has("lookup"))
+          found(at + "/each", "needs a request that is \"repeatable\", and has no \"lookup\"");
+      }
       one_of(node, at, "repeatable", {"true", "false"});
     }
     condition(at + "/when", node.find("when"), false);

@@ -43,24 +43,50 @@ request_list::request_list(const json_value& file, const json_value& rule, json_
   message_.set("responses", json_value::make_object()).set("documents", json_value::make_object());
 }
 
-result<std::optional<mapped_request>> request_list::render(const json_value& request) const {
+result<std::vector<mapped_request>> request_list::render(const json_value& request) const {
   const auto named = [&](const error& why) {
     return error{why.code, "request \"" + request.text("name") + "\": " + why.detail};
   };
   template_renderer renderer(file_, message_, context_);
   const auto is_wanted = meets_condition(renderer, request.find("when"));
   if (!is_wanted) return named(is_wanted.error());
-  if (!*is_wanted) return std::optional<mapped_request>();
-  auto out = render_request(file_, request, message_, renderer);
-  if (!out) return named(out.error());
-  return std::optional(*std::move(out));
+  std::vector<mapped_request> out;
+  if (!*is_wanted) return out;
+  std::vector<const json_value*> items{nullptr};
+  if (request.has("each")) {
+    const auto* list = message_.at(request.text("each"));
+    if (list == nullptr || !list->is_array())
+      return named({"mapping.bad_value", request.text("each") + " is not a list"});
+    items.clear();
+    for (const auto& item : list->items()) items.push_back(&item);
+  }
+  for (const auto* item : items) {
+    auto one = render_request(file_, request, message_, renderer, item);
+    if (!one) return named(one.error());
+    out.push_back(*std::move(one));
+  }
+  return out;
+}
+
+std::size_t request_list::ambiguous_results(const json_value& search) const {
+  const auto name = search.text("name"), pointer = search.text("document") + '/';
+  const auto first = pointer.find("/0/");
+  if (first == std::string::npos) return 0;
+  const auto* list = message_.at("/responses/" + name + pointer.substr(0, first));
+  const auto uses_first = [&](const json_value& request) {
+    auto sent = json_value::make_object({{"path", request.text("path")}});
+    if (const auto* body = request.find("body")) sent.set("body", *body);
+    return reads_pointer(file_, sent, "/documents/" + name);
+  };
+  if (list == nullptr || list->items().size() < 2) return 0;
+  return std::ranges::any_of(requests_, uses_first) ? list->items().size() : 0;
 }
 
 result<mapped_request> request_list::first() const {
   for (const auto& request : requests_) {
     const auto rendered = render(request);
     if (!rendered) return rendered.error();
-    if (const auto& wanted = *rendered) return *wanted;
+    if (!rendered->empty()) return rendered->front();
   }
   if (message_.text("type") == hold_lift_type)
     if (const auto* last = message_.at("/data/last"); last != nullptr && !last->truth())

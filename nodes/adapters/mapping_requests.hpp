@@ -24,10 +24,12 @@ class request_list {
                const mapping_context& context);
 
   [[nodiscard]] std::span<const json_value> requests() const { return requests_; }
-  /// Nothing if the request's condition is not met.
-  [[nodiscard]] result<std::optional<mapped_request>> render(const json_value& request) const;
+  /// One, or one for each item of "each". None if the request's condition is not met.
+  [[nodiscard]] result<std::vector<mapped_request>> render(const json_value& request) const;
   /// The request that is made first. Error: mapping.ignored if there is none.
   [[nodiscard]] result<mapped_request> first() const;
+  /// How many records a search has found, if later requests would use only the first. Else 0.
+  [[nodiscard]] std::size_t ambiguous_results(const json_value& search) const;
   /// Lets later requests read a response, and the document in it.
   void take_response(const json_value& request, std::string_view body);
   /// The same for a request that is skipped, because its lookup has found the document.

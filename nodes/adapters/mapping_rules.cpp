@@ -57,8 +57,8 @@ class pointer_search {
   [[nodiscard]] bool in_rule(const json_value& rule) const {
     const auto *when = rule.find("when"), *body = rule.find("body"), *list = rule.find("requests");
     const auto in_request = [this](const json_value& one) { return in_rule(one); };
-    return in_pattern(rule.text("path")) || (when != nullptr && in_condition(*when)) ||
-           (body != nullptr && in_template(*body)) ||
+    return in_pattern(rule.text("path")) || (rule.has("each") && overlaps(rule.text("each"))) ||
+           (when != nullptr && in_condition(*when)) || (body != nullptr && in_template(*body)) ||
            (list != nullptr && std::ranges::any_of(list->items(), in_request));
   }
 
@@ -212,7 +212,8 @@ result<chosen_rule> choose_rule(const json_value& file, const json_value& envelo
                  ? withheld_lift()
                  : error{"mapping.ignored", std::string(actors::ignored_detail_start) + type +
                                                 ": " + rule.text("ignore")};
-    if (!is_lift || considers_last || names_hold(file, rule)) return chosen_rule{&rule};
+    if (!is_lift || (considers_last && stays_held) || names_hold(file, rule))
+      return chosen_rule{&rule};
     if (names_part(rule, envelope)) return chosen_rule{&rule, chosen_rule::extent::part};
     if (stays_held) return withheld_lift();
     return chosen_rule{&rule, chosen_rule::extent::lot};
@@ -235,17 +236,18 @@ result<lookup_request> render_lookup(template_renderer& render, const json_value
 }
 
 result<mapped_request> render_request(const json_value& file, const json_value& node,
-                                      const json_value& message, template_renderer& render) {
+                                      const json_value& message, template_renderer& render,
+                                      const json_value* item) {
   // The requests of a list book different things, so they share no document and no lookup.
   const bool is_alone = !node.has("name");
-  auto path = render.text(node.text("path"), nullptr, template_renderer::escaping::url);
+  auto path = render.text(node.text("path"), item, template_renderer::escaping::url);
   if (!path) return std::move(path).error();
   mapped_request out{node.has("method") ? node.text("method") : "POST",
                      *std::move(path),
                      {},
                      member_or_default(file, node, "document", is_alone).text()};
   if (const auto* content = node.find("body")) {
-    const auto body = render.body(*content, nullptr);
+    const auto body = render.body(*content, item);
     if (!body) return body.error();
     if (*body) (**body).dump_to(out.body);
   }

@@ -26,7 +26,7 @@ namespace millrace {
 
 struct chosen_rule {
   const json_value* node = nullptr;  // in the file
-  /// A lift that names neither the hold nor `last` ends all holds in the system: those on the lot,
+  /// A lift that does not name its hold ends all holds in the system: those on the lot,
   /// or on the part that it passes on.
   enum class extent : std::uint8_t { own_hold, part, lot } frees = extent::own_hold;
 };
@@ -44,7 +44,8 @@ struct chosen_rule {
 /// `node` is a rule with one request, or an entry of a rule's "requests". `render` reads `message`.
 [[nodiscard]] result<mapped_request> render_request(const json_value& file, const json_value& node,
                                                     const json_value& message,
-                                                    template_renderer& render);
+                                                    template_renderer& render,
+                                                    const json_value* item = nullptr);
 
 /// True if a rule has "requests".
 [[nodiscard]] bool has_request_lists(const json_value& file);

@@ -194,6 +194,25 @@ class Requests(OnOneNode):
         self.assertNotIn("outcome unknown", letter)
         self.assertEqual(self.mes.orders, [])
 
+    def test_a_search_that_finds_several_records_needs_a_request_for_each(self):
+        search = {"name": "lot", "method": "GET", "path": "/items", "document": "/0/id"}
+        self.mes.respond = lambda request: (200, json.dumps([{"id": 1}, {"id": 2}] if request.path == "/items" else {}))
+        write = {"name": "block", "path": "/items/{/documents/lot}", "body": {}, "repeatable": True}
+        self.connect(mapping_of(FLAG | {PLACE: {"requests": [search, write]}}))
+        self.hold("H")
+        letter = self.dead_letter()
+        self.assertIn("found 2 records", letter["last_error"])
+        write |= {"each": "/responses/lot", "path": "/items/{@/id}"}
+        settings = {"mapping": json.dumps(mapping_of(FLAG | {PLACE: {"requests": [search, write]}}))}
+        self.assertEqual(self.cluster.request("PATCH", self.path, {"settings": settings}).status, 200)
+
+        def is_enforced():  # the endpoint takes its new mapping a moment later
+            run("dlq", "retry", letter["id"], "--url", self.cluster.url)
+            return self.cluster.state(self.plant, "holds/H")["status"] == "enforced"
+
+        eventually("the hold is enforced", is_enforced)
+        self.assertEqual([one.path for one in self.mes.requests if one.method == "POST"], ["/items/1", "/items/2"])
+
     def test_a_hold_waits_until_the_system_has_the_lot(self):
         self.connect()
         lot = self.mes.lots.pop()
@@ -272,6 +291,32 @@ class Lifts(OnOneNode):
             self.until(hold, "released")
         self.assertEqual([one.json for one in units.requests if one.path == "/off"], [["S3"], ["S1", "S2"]])
 
+    def test_a_lift_that_has_timed_out_cannot_undo_the_next_hold(self):
+        self.connect(mapping_of(FLAG), timeout_ms="1000", settle_ms="6000")
+        self.hold("H1")
+        self.until("H1", "enforced")
+        next_block, applied = threading.Event(), threading.Event()
+
+        def slowly(book):
+            next_block.wait(3)
+            response = book()
+            applied.set()
+            return response
+
+        def block(book):
+            response = book()
+            next_block.set()
+            return response
+
+        self.mes.once("/unblock/L1", slowly)
+        self.mes.once("/block/L1", block)
+        self.release("H1")
+        eventually("the lift is under way", lambda: self.mes.calls("/unblock/L1"))
+        self.hold("H2")
+        self.until("H2", "enforced")
+        eventually("the lift is applied", applied.is_set)
+        self.assertTrue(self.mes.blocked())
+
     def test_a_late_lift_leaves_a_lot_blocked_that_is_held_again(self):
         self.connect(mapping_of(FLAG))
         self.hold("H1")
@@ -318,6 +363,18 @@ class Blocks(OnOneNode):
         eventually("the hold is verified", lambda: self.proof() == "verified")
         self.mes.lots.append(lot)
         eventually("the lot is blocked", self.mes.blocked)
+
+    def test_a_lot_beyond_a_cut_list_is_asked_for_again(self):
+        self.must("erp", "batches/A/receive", {"material": "M", "quantity": "1", "unit": "EA", "erp_id": "L0"})
+        self.mes.lots.insert(0, {"id": 6, "name": "L0", "x_blocked": False})
+        self.mes.faults["/stock.lot/search_read"] = lambda book: (200, json.dumps(json.loads(book()[1])[:1]))
+        self.connect(MAPPING | {"read_blocks": MAPPING["read_blocks"] | {"on_missing": "intact"}})
+        self.must("qms", "batches/A/place-hold", {"hold": "H", "type": "quality", "reason": "burrs"})
+        self.hold("H")
+        eventually("both are blocked", lambda: all(lot["x_blocked"] for lot in self.mes.lots))
+        self.until("H", "enforced")
+        self.mes.lots[1]["x_blocked"] = False
+        eventually("the block is back", lambda: self.mes.lots[1]["x_blocked"])
 
     def test_an_unclear_reading_is_neither_a_proof_nor_a_lapse(self):
         self.connect(MAPPING | {"read_blocks": MAPPING["read_blocks"] | {"on_missing": "intact"}})
@@ -370,6 +427,15 @@ class Polls(OnOneNode):
         self.addCleanup(self.cluster.request, "DELETE", f"/v1/plants/{self.plant}/endpoints/moves")
         eventually("each has its cursor", lambda: [self.status(name).get("cursor") for name in ("mes", "moves")] == ["2", "5"])
         self.assertEqual([self.status(name)["committed"] for name in ("mes", "moves")], [2, 3])
+
+    def test_the_cursor_does_not_pass_the_records_that_a_descending_page_lacks(self):
+        rows = [order(f"O{n}") | {"id": n} for n in range(1, 13)]
+        self.mes.respond = lambda request: (200, {"result": [row for row in rows if row["id"] > request.json["after"]][::-1][:10]})
+        self.poll(start="0", cursor="/id", body={"after": {"$from": "/cursor", "number": True}})
+        eventually("the input reports it", lambda: "newest 10 records" in (self.status().get("error") or ""))
+        self.assertEqual(self.status()["committed"], 10)
+        self.mes.respond = lambda request: (200, {"result": [row for row in rows if row["id"] > request.json["after"]][:10]})
+        eventually("it reads the older ones", lambda: self.status()["committed"] == 12)
 
     def assert_fails(self, page, **poll):
         self.mes.respond = lambda _: (200, page)

@@ -96,6 +96,8 @@ class delivery_reviewer {
     // Loading has checked the request's name, and the form of its response is unknown.
     if (has_responses_ && (text.starts_with("/responses/") || text.starts_with("/documents/")))
       return;
+    if (text.starts_with('@') && std::ranges::count(views, nullptr, &example_view::item) != 0)
+      return;  // an item of a request's "each"
     const auto lacks = [&](const example_view& view) { return !follow_pointer(view, text).exists; };
     const auto first = std::ranges::find_if(views, lacks);
     if (first != views.end() && (!may_be_absent || std::ranges::all_of(views, lacks)))

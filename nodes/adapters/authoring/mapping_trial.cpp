@@ -62,8 +62,11 @@ json_value shown_requests(const json_value& file, const json_value& rule,
       one.set("status", "untried").set("reason", "The sample has no /responses/" + other + '.');
     else if (const auto rendered = list.render(request); !rendered)
       one = shown_outcome(rendered.error());
-    else if (const auto& wanted = *rendered)
-      one = shown_outcome(*wanted);
+    else if (!rendered->empty()) {
+      for (const auto& earlier : std::span(*rendered).first(rendered->size() - 1))
+        all.push_back(shown_outcome(earlier).set("name", name));
+      one = shown_outcome(rendered->back());
+    }
     const auto status = one.text("status");
     all.push_back(one.set("name", name));
     if (status == "rejected") {

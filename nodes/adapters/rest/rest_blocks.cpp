@@ -18,7 +18,7 @@ class block_reader {
 
   result<std::vector<block_reading>> read(const json_value::array& lots) {
     result<json_value::array> records = json_value::array();
-    if (rule_.has("match")) records = fetch(json_value::make_object({{"lots", lots}}));
+    if (rule_.has("match")) records = fetch_all(lots);
     std::vector<block_reading> out;
     for (const auto& lot : lots) {
       if (!rule_.has("match")) records = fetch(lot);
@@ -33,6 +33,27 @@ class block_reader {
  private:
   static error unreadable(const std::string& why) {
     return {"client.connection", "Reading the blocks failed: " + why};
+  }
+
+  /// A system may cut a list without saying so. So the lots that a response lacks are asked for
+  /// again, until a response has none of them.
+  result<json_value::array> fetch_all(json_value::array missing) {
+    json_value::array out;
+    while (!missing.empty()) {
+      const auto page = fetch(json_value::make_object({{"lots", missing}}));
+      if (!page) return page.error();
+      const auto count = missing.size();
+      for (const auto& record : *page) {
+        // `judge` reports a record that cannot be matched.
+        std::erase_if(missing,
+                      [&](const auto& lot) { return belongs_to(lot, record).value_or(true); });
+        out.push_back(record);
+      }
+      if (missing.size() == count) break;
+    }
+    if (!missing.empty() && has_further_page_)
+      return unreadable("the response has a further page. Ask only for the lots in /lots.");
+    return out;
   }
 
   result<json_value::array> fetch(const json_value& message) {
@@ -53,6 +74,11 @@ class block_reader {
       return unreadable(reason);
     const auto body = json_value::parse(response.body);
     if (!body) return unreadable("the response is not valid JSON: " + body.error().detail);
+    has_further_page_ = std::ranges::any_of(
+        std::array{"/next", "/@odata.nextLink", "/d/__next"}, [&](const char* link) {
+          return body->at(link) != nullptr && body->at(link)->is_string() &&
+                 !body->at(link)->text().empty();
+        });
     const auto* list = body->at(rule_.text("records"));
     if (list != nullptr && list->is_array()) return list->items();
     if (list != nullptr && list->is_object() && !rule_.has("match"))
@@ -96,6 +122,7 @@ class block_reader {
   const json_value& rule_;
   mapping_context context_;
   const request_sender& send_;
+  bool has_further_page_ = false;  // the latest response says so
 };
 
 }  // namespace

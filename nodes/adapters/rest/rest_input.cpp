@@ -202,6 +202,11 @@ class rest_input final : public input {
     if (more && !this_page_.empty() && this_page_ == last_page_)
       return error{"mapping.bad_value",
                    "The system returned the same page twice. Check the paging parameters."};
+    if (next->may_be_cut && page.records.empty())
+      return error{"mapping.bad_value",
+                   "The system returns its newest " + std::to_string(records->size()) +
+                       " records first, so older ones may be missing. Ask for ascending order or "
+                       "set up paging. If its limit is higher, set page_size to that."};
     following_ = *std::move(next);
     return page;
   }

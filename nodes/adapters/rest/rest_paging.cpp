@@ -81,6 +81,23 @@ result<std::string> rest_paging::position_of(const json_value& record) const {
   return text_at_pointer(value->value_or(json_value()), "");
 }
 
+bool rest_paging::may_be_cut(const poll_sweep& sweep, std::span<const json_value> records) const {
+  if (sweep.linked || records.empty() || !poll_.has("cursor") || poll_.has("next_link") ||
+      poll_.has("next_path") || poll_.has("next_body"))
+    return false;
+  // A limit that the mapping does not state is taken to be a round number.
+  const bool is_full = poll_.has("page_size")
+                           ? std::ssize(records) >= json_value(poll_.text("page_size")).integer()
+                           : records.size() % 10 == 0 || records.size() % 25 == 0;
+  if (!is_full) return false;
+  std::vector<std::string> positions;
+  for (const auto& record : records)
+    positions.push_back(sortable_position(position_of(record).value_or(std::string())));
+  return positions.front() != positions.back() &&
+         std::ranges::is_sorted(positions, std::greater()) &&
+         positions.back() > sortable_position(sweep.highest);
+}
+
 result<poll_sweep> rest_paging::begin(const std::string& cursor) const {
   const auto start = poll_.text("start");
   poll_sweep out;
@@ -102,6 +119,7 @@ result<poll_sweep> rest_paging::advance(poll_sweep sweep, const http_answer& res
   ++sweep.pages;
   sweep.linked |= !next_in_link_header(response).empty();
   sweep.records += records.size();
+  if (may_be_cut(sweep, records)) return poll_sweep{.highest = sweep.highest, .may_be_cut = true};
   for (const auto& record : records) {
     auto found = position_of(record);
     if (!found) return std::move(found).error();

@@ -12,13 +12,14 @@ namespace millrace::connectors {
 
 /// Kept in memory only: links expire and may hold secrets. A new leader starts the sweep again.
 struct poll_sweep {
-  std::string url;      // of the next page; empty = the sweep has ended
-  std::string from;     // the value of {/cursor}: the cursor less the overlap
-  std::string highest;  // the cursor after the pages so far
+  std::string url = {};   // of the next page; empty = the sweep has ended
+  std::string from = {};  // the value of {/cursor}: the cursor less the overlap
+  std::string highest;    // the cursor after the pages so far
   std::int64_t pages = 0;
   std::size_t records = 0;
-  bool linked = false;    // the system has sent a Link header, so its absence ends the list
-  std::string body = {};  // of the next page's request; empty = a GET
+  bool linked = false;      // the system has sent a Link header, so its absence ends the list
+  std::string body = {};    // of the next page's request; empty = a GET
+  bool may_be_cut = false;  // older records may be missing, so the cursor has not moved
 };
 
 class rest_paging {
@@ -46,6 +47,8 @@ class rest_paging {
                                                   const http_answer& response,
                                                   const json_value& body,
                                                   std::span<const json_value> records) const;
+  /// Whether the page looks like the newest records of a list that cannot be continued.
+  [[nodiscard]] bool may_be_cut(const poll_sweep& sweep, std::span<const json_value> records) const;
   /// The record's change time or sequence number; empty if it has none.
   [[nodiscard]] result<std::string> position_of(const json_value& record) const;
 

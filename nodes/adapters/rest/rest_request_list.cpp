@@ -22,15 +22,13 @@ class list_attempt {
     for (const auto& request : list_.requests()) {
       const auto rendered = list_.render(request);
       if (!rendered) return failed(connectors::attempt_unmapped(rendered.error(), message_.what));
-      const auto& wanted = *rendered;
-      if (!wanted) {
-        may_be_booked_ |= message_.what.may_repeat && !is_search(request);
-        continue;
+      if (rendered->empty()) may_be_booked_ |= message_.what.may_repeat && !is_search(request);
+      for (const auto& wanted : *rendered) {
+        auto outcome = is_search(request) ? search(request, wanted) : write(request, wanted);
+        if (outcome.what != request_verdict::acknowledged)
+          return failed(named(request, std::move(outcome)));
+        if (!is_search(request) || !has_booking_document_) take_result(request, std::move(outcome));
       }
-      auto outcome = is_search(request) ? search(request, *wanted) : write(request, *wanted);
-      if (outcome.what != request_verdict::acknowledged)
-        return failed(named(request, std::move(outcome)));
-      if (!is_search(request) || !has_booking_document_) take_result(request, std::move(outcome));
     }
     return result_;
   }
@@ -90,7 +88,14 @@ class list_attempt {
       if (auto unclear = verdict_of_lookup(response, rendered)) return *std::move(unclear);
       out = found_nothing(request.text("on_empty"));
     }
-    if (out.what == request_verdict::acknowledged) list_.take_response(request, response.body);
+    if (out.what != request_verdict::acknowledged) return out;
+    list_.take_response(request, response.body);
+    if (const auto count = list_.ambiguous_results(request)) {
+      out = connectors::attempt_refused("the search found " + std::to_string(count) +
+                                        " records, but the rule uses only the first. Narrow the "
+                                        "search, or repeat the later request with \"each\"");
+      out.unknown = message_.what.may_repeat;
+    }
     return out;
   }
 
@@ -112,6 +117,7 @@ class list_attempt {
     };
     outgoing part{message_.what, take, message_.since, message_.at, rendered};
     part.what.id += '-' + request.text("name");
+    if (request.has("each")) part.what.id += '-' + short_hash(rendered.path + rendered.body, 8);
     part.is_listed = true;
     rest_transfer transfer({part});
     transfer.run_blocking(options_);

@@ -179,6 +179,11 @@ std::optional<attempt_result> rest_transfer::look_up() {
 
 batch_end rest_transfer::run_blocking(const rest_options& options) {
   auto& first = messages_.front();
+  // An earlier attempt that is still running would free the lot after the next hold has arrived.
+  if (first.freed && first.is_settling()) {
+    conclude(first, unsettled_attempt(), nullptr);
+    return batch_end::heard;
+  }
   if (const auto freed = std::exchange(first.freed, {}))
     if (const auto is_free = connectors::check_stock_is_free(*at().reader, *freed); !is_free) {
       conclude(first, connectors::attempt_unmapped(is_free.error(), first.what), nullptr);
