@@ -150,14 +150,20 @@ std::vector<input_reading> input_freshness::readings() const {
 }
 
 void await_inputs(core& g, const call_ptr& c, std::set<std::string> plants,
-                  std::function<void()> then) {
+                  std::function<void(const actors::doubts::reasons&)> then) {
   g.engine.plants(on_thread_of<std::vector<plant_status>>(
       c, [&g, c, wanted = std::move(plants), next = std::move(then)](const auto& all) {
         if (!all) return c->fail(all.error());
         const auto unavailable = std::make_shared<std::set<std::string>>();
-        std::make_shared<input_freshness>(g, c, *all)
-            ->check(std::make_shared<read_group>(g, c, unavailable.get()), wanted,
-                    input_freshness::concern::all_movements, [unavailable, next] { next(); });
+        const auto inputs = std::make_shared<input_freshness>(g, c, *all);
+        inputs->check(std::make_shared<read_group>(g, c, unavailable.get()), wanted,
+                      input_freshness::concern::all_movements, [unavailable, inputs, next] {
+                        auto late = inputs->reasons();
+                        std::erase_if(late, [](const auto& one) {
+                          return one.why->ends != actors::doubts::ends_by::waiting;
+                        });
+                        next(late);
+                      });
       }));
 }
 

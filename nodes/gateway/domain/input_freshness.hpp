@@ -53,8 +53,9 @@ class input_freshness : public std::enable_shared_from_this<input_freshness> {
   bool waits_ = true;
 };
 
-/// Only lets the inputs of these plants catch up. A later check names those that have not.
+/// Lets the inputs of these plants catch up. `then` gets the reasons of those that are still
+/// reading.
 void await_inputs(core& g, const call_ptr& c, std::set<std::string> plants,
-                  std::function<void()> then);
+                  std::function<void(const actors::doubts::reasons&)> then);
 
 }  // namespace millrace::gateway

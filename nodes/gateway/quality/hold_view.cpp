@@ -127,6 +127,9 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
     reads->run([self = shared_from_this()] { self->read_units(); });
   }
 
+  /// The lots are read after this, so an input that catches up later may have reported others.
+  void note_late_inputs(actors::doubts::reasons late) { late_inputs_ = std::move(late); }
+
   void preview_release() {
     read_lots()->run([self = shared_from_this()] { self->read_release_effects(); });
   }
@@ -330,6 +333,11 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
     reach.waits_for_inputs = call_->target.get("fresh") == "true";
     find_hold_doubts(g_, call_, std::move(reach), [self = shared_from_this()](const auto& found) {
       self->reasons_.insert(self->reasons_.end(), found.begin(), found.end());
+      for (const auto& one : self->late_inputs_)
+        if (std::ranges::none_of(found, [&](const auto& other) {
+              return other.plant == one.plant && other.subject == one.subject;
+            }))
+          self->reasons_.push_back(one);
       self->respond();
     });
   }
@@ -537,7 +545,7 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
   std::set<std::string> unavailable_;
   std::map<std::string, actors::doubts::plant_systems> systems_;
   actors::doubts::records known_;
-  actors::doubts::reasons reasons_;
+  actors::doubts::reasons reasons_, late_inputs_;
   std::vector<held_lot> lots_;
   json_value::array escaped_, customers_, decisions_;
   std::vector<millrace::hold::EscapeT> escapes_;  // as stored, each with its plant
@@ -560,7 +568,7 @@ result<whole_hold> choose_hold(found_holds& found, const std::string& id, const 
                "There is no hold " + id + (site.empty() ? "" : " in " + site) + '.'};
 }
 
-void serve_hold(core& g, const call_ptr& c, void (hold_view::*serve)()) {
+void serve_hold(core& g, const call_ptr& c, const std::function<void(hold_view&)>& serve) {
   const std::string id = c->param("id"), site(c->target.get("plant"));
   const auto cursor = c->target.get("cursor");
   if (!is_actor_id(id)) return c->fail({"id.invalid", "An id has 1 to 80 bytes."});
@@ -571,17 +579,22 @@ void serve_hold(core& g, const call_ptr& c, void (hold_view::*serve)()) {
     auto whole = choose_hold(found, id, site);
     if (!whole) return c->fail(whole.error());
     const auto view = std::make_shared<hold_view>(g, c, std::move(*whole), std::move(found));
-    ((*view).*serve)();
+    serve(*view);
   });
 }
 
 /// With `fresh`, the hold is read after its plants' inputs have caught up, so that it has the lots
 /// that they report.
 void show_hold(core& g, const call_ptr& c) {
-  const auto show = [&g, c] { serve_hold(g, c, &hold_view::show); };
+  const auto show = [&g, c](const actors::doubts::reasons& late) {
+    serve_hold(g, c, [late](hold_view& view) {
+      view.note_late_inputs(late);
+      view.show();
+    });
+  };
   if (c->target.get("fresh") != "true" || !c->target.get("cursor").empty() ||
       !is_actor_id(c->param("id")))
-    return show();
+    return show({});
   find_holds(g, c, c->param("id"), [&g, c, show](const found_holds& found) {
     std::set<std::string> plants;
     for (const auto& one : found.holds)
