@@ -57,14 +57,18 @@ bool later_verdict_corrects(const std::string& qms_id, context& ctx) {
 }
 
 /// An earlier verdict that was never decided would keep its stock from the corrected one. The lot
-/// is told directly, so that it knows before the new inspection starts.
+/// is told directly, so that it knows before the new inspection starts. That start may fail, so an
+/// inspection stays open if its end would make the lot usable again.
 void cancel_undecided(made& d, const lots::CreateT& c, context& ctx) {
   const auto* known = ctx.look_up<batch>(c.batch);
   if (known == nullptr || !later_verdict_corrects(c.qms_id, ctx)) return;
   for (const auto& one : known->lots) {
     const auto* earlier =
         one.open && one.via.empty() ? ctx.look_up<inspection>(one.inspection) : nullptr;
-    if (earlier == nullptr || earlier->qms_id != c.qms_id || earlier->pending) continue;
+    if (earlier == nullptr || earlier->qms_id != c.qms_id || earlier->pending ||
+        one.quality_before == lot::Quality::released ||
+        one.quality_before == lot::Quality::conditionally_released)
+      continue;
     lots::CancelT cancel;
     cancel.reason = "Replaced by inspection " + std::string(ctx.id());
     lot::CancelInspectionT tell;
@@ -488,6 +492,8 @@ made hold_former_lots(const lots::StateT& state, const answer& a, context& ctx) 
     if (known == nullptr || verdict_before(*known, state.qms_id, ctx) != id) continue;
     lot::PlaceHoldT hold;
     hold.hold = id;
+    if (earlier->decision != lot::Decision::accept || was_released(earlier->batch, hold.hold, ctx))
+      hold.hold = "moved~" + to_hex(ctx.command_id());  // a lot takes a hold id only once
     hold.type = lot::HoldType::quality;
     hold.reason =
         "inspection " + state.qms_id + " of the quality system now names lot " + state.batch;
