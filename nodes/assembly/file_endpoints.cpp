@@ -9,6 +9,7 @@
 #include "nodes/adapters/kit/guarded_client.hpp"
 #include "nodes/adapters/kit/redaction.hpp"
 #include "nodes/adapters/kit/rest_settings.hpp"
+#include "nodes/adapters/kit/servers/logon_pause.hpp"
 #include "nodes/services/endpoints/endpoint_service.hpp"
 
 namespace millrace::assembly {
@@ -23,34 +24,6 @@ std::vector<std::string> secrets_of_entry(const endpoint_config& e) {
   for (const auto& [name, value] : e.headers)
     given.values["secret_headers"].push_back(name + ": " + value);
   return connectors::secret_values(connectors::find_connector("rest")->settings, given);
-}
-
-result<std::vector<rest_endpoint>> rest_endpoints(const node_config& c) {
-  std::vector<rest_endpoint> out;
-  for (const auto& e : c.endpoints) {
-    rest_endpoint r;
-    r.plant = e.plant;
-    r.system = e.system;
-    r.url = e.url;
-    r.secrets = e.secrets;
-    r.headers = e.headers;
-    r.allowed = e.allowed;
-    r.ca_file = e.ca_file;
-    r.batch = e.batch;
-    const auto delivery =
-        connectors::validate_settings(connectors::rest_delivery_settings(), e.delivery);
-    if (!delivery) return delivery.error();
-    connectors::apply_rest_settings(*delivery, r);
-    r.access.secrets = secrets_of_entry(e);
-    if (!e.mapping.empty()) {
-      auto map = mapping::load_file(e.mapping);
-      if (!map)
-        return error{"config.invalid", e.mapping + ": " + map.error().detail, map.error().findings};
-      r.map = std::move(*map);
-    }
-    out.push_back(std::move(r));
-  }
-  return out;
 }
 
 endpoints::file_binding file_binding_of(const endpoint_config& e) {
@@ -71,6 +44,38 @@ endpoints::file_binding file_binding_of(const endpoint_config& e) {
         !declared.name.ends_with("_file") && !declared.name.starts_with("proxy"))
       text += '\n' + declared.name + '=' + given.text(declared.name);
   return {e.plant, e.system, endpoints::short_digest(text).substr(0, 8), std::move(given)};
+}
+
+result<std::vector<rest_endpoint>> rest_endpoints(const node_config& c) {
+  std::vector<rest_endpoint> out;
+  for (const auto& e : c.endpoints) {
+    rest_endpoint r;
+    r.plant = e.plant;
+    r.system = e.system;
+    r.url = e.url;
+    r.secrets = e.secrets;
+    r.headers = e.headers;
+    r.allowed = e.allowed;
+    r.ca_file = e.ca_file;
+    r.batch = e.batch;
+    const auto delivery =
+        connectors::validate_settings(connectors::rest_delivery_settings(), e.delivery);
+    if (!delivery) return delivery.error();
+    connectors::apply_rest_settings(*delivery, r);
+    r.access.secrets = secrets_of_entry(e);
+    // `endpoint test` ends the pause under the settings of the binding.
+    const auto bound = connectors::validate_settings(connectors::find_connector("rest")->settings,
+                                                     file_binding_of(e).settings);
+    r.access.logons = bound ? std::make_shared<connectors::logon_pause>(*bound) : nullptr;
+    if (!e.mapping.empty()) {
+      auto map = mapping::load_file(e.mapping);
+      if (!map)
+        return error{"config.invalid", e.mapping + ": " + map.error().detail, map.error().findings};
+      r.map = std::move(*map);
+    }
+    out.push_back(std::move(r));
+  }
+  return out;
 }
 
 /// The running entries, each replaced by its new form if only credentials differ.

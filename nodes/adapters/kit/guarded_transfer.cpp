@@ -202,7 +202,9 @@ http_outcome guarded_transfer::finish(CURLcode how) {
     else if (is_credential_header(name))
       add_if_long(value.substr(value.rfind(' ') + 1), outcome_.credentials);
   }
-  if (client_.access_.logons) note_logon(*client_.access_.logons, request_, outcome_);
+  // `log_in` judges the response of the OAuth2 server.
+  if (client_.access_.logons && request_.url != client_.access_.token_url)
+    note_logon(*client_.access_.logons, request_, outcome_);
   return std::move(outcome_);
 }
 

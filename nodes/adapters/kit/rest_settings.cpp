@@ -115,9 +115,7 @@ void apply_rest_settings(const setting_values& values, rest_endpoint& endpoint) 
   endpoint.resend_unknown = values.text("on_unknown") != "stop";
   endpoint.quote_idempotency_key = values.boolean("quote_idempotency_key");
   endpoint.access = http_access_of(values, false);
-  auto login = values;  // those of a configuration file lack the URL
-  if (!values.has("secret_url")) login.values["url"] = {endpoint.url};
-  endpoint.access.logons = std::make_shared<logon_pause>(login);
+  endpoint.access.logons = std::make_shared<logon_pause>(values);
   if (const auto path = values.text("csrf_path"); !path.empty())
     endpoint.access.csrf_url = join_url(endpoint.url, path);
 }

@@ -24,8 +24,9 @@ std::map<std::string, refused_logons> refusals_by_credentials;
 
 logon_pause::logon_pause(const setting_values& given) {
   std::string all;
-  for (const auto* name : {"host", "port", "brokers", "odbc", "username", "password", "url",
-                           "secret_url", "token", "token_url", "client_secret", "secret_headers"})
+  for (const auto* name :
+       {"host", "port", "brokers", "odbc", "username", "password", "url", "secret_url", "token",
+        "token_url", "client_secret", "secret_headers", "client_id", "scope", "client_auth"})
     all += given.text(name) + '\n';
   credentials_ = sha256_hex(all);
 }
