@@ -57,6 +57,9 @@ result<std::vector<mapped_request>> request_list::render(const json_value& reque
     const auto* list = message_.at(request.text("each"));
     if (list == nullptr || !list->is_array())
       return named({"mapping.bad_value", request.text("each") + " is not a list"});
+    if (std::ssize(list->items()) > repeated_requests_max)
+      return named({"mapping.too_large", request.text("each") + " has more than " +
+                                             std::to_string(repeated_requests_max) + " items"});
     items.clear();
     for (const auto& item : list->items()) items.push_back(&item);
   }

@@ -7,7 +7,7 @@
 
 namespace millrace {
 
-inline constexpr int listed_requests_max = 8;
+inline constexpr int listed_requests_max = 8, repeated_requests_max = 100;
 
 /// Whether an entry of "requests" changes nothing in the system.
 [[nodiscard]] bool is_search(const json_value& request);

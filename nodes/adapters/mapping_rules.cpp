@@ -32,20 +32,44 @@ bool names_lua_member(std::string_view code, const std::string& name) {
   return false;
 }
 
-bool calls_function_of(std::string_view expression, std::string_view script) {
-  const auto is_of_name = [](char c) {
-    return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_';
-  };
-  for (auto end = expression.find('('); end != std::string_view::npos;
-       end = expression.find('(', end + 1)) {
-    auto begin = end;
-    while (begin > 0 && is_of_name(expression[begin - 1])) --begin;
-    const std::string name(expression.substr(begin, end - begin));
-    if (!name.empty() && (script.find("function " + name) != std::string_view::npos ||
-                          script.find(name + " = function") != std::string_view::npos))
+bool is_of_lua_name(char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_'; }
+
+bool has_lua_word(std::string_view code, std::string_view word) {
+  for (auto at = code.find(word); at != std::string_view::npos; at = code.find(word, at + 1))
+    if ((at == 0 || !is_of_lua_name(code[at - 1])) &&
+        (at + word.size() == code.size() || !is_of_lua_name(code[at + word.size()])))
       return true;
-  }
   return false;
+}
+
+/// The last name in the text.
+std::string_view last_lua_name(std::string_view text) {
+  while (!text.empty() && !is_of_lua_name(text.back())) text.remove_suffix(1);
+  auto begin = text.size();
+  while (begin > 0 && is_of_lua_name(text[begin - 1])) --begin;
+  return text.substr(begin);
+}
+
+/// The expression, with the functions of the shared script that it can reach. A function is taken
+/// to end where the next one begins.
+std::string with_called_functions(std::string code, std::string_view script) {
+  constexpr std::string_view keyword = "function";
+  std::vector<std::pair<std::string_view, std::string_view>> functions;  // name and text
+  for (auto at = script.find(keyword); at != std::string_view::npos;) {
+    const auto next = script.find(keyword, at + 1);
+    auto name = last_lua_name(script.substr(0, script.find('(', at)));
+    if (name == keyword) name = last_lua_name(script.substr(0, at));  // name = function(
+    functions.emplace_back(name, script.substr(at, next - at));
+    at = next;
+  }
+  for (;;) {
+    const auto called = std::ranges::find_if(functions, [&](const auto& one) {
+      return !one.first.empty() && has_lua_word(code, one.first);
+    });
+    if (called == functions.end()) return code;
+    code.append("\n").append(called->second);
+    functions.erase(called);
+  }
 }
 
 /// Searches templates for one pointer.
@@ -83,9 +107,8 @@ class pointer_search {
   [[nodiscard]] bool in_lua(const json_value& own) const {
     const auto expression = lua_text_of(own);
     const auto* shared = file_.find("script");
-    // The shared script matters only to an expression that calls one of its functions.
-    const auto script = shared != nullptr ? lua_text_of(*shared) : "";
-    const auto code = expression + '\n' + (calls_function_of(expression, script) ? script : "");
+    const auto code =
+        with_called_functions(expression, shared != nullptr ? lua_text_of(*shared) : "");
     const auto end = std::string_view(expression).substr(0, expression.find_last_not_of(" \n") + 1);
     std::string parent = "message";
     for (std::size_t at = 1; at < wanted_.size(); at = wanted_.find('/', at) + 1) {
@@ -115,14 +138,13 @@ class pointer_search {
   std::string wanted_;  // ends with '/'
 };
 
-/// Whether the lift concerns a part of the lot, and the rule passes that part on. A mention in
-/// the shared script is too weak to count.
-bool names_part(const json_value& rule, const json_value& envelope) {
+/// Whether the lift concerns a part of the lot, and the rule passes that part on.
+bool names_part(const json_value& file, const json_value& rule, const json_value& envelope) {
   return std::ranges::any_of(std::array{"/data/serials", "/data/quantity"}, [&](const char* at) {
     const auto* part = envelope.at(at);
     const bool is_given =
         part != nullptr && (part->is_array() ? !part->items().empty() : !part->text().empty());
-    return is_given && reads_pointer(json_value::make_object(), rule, at);
+    return is_given && reads_pointer(file, rule, at);
   });
 }
 
@@ -198,6 +220,9 @@ result<chosen_rule> choose_rule(const json_value& file, const json_value& envelo
   const bool is_lift = type == hold_lift_type;
   const auto* last = envelope.at("/data/last");
   const bool stays_held = is_lift && last != nullptr && !last->truth();
+  const auto is_ignored_by_last = [&](const json_value& rule) {
+    return rule.has("ignore") && (!rule.has("when") || reads_pointer(file, rule, "/data/last"));
+  };
   bool considers_last = false;  // an earlier rule may have taken the lifts that are the last
   for (const auto& rule : rules_in(*entry)) {
     const auto fits = meets_condition(render, rule.find("when"));
@@ -212,9 +237,12 @@ result<chosen_rule> choose_rule(const json_value& file, const json_value& envelo
                  ? withheld_lift()
                  : error{"mapping.ignored", std::string(actors::ignored_detail_start) + type +
                                                 ": " + rule.text("ignore")};
-    if (!is_lift || (considers_last && stays_held) || names_hold(file, rule))
+    // If the earlier lifts are ignored, the last one ends all holds, whichever it names.
+    const bool is_only_lift =
+        considers_last && std::ranges::any_of(rules_in(*entry), is_ignored_by_last);
+    if (!is_lift || (considers_last && stays_held) || (names_hold(file, rule) && !is_only_lift))
       return chosen_rule{&rule};
-    if (names_part(rule, envelope)) return chosen_rule{&rule, chosen_rule::extent::part};
+    if (names_part(file, rule, envelope)) return chosen_rule{&rule, chosen_rule::extent::part};
     if (stays_held) return withheld_lift();
     return chosen_rule{&rule, chosen_rule::extent::lot};
   }

@@ -283,13 +283,13 @@ class Lifts(OnOneNode):
         units = self.enterContext(Stub())
         rules = {kind: {"path": path, "body": {"$from": "/data/serials", "default": []}} for kind, path in ((PLACE, "/on"), (LIFT, "/off"))}
         self.connect(mapping_of(rules), url=units.url)
-        for hold, serials in ("H1", ["S1"]), ("H2", ["S1", "S2"]), ("H3", ["S3"]):
+        for hold, serials in ("H1", ["S1", "S2", "S3"]), ("H2", ["S1"]):
             self.must("qms", "batches/U/place-hold", {"hold": hold, "type": "quality", "reason": "burrs", "serials": serials})
             self.until(hold, "enforced")
-        for hold in "H1", "H3", "H2":
-            self.must("qms", "batches/U/release-hold", {"hold": hold, "reason": "fine"})
-            self.until(hold, "released")
-        self.assertEqual([one.json for one in units.requests if one.path == "/off"], [["S3"], ["S1", "S2"]])
+        for unit in "S1", "S2":
+            self.must("qms", "batches/U/release-hold", {"hold": "H1", "reason": "fine", "serials": [unit]})
+        lifted = eventually("a lift is sent", lambda: [one.json for one in units.requests if one.path == "/off"])
+        self.assertEqual(lifted, [["S2"]])
 
     def test_a_lift_that_has_timed_out_cannot_undo_the_next_hold(self):
         self.connect(mapping_of(FLAG), timeout_ms="1000", settle_ms="6000")
@@ -580,6 +580,14 @@ class Offline(unittest.TestCase):
             with self.subTest(part=part, pointer=pointer):
                 rule = FLAG[LIFT] | {"body": {"$from": pointer}}
                 self.assertEqual(self.attempt(mapping_of({LIFT: rule}), LIFT, data=data | part)["status"], status)
+
+    def test_a_lift_reads_only_the_shared_functions_that_it_can_reach(self):
+        script = ["function subject(m) return m.data.hold end", "remark=function(m) return subject(m) end"]
+        data = {"hold": "H", "batch": "B", "erp_batch": "L1", "last": False}
+        for code, status in ("sub(message.data.batch, 1, 1)", "ignored"), ("remark (message)", "mapped"):
+            with self.subTest(code=code):
+                mapping = mapping_of({LIFT: FLAG[LIFT] | {"body": {"$lua": code}}}, script=script)
+                self.assertEqual(self.attempt(mapping, LIFT, data=data)["status"], status)
 
     def test_the_first_rule_that_fits_decides(self):
         rules = [{"when": {"/data/type": ["regulatory", "supplier"]}, "path": "/a", "body": {}},

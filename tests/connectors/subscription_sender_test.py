@@ -122,7 +122,7 @@ class Responses(Hook, unittest.TestCase):
 
     def test_an_error_in_a_text_or_in_xml_is_a_rejection(self):
         bodies = ["Webhook message delivery failed with error: HTTP error 429", '{"errcode": 130101}', "<R><Status>ERROR</Status></R>"]
-        answers = iter([*bodies, "<R><Error></Error></R>"])
+        answers = iter([*bodies, "<R><Error>None</Error><Reason>Leak test failed with 3 defects</Reason></R>"])
         self.listen(lambda _: (200, next(answers)), mapping=LOTS)
         for number in range(4):
             self.receive(f"{self.name}-{number}")

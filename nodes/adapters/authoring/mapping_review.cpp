@@ -65,6 +65,7 @@ class delivery_reviewer {
   explicit delivery_reviewer(std::vector<finding>& findings) : findings_(findings) {}
 
   void rule(const std::string& at, const json_value& node, const example_views& views) {
+    if (node.has("each")) return;  // the form of its items is unknown
     pattern(at + "/path", node.text("path"), views);
     if (const auto* content = node.find("body")) body(at + "/body", *content, views);
     if (const auto* lookup = node.find("lookup")) rule(at + "/lookup", *lookup, views);
@@ -96,8 +97,6 @@ class delivery_reviewer {
     // Loading has checked the request's name, and the form of its response is unknown.
     if (has_responses_ && (text.starts_with("/responses/") || text.starts_with("/documents/")))
       return;
-    if (text.starts_with('@') && std::ranges::count(views, nullptr, &example_view::item) != 0)
-      return;  // an item of a request's "each"
     const auto lacks = [&](const example_view& view) { return !follow_pointer(view, text).exists; };
     const auto first = std::ranges::find_if(views, lacks);
     if (first != views.end() && (!may_be_absent || std::ranges::all_of(views, lacks)))

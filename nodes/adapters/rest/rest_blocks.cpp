@@ -36,27 +36,32 @@ class block_reader {
   }
 
   /// A system may cut a list without saying so. So the lots that a response lacks are asked for
-  /// again, until a response has none of them.
+  /// again, until a response has none of them. If it names a further page, even the lots in it may
+  /// have more records, so fewer are asked for.
   result<json_value::array> fetch_all(json_value::array missing) {
     json_value::array out;
-    while (!missing.empty()) {
-      const auto page = fetch(json_value::make_object({{"lots", missing}}));
+    for (auto count = missing.size(); !missing.empty();) {
+      const auto end = missing.begin() + std::ptrdiff_t(count = std::min(count, missing.size()));
+      json_value::array asked(missing.begin(), end);
+      const auto page = fetch(json_value::make_object({{"lots", asked}}));
+      if (!page && has_further_page_ && (count /= 2) != 0) continue;
       if (!page) return page.error();
-      const auto count = missing.size();
       for (const auto& record : *page) {
         // `judge` reports a record that cannot be matched.
-        std::erase_if(missing,
-                      [&](const auto& lot) { return belongs_to(lot, record).value_or(true); });
+        std::erase_if(asked, [&](const auto& lot) {
+          const auto is_its_record = belongs_to(lot, record);
+          return !is_its_record || *is_its_record;
+        });
         out.push_back(record);
       }
-      if (missing.size() == count) break;
+      missing.erase(missing.begin(), end);
+      if (asked.size() < count) missing.insert(missing.begin(), asked.begin(), asked.end());
     }
-    if (!missing.empty() && has_further_page_)
-      return unreadable("the response has a further page. Ask only for the lots in /lots.");
     return out;
   }
 
   result<json_value::array> fetch(const json_value& message) {
+    has_further_page_ = false;
     template_renderer render(file_, message, context_);
     const auto request = render_lookup(render, rule_);
     if (!request) return request.error();
@@ -79,6 +84,8 @@ class block_reader {
           return body->at(link) != nullptr && body->at(link)->is_string() &&
                  !body->at(link)->text().empty();
         });
+    if (has_further_page_)
+      return unreadable("the response has a further page. Ask for larger ones.");
     const auto* list = body->at(rule_.text("records"));
     if (list != nullptr && list->is_array()) return list->items();
     if (list != nullptr && list->is_object() && !rule_.has("match"))

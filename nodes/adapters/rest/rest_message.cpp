@@ -72,15 +72,14 @@ std::string reported_error(const rest_answer& answer, std::string_view pointer) 
   return shortened(text);
 }
 
-/// As in "ERROR: locked", "Delivery failed with error 429" or <Status>Error</Status>.
+/// As in "ERROR: locked", "Delivery failed with error 429" or <Status>Error</Status>. A body may
+/// echo the request or count its errors, so the word alone is not enough.
 bool is_text_of_failure(const std::string& body) {
   const auto text = fold_case(body);
-  const auto element = text.find("<error>");
-  return text.starts_with("error") || text.find("failed with") != std::string::npos ||
-         text.find(">error</") != std::string::npos ||
-         (element != std::string::npos && text.compare(element, 9, "<error></") != 0 &&
-          text.compare(element, 9, "<error>0<") != 0 &&
-          text.compare(element, 13, "<error>false<") != 0);
+  if (text.starts_with('<')) return text.find(">error</") != std::string::npos;
+  const bool counts_none = text.starts_with("error: 0") || text.starts_with("error: no");
+  return text == "error" || (text.starts_with("error: ") && !counts_none) ||
+         text.find("delivery failed") != std::string::npos;
 }
 
 /// The failure that a body states in one of the usual ways; empty if it states none.
@@ -278,7 +277,7 @@ attempt_result verdict_without_mapping(const rest_answer& answer, const mapped_r
   if (out.what != attempt_result::verdict::acknowledged) return out;
   if (const auto reason = stated_failure(answer); !reason.empty()) {
     reject_success(out, answer, reason);
-    out.unknown |= a.may_repeat;
+    out.unknown |= a.may_repeat || !json_value::parse(answer.body);  // a text is weak evidence
   }
   return out;
 }

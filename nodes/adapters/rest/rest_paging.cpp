@@ -91,8 +91,11 @@ bool rest_paging::may_be_cut(const poll_sweep& sweep, std::span<const json_value
                            : records.size() % 10 == 0 || records.size() % 25 == 0;
   if (!is_full) return false;
   std::vector<std::string> positions;
-  for (const auto& record : records)
-    positions.push_back(sortable_position(position_of(record).value_or(std::string())));
+  for (const auto& record : records) {
+    const auto position = position_of(record);
+    if (!position) return false;  // `advance` reports it
+    positions.push_back(sortable_position(*position));
+  }
   return positions.front() != positions.back() &&
          std::ranges::is_sorted(positions, std::greater()) &&
          positions.back() > sortable_position(sweep.highest);
