@@ -15,6 +15,7 @@
 #include "nodes/health/cluster_json.hpp"
 #include "schemas/masterdata/material_generated.h"
 #include "schemas/platform/plant_generated.h"
+#include "schemas/text.hpp"
 #include "schemas/time_zone.hpp"
 
 namespace millrace::gateway {
