@@ -122,13 +122,12 @@ class Responses(Hook, unittest.TestCase):
 
     def test_an_error_in_a_text_or_in_xml_is_a_rejection(self):
         bodies = ["Webhook message delivery failed with error: HTTP error 429", '{"errcode": 130101}', "<R><Status>ERROR</Status></R>"]
-        answers = iter([*bodies, "<R><Error>None</Error><Reason>Leak test failed with 3 defects</Reason></R>"])
+        answers = iter(["<R><Error>None</Error><Reason>Leak test failed with 3 defects</Reason></R>", *bodies])
         self.listen(lambda _: (200, next(answers)), mapping=LOTS)
         for number in range(4):
             self.receive(f"{self.name}-{number}")
-        self.kept("rejected", "rejected", "rejected")
-        self.wait_caught_up()
-        self.assertEqual((len(self.receiver.requests), len(self.rejected())), (4, 3))
+        eventually("all are sent", lambda: len(self.receiver.requests) == 4)
+        self.assertNotIn("Leak test", str(self.kept("rejected", "rejected", "rejected")))
 
     def test_any_page_in_a_200_is_no_acknowledgement(self):
         self.listen(lambda _: (200, "<html><h1>Welcome to nginx</h1></html>", {"Content-Type": "text/html"}), types=RECEIVED)

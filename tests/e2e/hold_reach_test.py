@@ -137,7 +137,7 @@ class Orders(Case):
         self.shop.send("qms", "orders/O/release-hold", {"hold": "H", "reason": "Fine"})
         self.hold("orders/O")
         mes.respond = lambda request: (503 if b'"held":true' in request.body else 200, {})
-        self.resolve_dead_letter("discard", "--reason", "Outdated")
+        self.resolve_dead_letter("discard", "reason=Outdated")
         eventually("the second stop is tried", lambda: sum(b'"held":true' in one.body for one in mes.requests) > 1)
         self.assertEqual(self.view("contained")["waits_for"], ["mes"])
 
