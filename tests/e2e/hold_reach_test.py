@@ -108,9 +108,9 @@ class Orders(Case):
         eventually(f"the dispatch is {end}", lambda: self.shop.state("order-releases/O")["mes"] == end)
         return mes
 
-    def resolve_dead_letter(self, verb, *more):
+    def resolve_dead_letter(self, verb):
         letter = eventually("there is a dead letter", lambda: self.cluster.get("/v1/deadletters?plant=hamburg")["items"])[0]
-        self.assertEqual(run("dlq", verb, letter["id"], *more, "--url", self.cluster.url).returncode, 0)
+        self.assertEqual(run("dlq", verb, letter["id"], "--url", self.cluster.url).returncode, 0)
 
     def test_a_stop_follows_a_dispatch_that_is_retried(self):
         response = [422]
@@ -137,7 +137,7 @@ class Orders(Case):
         self.shop.send("qms", "orders/O/release-hold", {"hold": "H", "reason": "Fine"})
         self.hold("orders/O")
         mes.respond = lambda request: (503 if b'"held":true' in request.body else 200, {})
-        self.resolve_dead_letter("discard", "reason=Outdated")
+        self.resolve_dead_letter("discard")
         eventually("the second stop is tried", lambda: sum(b'"held":true' in one.body for one in mes.requests) > 1)
         self.assertEqual(self.view("contained")["waits_for"], ["mes"])
 
