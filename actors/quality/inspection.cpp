@@ -177,6 +177,15 @@ bool was_released(const std::string& batch_id, const std::string& hold, context&
          ctx.look_up_row<lot::schema, lot::HoldRowT>(batch_id, "holds", hold);
 }
 
+/// Whether the quality system's earlier verdict on this inspection has freed the stock.
+bool corrects_release(const lots::StateT& state, context& ctx) {
+  const auto* known = state.qms_id.empty() ? nullptr : ctx.look_up<batch>(state.batch);
+  if (known == nullptr || !in_force(ctx, feature::whole_holds)) return false;
+  const auto before = verdict_before(*known, state.qms_id, ctx);
+  const auto* earlier = before.empty() ? nullptr : ctx.look_up<inspection>(before);
+  return earlier != nullptr && frees_stock(earlier->decision, earlier->quantities);
+}
+
 /// A hold as soon as a result fails, where the rule wants it; the usage
 /// decision then finds it in place. A failure that a release did not see always holds.
 void hold_on_failure(made& d, const lots::StateT& state, const lots::ResultT& r, context& ctx) {
@@ -186,7 +195,9 @@ void hold_on_failure(made& d, const lots::StateT& state, const lots::ResultT& r,
     return one.name == r.characteristic && !one.optional;
   });
   const bool unseen = frees_stock(state.decision, state.quantities);
-  if (!unseen && rule != "yes" && (rule != "required" || !required)) return;
+  const bool is_wanted =
+      rule == "yes" || (required && (rule == "required" || corrects_release(state, ctx)));
+  if (!unseen && !is_wanted) return;
   lot::PlaceHoldT hold;
   hold.hold = ctx.id();
   // A lot takes a hold id only once, and any decision but `accept` may have used this one.

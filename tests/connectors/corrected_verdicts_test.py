@@ -66,6 +66,11 @@ class CorrectedVerdicts(MappedCase):
         self.expect_held("L")
         self.expect("batches/OTHER", allocatable="5")
 
+    def test_a_corrected_result_that_fails_holds_the_released_lot(self):
+        self.verdict(1, "accept")
+        self.verdict(2, "accept", "rejected", pressure="12")
+        self.expect_held("L")
+
     def test_a_correction_replaces_an_undecided_inspection(self):
         self.allow()
         self.verdict(1, "accept", "rejected", pressure="12")
