@@ -3,6 +3,7 @@
 
 #include "actors/common/ignored_delivery.hpp"
 #include "nodes/adapters/delivery_rules.hpp"
+#include "nodes/adapters/rest/cut_list.hpp"
 
 namespace millrace {
 namespace {
@@ -57,9 +58,6 @@ result<std::vector<mapped_request>> request_list::render(const json_value& reque
     const auto* list = message_.at(request.text("each"));
     if (list == nullptr || !list->is_array())
       return named({"mapping.bad_value", request.text("each") + " is not a list"});
-    if (std::ssize(list->items()) > repeated_requests_max)
-      return named({"mapping.too_large", request.text("each") + " has more than " +
-                                             std::to_string(repeated_requests_max) + " items"});
     items.clear();
     for (const auto& item : list->items()) items.push_back(&item);
   }
@@ -83,6 +81,18 @@ std::size_t request_list::ambiguous_results(const json_value& search) const {
   };
   if (list == nullptr || list->items().size() < 2) return 0;
   return std::ranges::any_of(requests_, uses_first) ? list->items().size() : 0;
+}
+
+bool request_list::is_cut(const json_value& search) const {
+  const auto response = "/responses/" + search.text("name"),
+             pointer = search.text("document") + '/';
+  const auto first = pointer.find("/0/");
+  const auto place = response + pointer.substr(0, first);
+  const auto* list = first != std::string::npos ? message_.at(place) : nullptr;
+  return list != nullptr && shows_further_records(*message_.at(response), list->items().size()) &&
+         std::ranges::any_of(requests_, [&](const json_value& request) {
+           return reads_pointer(file_, request, place + "/1");
+         });
 }
 
 result<mapped_request> request_list::first() const {

@@ -7,7 +7,7 @@
 
 namespace millrace {
 
-inline constexpr int listed_requests_max = 8, repeated_requests_max = 100;
+inline constexpr int listed_requests_max = 8;
 
 /// Whether an entry of "requests" changes nothing in the system.
 [[nodiscard]] bool is_search(const json_value& request);
@@ -30,6 +30,9 @@ class request_list {
   [[nodiscard]] result<mapped_request> first() const;
   /// How many records a search has found, if later requests would use only the first. Else 0.
   [[nodiscard]] std::size_t ambiguous_results(const json_value& search) const;
+  /// Whether later requests use a list of a search, and the system has more records than it has
+  /// sent.
+  [[nodiscard]] bool is_cut(const json_value& search) const;
   /// Lets later requests read a response, and the document in it.
   void take_response(const json_value& request, std::string_view body);
   /// The same for a request that is skipped, because its lookup has found the document.

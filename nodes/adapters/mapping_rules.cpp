@@ -286,7 +286,9 @@ result<mapped_request> render_request(const json_value& file, const json_value& 
       !out.document_pointer.empty() &&
       member_or_default(file, node, "document_optional", is_alone).text() != "true";
   out.response.waits_after_202 = member_or_default(file, node, "on_202").text() == "wait";
-  out.response.error_pointer = member_or_default(file, node, "error").text();
+  const bool names_error = node.find("error") != nullptr || file.at("/defaults/error") != nullptr;
+  out.response.error_pointer =
+      names_error ? member_or_default(file, node, "error").text() : std::string(success_flag);
   for (const auto& text : member_or_default(file, node, "retry_on").items())
     out.response.retry_on.push_back(text.text());
   if (out.body.size() > rendered_bytes_max &&

@@ -213,6 +213,34 @@ class Requests(OnOneNode):
         eventually("the hold is enforced", is_enforced)
         self.assertEqual([one.path for one in self.mes.requests if one.method == "POST"], ["/items/1", "/items/2"])
 
+    def test_a_cut_search_is_repeated_until_every_record_is_changed(self):
+        free = list(range(25))
+
+        def respond(request):
+            if request.method == "GET":
+                return 200, {"total": len(free), "items": [{"id": one} for one in free[:20]]}
+            free.remove(int(request.path.split("/")[-1]))
+            return 200, {}
+
+        self.mes.respond = respond
+        search = {"name": "lot", "method": "GET", "path": "/free", "document": "/items/0/id", "on_empty": "continue"}
+        write = {"name": "block", "each": "/responses/lot/items", "path": "/items/{@/id}", "body": {}, "repeatable": True}
+        self.connect(mapping_of(FLAG | {PLACE: {"requests": [search, write]}}))
+        self.hold("H")
+        self.until("H", "enforced")
+        self.assertEqual(free, [])
+
+    def test_a_response_without_success_is_an_error_if_the_mapping_names_none(self):
+        search = {"name": "lot", "method": "GET", "path": "/lots", "document": "/data/0/id", "on_empty": "continue"}
+        write = FLAG[PLACE] | {"name": "block", "when": {"$lua": "message.documents.lot ~= nil"}}
+        for rule in FLAG[PLACE], {"requests": [search, write]}:
+            with self.subTest(rule=rule):
+                self.start()
+                self.mes.respond = lambda _: (200, {"success": False, "message": "Database is busy", "data": []})
+                self.connect(mapping_of(FLAG | {PLACE: rule}))
+                self.hold("H")
+                self.assertIn("Database is busy", self.dead_letter()["last_error"])
+
     def test_a_hold_waits_until_the_system_has_the_lot(self):
         self.connect()
         lot = self.mes.lots.pop()
@@ -364,6 +392,10 @@ class Blocks(OnOneNode):
         self.mes.lots.append(lot)
         eventually("the lot is blocked", self.mes.blocked)
 
+    def test_a_lot_in_other_letter_case_is_its_record(self):
+        self.mes.faults["/stock.lot/search_read"] = lambda book: (200, book()[1].replace("L1", "l1"))
+        self.assert_restored(MAPPING | {"read_blocks": MAPPING["read_blocks"] | {"on_missing": "intact"}})
+
     def test_a_lot_beyond_a_cut_list_is_asked_for_again(self):
         self.must("erp", "batches/A/receive", {"material": "M", "quantity": "1", "unit": "EA", "erp_id": "L0"})
         self.mes.lots.insert(0, {"id": 6, "name": "L0", "x_blocked": False})
@@ -380,7 +412,8 @@ class Blocks(OnOneNode):
         self.connect(MAPPING | {"read_blocks": MAPPING["read_blocks"] | {"on_missing": "intact"}})
         self.hold("H")
         self.until("H", "enforced")
-        for text, body in (("no rights", {"error": "no rights"}), ("no single value at /name", [{"lot": "L1"}]), ("no list", {})):
+        for text, body in (("no rights", {"error": "no rights"}), ("no single value at /name", [{"lot": "L1"}]), ("no list", {}),
+                           ("is busy", {"success": False, "message": "It is busy"})):
             self.mes.faults["/stock.lot/search_read"] = lambda _, body=body: (200, body)
             eventually(f"the verification reports {text}", lambda text=text: text in json.dumps(self.must("qms", "holds/H/verify")))
             self.assertNotEqual(self.proof(), "verified")
@@ -436,6 +469,23 @@ class Polls(OnOneNode):
         self.assertEqual(self.status()["committed"], 10)
         self.mes.respond = lambda request: (200, {"result": [row for row in rows if row["id"] > request.json["after"]][:10]})
         eventually("it reads the older ones", lambda: self.status()["committed"] == 12)
+
+    def test_a_local_time_in_the_future_is_no_cursor(self):
+        rows = [order("O1") | {"at": "2020-01-01 10:00:00"}, order("O2") | {"at": "2090-01-01 10:00:00"}]
+        self.mes.respond = lambda request: (200, {"result": [row for row in rows if row["at"] >= request.json["since"]]})
+        self.poll(start="2000-01-01 00:00:00", cursor="/at", body={"since": {"$from": "/cursor"}})
+        eventually("the cursor moves", lambda: self.status().get("cursor"))
+        rows.insert(1, order("O3") | {"at": "2020-01-02 10:00:00"})
+        eventually("the later record is read", lambda: self.status()["committed"] == 3)
+
+    def test_a_page_that_the_server_has_shortened_is_continued(self):
+        rows = [order(f"O{n}") | {"id": n} for n in range(12)]
+        self.mes.respond = lambda request: (200, {"total": 12, "result": rows[request.json.get("skip", 0):][:10]})
+        self.poll(page_size=100, body={}, next_body={"skip": {"$from": "/offset", "number": True}})
+        eventually("all are read", lambda: self.status()["committed"] == 12)
+
+    def test_a_page_without_success_is_not_an_empty_one(self):
+        self.assert_fails({"result": [], "success": False, "message": "no rights"})
 
     def assert_fails(self, page, **poll):
         self.mes.respond = lambda _: (200, page)

@@ -4,7 +4,9 @@
 #include <algorithm>
 
 #include "nodes/adapters/mapping_rules.hpp"
+#include "nodes/adapters/rest/cut_list.hpp"
 #include "nodes/adapters/rest/rest_transfer.hpp"
+#include "schemas/text.hpp"
 
 namespace millrace::connectors {
 namespace {
@@ -73,24 +75,24 @@ class block_reader {
     if (!response.ok()) return unreadable(verdict_of(rest_answer_of(response), {}).detail);
     const auto* own = rule_.find("error");
     const auto* pointer = own != nullptr ? own : file_.at("/defaults/error");
-    if (const auto reason =
-            error_in_success(response, pointer != nullptr ? pointer->text() : "/error");
-        !reason.empty())
+    if (const auto reason = error_in_success(response, pointer); !reason.empty())
       return unreadable(reason);
     const auto body = json_value::parse(response.body);
     if (!body) return unreadable("the response is not valid JSON: " + body.error().detail);
-    has_further_page_ = std::ranges::any_of(
-        std::array{"/next", "/@odata.nextLink", "/d/__next"}, [&](const char* link) {
-          return body->at(link) != nullptr && body->at(link)->is_string() &&
-                 !body->at(link)->text().empty();
-        });
+    const auto* list = body->at(rule_.text("records"));
+    has_further_page_ =
+        list != nullptr && list->is_array() && shows_further_records(*body, list->items().size());
     if (has_further_page_)
       return unreadable("the response has a further page. Ask for larger ones.");
-    const auto* list = body->at(rule_.text("records"));
     if (list != nullptr && list->is_array()) return list->items();
     if (list != nullptr && list->is_object() && !rule_.has("match"))
       return json_value::array(1, *list);
     return unreadable("the response has no list of records at \"" + rule_.text("records") + "\".");
+  }
+
+  /// A system may store a number in capitals, or pad it with zeros.
+  static std::string comparable(const std::string& number) {
+    return fold_case(number.substr(std::min(number.find_first_not_of('0'), number.size())));
   }
 
   /// A misspelt pointer must not make every lot seem to be missing.
@@ -101,7 +103,7 @@ class block_reader {
       const auto* found = record.at(pointer);
       if (found == nullptr || found->is_object() || found->is_array())
         return unreadable("a record has no single value at " + pointer + '.');
-      if (found->text() != lot.text(field.text())) return false;
+      if (comparable(found->text()) != comparable(lot.text(field.text()))) return false;
     }
     return true;
   }
@@ -161,11 +163,16 @@ result<std::vector<block_reading>> read_blocks_through(const json_value& file,
   return block_reader(file, plant, send).read(lots);
 }
 
-std::string error_in_success(const http_outcome& response, std::string pointer) {
-  mapped_request request;
-  request.response.error_pointer = std::move(pointer);
-  const auto judged = verdict_of(rest_answer_of(response), request, {});
-  return judged.what == attempt_result::verdict::dead ? judged.detail : std::string();
+std::string error_in_success(const http_outcome& response, const json_value* pointer) {
+  for (const auto& place : pointer != nullptr
+                               ? std::vector{pointer->text()}
+                               : std::vector<std::string>{"/error", std::string(success_flag)}) {
+    mapped_request request;
+    request.response.error_pointer = place;
+    const auto judged = verdict_of(rest_answer_of(response), request, {});
+    if (judged.what == attempt_result::verdict::dead) return judged.detail;
+  }
+  return {};
 }
 
 }  // namespace millrace::connectors

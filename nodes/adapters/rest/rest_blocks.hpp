@@ -16,7 +16,8 @@ namespace millrace::connectors {
     const json_value& file, const std::string& plant, const json_value::array& lots,
     const std::function<http_outcome(const lookup_request&)>& send);
 
-/// The error that a 2xx response has at `pointer`; empty if it has none.
-[[nodiscard]] std::string error_in_success(const http_outcome& response, std::string pointer);
+/// The error that a 2xx response has at the pointer, or without one in the usual places. Empty if
+/// it has none.
+[[nodiscard]] std::string error_in_success(const http_outcome& response, const json_value* pointer);
 
 }  // namespace millrace::connectors

@@ -65,7 +65,12 @@ class rest_input final : public input {
     if (sweep_.url.empty() || cursor != cursor_) {
       auto first = paging_->begin(cursor);
       if (!first) return std::move(first).error();
+      const auto zone = mapping_->file().has("time_zone")
+                            ? result<std::string>(mapping_->file().text("time_zone"))
+                            : context_.reader->time_zone();
+      if (!zone) return zone.error();
       sweep_ = *std::move(first);
+      sweep_.zone = *zone;
       cursor_ = cursor;
       last_page_.clear();
     }
@@ -163,11 +168,11 @@ class rest_input final : public input {
     const auto* named = file.at("/inbound/poll/error");
     if (named == nullptr) {
       const auto list = mapping_->list_in(body);
-      if (list && (*list != nullptr ? !(*list)->items().empty() : sweep_.body.empty())) return {};
+      if (list && *list != nullptr && !(*list)->items().empty()) return {};
+      if (list && *list == nullptr && sweep_.body.empty() && !body.has("success")) return {};
       named = file.at("/defaults/error");
     }
-    const auto pointer = named != nullptr ? named->text() : "/error";
-    return body.at(pointer) != nullptr ? error_in_success(response, pointer) : std::string();
+    return body.is_object() ? error_in_success(response, named) : std::string();
   }
 
   result<input_page> read_page(const http_outcome& response) {

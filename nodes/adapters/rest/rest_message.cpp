@@ -5,6 +5,7 @@
 
 #include "cluster/base/sha256.hpp"
 #include "nodes/adapters/kit/guarded_client.hpp"
+#include "nodes/adapters/mapping_rules.hpp"
 #include "nodes/common/trace_context.hpp"
 #include "nodes/common/traffic_log.hpp"
 #include "schemas/json_text.hpp"
@@ -57,10 +58,22 @@ bool has_it_already(const rest_answer& answer, std::string_view document_pointer
          !document_of(answer, document_pointer).empty() && reason_of(answer.body).empty();
 }
 
+bool is_flag(std::string_view pointer) { return pointer == success_flag || pointer == "/ok"; }
+
+std::string lowered_flag(const json_value& response, const std::string& body) {
+  for (const auto& [key, value] : response.members())
+    if (is_flag('/' + fold_case(key)) && fold_case(value.text()) == "false") {
+      const auto reason = reason_of(body);
+      return reason.empty() ? key + " is false" : reason;
+    }
+  return {};
+}
+
 /// The error at `pointer`. Null, false, 0 and empty values are no error.
 std::string reported_error(const rest_answer& answer, std::string_view pointer) {
   if (pointer.empty()) return {};
   const auto parsed = json_value::parse(answer.body);
+  if (parsed && is_flag(pointer)) return lowered_flag(*parsed, answer.body);
   const auto* found = parsed ? parsed->at(pointer) : nullptr;
   if (found == nullptr) return {};
   if (found->is_string()) return shortened(found->text());
@@ -90,10 +103,10 @@ std::string stated_failure(const rest_answer& answer) {
   bool states_success = false;
   for (const auto& [key, value] : parsed->members()) {
     const auto name = fold_case(key), text = fold_case(value.text());
-    const bool is_flag = name == "success" || name == "ok";
+    const bool is_outcome = name == "success" || name == "ok";
     const bool is_status = name == "status" || name == "result";
-    states_success |= is_flag && text == "true";
-    if (((is_flag || is_status) && text == "false") || (is_flag && text == "0") ||
+    states_success |= is_outcome && text == "true";
+    if (((is_outcome || is_status) && text == "false") || (is_outcome && text == "0") ||
         (is_status && (text == "error" || text == "fail" || text == "failed" || text == "failure")))
       failure = key + " is " + value.text();
     if (name == "errcode" && !text.empty() && text != "0") failure = key + " is " + value.text();
@@ -138,7 +151,8 @@ void check_success(attempt_result& out, const rest_answer& answer, const respons
     out.detail = status + " without the document that the mapping names";
     if (const auto text = reason_of(answer.body); !text.empty()) out.detail += ": " + text;
     out.unknown = out.answered = true;
-  } else if (!rules.error_pointer.empty() && is_unreadable(answer.body)) {
+  } else if (!rules.error_pointer.empty() && rules.error_pointer != success_flag &&
+             is_unreadable(answer.body)) {
     out.what = attempt_result::verdict::retry;
     out.detail = status + " with a body that is not valid JSON: " + reason_of(answer.body);
     out.unknown = out.answered = true;
@@ -291,7 +305,9 @@ std::optional<attempt_result> verdict_of_lookup(const rest_answer& answer,
   auto out = verdict_of(answer, pointer);
   if (out.what == attempt_result::verdict::acknowledged) {
     const auto& error_pointer = request.response.error_pointer;
-    out.detail = reported_error(answer, error_pointer.empty() ? "/error" : error_pointer);
+    out.detail = reported_error(answer, error_pointer);
+    if (out.detail.empty() && (error_pointer.empty() || error_pointer == success_flag))
+      out.detail = reported_error(answer, "/error");
     if (out.detail.empty() && !out.document.empty()) return out;
     // Absence must be explicit: the pointer leads to or through an empty value. A misspelt pointer
     // would otherwise cause a second booking.

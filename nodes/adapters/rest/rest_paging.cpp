@@ -6,6 +6,7 @@
 
 #include "nodes/adapters/mapping_inbound.hpp"
 #include "nodes/adapters/mapping_rules.hpp"
+#include "nodes/adapters/rest/cut_list.hpp"
 #include "nodes/tables/values.hpp"
 #include "schemas/time_zone.hpp"
 
@@ -31,6 +32,15 @@ std::string with_overlap(const std::string& cursor, const json_value& overlap) {
   if (number < 0) return cursor;
   auto out = std::to_string(std::max<std::int64_t>(number - overlap.integer(), 0));
   return cursor.starts_with('0') ? out.insert(0, cursor.size() - out.size(), '0') : out;
+}
+
+/// Not given if the position is no time. One without an offset is local time in that zone.
+timestamp time_at(const std::string& position, const std::string& zone) {
+  if (const auto at = timestamp::parse(position)) return *at;
+  const auto at = !zone.empty() && position.size() >= 19 && position[4] == '-'
+                      ? tables::read_time(position, zone)
+                      : timestamp();
+  return at ? *at : timestamp();
 }
 
 /// The target of rel="next" in the Link headers (RFC 8288).
@@ -88,7 +98,7 @@ bool rest_paging::may_be_cut(const poll_sweep& sweep, std::span<const json_value
   // A limit that the mapping does not state is taken to be a round number.
   const bool is_full = poll_.has("page_size")
                            ? std::ssize(records) >= json_value(poll_.text("page_size")).integer()
-                           : records.size() % 10 == 0 || records.size() % 25 == 0;
+                           : is_round_count(records.size());
   if (!is_full) return false;
   std::vector<std::string> positions;
   for (const auto& record : records) {
@@ -128,8 +138,7 @@ result<poll_sweep> rest_paging::advance(poll_sweep sweep, const http_answer& res
     if (!found) return std::move(found).error();
     auto position = *std::move(found);
     // One record dated in the future would hide all changes until then.
-    if (const auto at = timestamp::parse(position); at && *at > now.plus_ms(clock_skew_ms_max))
-      continue;
+    if (time_at(position, sweep.zone) > now.plus_ms(clock_skew_ms_max)) continue;
     if (sortable_position(position) > sortable_position(sweep.highest))
       sweep.highest = std::move(position);
   }
@@ -160,8 +169,11 @@ result<rest_paging::page_request> rest_paging::next_request(
   if (const auto* query = poll_.find("next_body")) later.set("body", *query);
   const bool by_token = reads_pointer(file_, later, "/response");
   const page_request current{sweep.url, sweep.body};
-  if (poll_.has("next_link") || sweep.linked || (!by_token && std::ssize(records) < page_size))
-    return page_request{};
+  // The server's limit may be below the size that was asked for.
+  const bool is_last =
+      std::ssize(records) < page_size &&
+      !(is_round_count(records.size()) && shows_further_records(body, records.size()));
+  if (poll_.has("next_link") || sweep.linked || (!by_token && is_last)) return page_request{};
   if (poll_.has("next_path") || poll_.has("next_body")) {
     auto values = json_value::make_object({{"cursor", sweep.from},
                                            {"page", sweep.pages + 1},

@@ -19,6 +19,7 @@ struct poll_sweep {
   std::size_t records = 0;
   bool linked = false;      // the system has sent a Link header, so its absence ends the list
   std::string body = {};    // of the next page's request; empty = a GET
+  std::string zone = {};    // of positions that are local times
   bool may_be_cut = false;  // older records may be missing, so the cursor has not moved
 };
 

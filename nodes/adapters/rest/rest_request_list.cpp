@@ -30,6 +30,11 @@ class list_attempt {
         if (!is_search(request) || !has_booking_document_) take_result(request, std::move(outcome));
       }
     }
+    for (const auto& request : list_.requests())
+      if (is_search(request) && list_.is_cut(request))
+        return failed(
+            named(request, postponed_attempt("the search has further records. Let it find only "
+                                             "those that are still to be changed")));
     return result_;
   }
 
