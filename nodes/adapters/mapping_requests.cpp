@@ -83,15 +83,18 @@ std::size_t request_list::ambiguous_results(const json_value& search) const {
   return std::ranges::any_of(requests_, uses_first) ? list->items().size() : 0;
 }
 
-bool request_list::is_cut(const json_value& search) const {
+bool request_list::is_cut(const json_value& search, bool has_next_link) const {
   const auto response = "/responses/" + search.text("name"),
              pointer = search.text("document") + '/';
   const auto first = pointer.find("/0/");
   const auto place = response + pointer.substr(0, first);
   const auto* list = first != std::string::npos ? message_.at(place) : nullptr;
-  return list != nullptr && shows_further_records(*message_.at(response), list->items().size()) &&
+  return list != nullptr &&
+         (has_next_link || shows_further_records(*message_.at(response), list->items().size())) &&
          std::ranges::any_of(requests_, [&](const json_value& request) {
-           return reads_pointer(file_, request, place + "/1");
+           // Lua may read any item of the list that it names.
+           const bool has_lua = request.dump().find("\"$lua\"") != std::string::npos;
+           return reads_pointer(file_, request, has_lua ? place : place + "/1");
          });
 }
 

@@ -32,7 +32,7 @@ class request_list {
   [[nodiscard]] std::size_t ambiguous_results(const json_value& search) const;
   /// Whether later requests use a list of a search, and the system has more records than it has
   /// sent.
-  [[nodiscard]] bool is_cut(const json_value& search) const;
+  [[nodiscard]] bool is_cut(const json_value& search, bool has_next_link) const;
   /// Lets later requests read a response, and the document in it.
   void take_response(const json_value& request, std::string_view body);
   /// The same for a request that is skipped, because its lookup has found the document.

@@ -34,38 +34,50 @@ bool names_lua_member(std::string_view code, const std::string& name) {
 
 bool is_of_lua_name(char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_'; }
 
-bool has_lua_word(std::string_view code, std::string_view word) {
-  for (auto at = code.find(word); at != std::string_view::npos; at = code.find(word, at + 1))
-    if ((at == 0 || !is_of_lua_name(code[at - 1])) &&
-        (at + word.size() == code.size() || !is_of_lua_name(code[at + word.size()])))
-      return true;
-  return false;
-}
-
-/// The last name in the text.
-std::string_view last_lua_name(std::string_view text) {
-  while (!text.empty() && !is_of_lua_name(text.back())) text.remove_suffix(1);
-  auto begin = text.size();
-  while (begin > 0 && is_of_lua_name(text[begin - 1])) --begin;
-  return text.substr(begin);
-}
-
-/// The expression, with the functions of the shared script that it can reach. A function is taken
-/// to end where the next one begins.
-std::string with_called_functions(std::string code, std::string_view script) {
-  constexpr std::string_view keyword = "function";
-  std::vector<std::pair<std::string_view, std::string_view>> functions;  // name and text
-  for (auto at = script.find(keyword); at != std::string_view::npos;) {
-    const auto next = script.find(keyword, at + 1);
-    auto name = last_lua_name(script.substr(0, script.find('(', at)));
-    if (name == keyword) name = last_lua_name(script.substr(0, at));  // name = function(
-    functions.emplace_back(name, script.substr(at, next - at));
-    at = next;
+/// The names and keywords of Lua code, and its opening parentheses, without comments and strings.
+std::vector<std::string_view> lua_words_of(std::string_view code) {
+  std::vector<std::string_view> out;
+  for (std::size_t at = 0; at < code.size();) {
+    auto end = at + 1;
+    if (code.substr(at).starts_with("--")) {
+      end = code.find('\n', at);
+    } else if (code[at] == '"' || code[at] == '\'') {
+      for (; end < code.size() && code[end] != code[at]; ++end) end += code[end] == '\\' ? 1U : 0U;
+      ++end;
+    } else if (is_of_lua_name(code[at]) || code[at] == '(') {
+      while (code[at] != '(' && end < code.size() && is_of_lua_name(code[end])) ++end;
+      out.push_back(code.substr(at, end - at));
+    }
+    at = end;
   }
-  for (;;) {
-    const auto called = std::ranges::find_if(functions, [&](const auto& one) {
-      return !one.first.empty() && has_lua_word(code, one.first);
-    });
+  return out;
+}
+
+/// The name and the text of each outermost function.
+std::vector<std::pair<std::string_view, std::string_view>> functions_of(std::string_view script) {
+  std::vector<std::pair<std::string_view, std::string_view>> out;
+  const auto words = lua_words_of(script);
+  for (auto first = words.begin();
+       (first = std::find(first, words.end(), "function")) != words.end();) {
+    auto name = std::find(first, words.end(), "(") - 1;
+    if (name == first && first != words.begin()) --name;  // name = function(
+    auto last = first;
+    for (int depth = 1; depth > 0 && last + 1 != words.end();) {
+      ++last;
+      depth += int{*last == "function" || *last == "if" || *last == "do"} - int{*last == "end"};
+    }
+    out.emplace_back(*name, std::string_view(first->data(), last->data() + last->size()));
+    first = last + 1;
+  }
+  return out;
+}
+
+/// The expression, with the functions of the shared script that it can reach.
+std::string with_called_functions(std::string code, std::string_view script) {
+  for (auto functions = functions_of(script);;) {
+    const auto used = lua_words_of(code);
+    const auto called = std::ranges::find_if(
+        functions, [&](const auto& one) { return std::ranges::count(used, one.first) != 0; });
     if (called == functions.end()) return code;
     code.append("\n").append(called->second);
     functions.erase(called);

@@ -9,7 +9,7 @@
 namespace millrace {
 
 /// The "error" of a mapping that names none. It stands for `success` or `ok` being false.
-inline constexpr std::string_view success_flag = "/success";
+inline constexpr std::string_view success_flag = "(success)";
 
 /// The rules for one delivery type, which the file gives as one rule or as a list.
 [[nodiscard]] std::span<const json_value> rules_in(const json_value& entry);

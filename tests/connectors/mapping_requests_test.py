@@ -241,6 +241,17 @@ class Requests(OnOneNode):
                 self.hold("H")
                 self.assertIn("Database is busy", self.dead_letter()["last_error"])
 
+    def test_a_lookup_without_success_is_empty_only_if_it_says_so(self):
+        reason = ["Database is busy"]
+        self.mes.faults["/blocks"] = lambda _: (200, {"success": False, "message": reason[0], "data": None})
+        self.mes.once("/block/L1", lambda _: (503, {}))
+        self.connect(mapping_of(FLAG | {PLACE: FLAG[PLACE] | {"lookup": {"path": "/blocks", "document": "/data/id"}}}))
+        self.hold("H")
+        self.until_error("Database is busy")
+        self.assertFalse(self.mes.blocked())
+        reason[0] = "Record not found"
+        self.until("H", "enforced")
+
     def test_a_hold_waits_until_the_system_has_the_lot(self):
         self.connect()
         lot = self.mes.lots.pop()
@@ -412,14 +423,22 @@ class Blocks(OnOneNode):
         self.connect(MAPPING | {"read_blocks": MAPPING["read_blocks"] | {"on_missing": "intact"}})
         self.hold("H")
         self.until("H", "enforced")
-        for text, body in (("no rights", {"error": "no rights"}), ("no single value at /name", [{"lot": "L1"}]), ("no list", {}),
-                           ("is busy", {"success": False, "message": "It is busy"})):
+        for text, body in (("no rights", {"error": "no rights"}), ("no single value at /name", [{"lot": "L1"}]), ("no list", {})):
             self.mes.faults["/stock.lot/search_read"] = lambda _, body=body: (200, body)
             eventually(f"the verification reports {text}", lambda text=text: text in json.dumps(self.must("qms", "holds/H/verify")))
             self.assertNotEqual(self.proof(), "verified")
         self.assertNotIn("last_lapse", self.until("H", "enforced"))
         tested = self.cluster.request("POST", f"{self.path}/test", {}).json
         self.assertIn(("reading blocks", "failed"), [(check["name"], check["result"]) for check in tested["checks"]])
+
+    def test_a_reading_without_success_is_no_proof(self):
+        reading = {"path": "/lots/{/erp_batch}", "records": "/data", "blocked": {"/x_blocked": True}, "on_missing": "intact"}
+        self.mes.faults["/lots/L1"] = lambda _: (200, {"success": False, "message": "It is busy", "data": []})
+        self.connect(mapping_of(FLAG, read_blocks=reading))
+        self.hold("H")
+        self.until("H", "enforced")
+        eventually("the verification reports it", lambda: "is busy" in json.dumps(self.must("qms", "holds/H/verify")))
+        self.assertNotEqual(self.proof(), "verified")
 
     def test_a_mapping_that_cannot_read_blocks_is_not_verified(self):
         self.connect(mapping_of(FLAG, inbound={"rules": [{"ignore": "Nothing."}]}))
@@ -479,10 +498,12 @@ class Polls(OnOneNode):
         eventually("the later record is read", lambda: self.status()["committed"] == 3)
 
     def test_a_page_that_the_server_has_shortened_is_continued(self):
-        rows = [order(f"O{n}") | {"id": n} for n in range(12)]
-        self.mes.respond = lambda request: (200, {"total": 12, "result": rows[request.json.get("skip", 0):][:10]})
+        rows = [order(f"O{n}") | {"id": n} for n in range(20)]
+        self.mes.respond = lambda request: (200, {"total": 20, "result": page}) if (page := rows[request.json.get("skip", 0):][:10]) \
+            else (404, {})
         self.poll(page_size=100, body={}, next_body={"skip": {"$from": "/offset", "number": True}})
-        eventually("all are read", lambda: self.status()["committed"] == 12)
+        eventually("a second sweep starts", lambda: len(self.mes.requests) > 2)
+        self.assertEqual((self.status()["committed"], [one.json.get("skip") for one in self.mes.requests[:3]]), (20, [None, 10, None]))
 
     def test_a_page_without_success_is_not_an_empty_one(self):
         self.assert_fails({"result": [], "success": False, "message": "no rights"})
@@ -632,7 +653,8 @@ class Offline(unittest.TestCase):
                 self.assertEqual(self.attempt(mapping_of({LIFT: rule}), LIFT, data=data | part)["status"], status)
 
     def test_a_lift_reads_only_the_shared_functions_that_it_can_reach(self):
-        script = ["function subject(m) return m.data.hold end", "remark=function(m) return subject(m) end"]
+        script = ["function subject(m) -- the end", "  local function pad(x) if x then return x end end",
+                  "  return {functional_location = 'end', id = pad(m.data.hold)} end", "remark=function(m) return subject(m) end"]
         data = {"hold": "H", "batch": "B", "erp_batch": "L1", "last": False}
         for code, status in ("sub(message.data.batch, 1, 1)", "ignored"), ("remark (message)", "mapped"):
             with self.subTest(code=code):

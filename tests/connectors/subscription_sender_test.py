@@ -121,13 +121,14 @@ class Responses(Hook, unittest.TestCase):
         self.assertEqual(self.kept("rejected")[0]["reason"], "HTTP 200 rejected: channel_not_found")
 
     def test_an_error_in_a_text_or_in_xml_is_a_rejection(self):
-        bodies = ["Webhook message delivery failed with error: HTTP error 429", '{"errcode": 130101}', "<R><Status>ERROR</Status></R>"]
+        bodies = ["Webhook message delivery failed with error: HTTP error 429", '{"errcode": 130101}', "<R><Status>ERROR</Status></R>",
+                  "ERROR: not authorized", "<Error>Lot is locked</Error>"]
         answers = iter(["<R><Error>None</Error><Reason>Leak test failed with 3 defects</Reason></R>", *bodies])
         self.listen(lambda _: (200, next(answers)), mapping=LOTS)
-        for number in range(4):
+        for number in range(1 + len(bodies)):
             self.receive(f"{self.name}-{number}")
-        eventually("all are sent", lambda: len(self.receiver.requests) == 4)
-        self.assertNotIn("Leak test", str(self.kept("rejected", "rejected", "rejected")))
+        eventually("all are sent", lambda: len(self.receiver.requests) > len(bodies))
+        self.assertNotIn("Leak test", str(self.kept(*["rejected"] * len(bodies))))
 
     def test_any_page_in_a_200_is_no_acknowledgement(self):
         self.listen(lambda _: (200, "<html><h1>Welcome to nginx</h1></html>", {"Content-Type": "text/html"}), types=RECEIVED)

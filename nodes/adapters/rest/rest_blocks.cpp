@@ -80,8 +80,9 @@ class block_reader {
     const auto body = json_value::parse(response.body);
     if (!body) return unreadable("the response is not valid JSON: " + body.error().detail);
     const auto* list = body->at(rule_.text("records"));
-    has_further_page_ =
-        list != nullptr && list->is_array() && shows_further_records(*body, list->items().size());
+    has_further_page_ = list != nullptr && list->is_array() &&
+                        (!next_in_link_header(response).empty() ||
+                         shows_further_records(*body, list->items().size()));
     if (has_further_page_)
       return unreadable("the response has a further page. Ask for larger ones.");
     if (list != nullptr && list->is_array()) return list->items();

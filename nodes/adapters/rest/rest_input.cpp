@@ -65,12 +65,7 @@ class rest_input final : public input {
     if (sweep_.url.empty() || cursor != cursor_) {
       auto first = paging_->begin(cursor);
       if (!first) return std::move(first).error();
-      const auto zone = mapping_->file().has("time_zone")
-                            ? result<std::string>(mapping_->file().text("time_zone"))
-                            : context_.reader->time_zone();
-      if (!zone) return zone.error();
       sweep_ = *std::move(first);
-      sweep_.zone = *zone;
       cursor_ = cursor;
       last_page_.clear();
     }

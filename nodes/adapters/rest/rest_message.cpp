@@ -5,6 +5,7 @@
 
 #include "cluster/base/sha256.hpp"
 #include "nodes/adapters/kit/guarded_client.hpp"
+#include "nodes/adapters/kit/redaction.hpp"
 #include "nodes/adapters/mapping_rules.hpp"
 #include "nodes/common/trace_context.hpp"
 #include "nodes/common/traffic_log.hpp"
@@ -58,15 +59,27 @@ bool has_it_already(const rest_answer& answer, std::string_view document_pointer
          !document_of(answer, document_pointer).empty() && reason_of(answer.body).empty();
 }
 
-bool is_flag(std::string_view pointer) { return pointer == success_flag || pointer == "/ok"; }
+bool is_flag(std::string_view pointer) {
+  return pointer == success_flag || pointer == "/success" || pointer == "/ok";
+}
 
 std::string lowered_flag(const json_value& response, const std::string& body) {
   for (const auto& [key, value] : response.members())
-    if (is_flag('/' + fold_case(key)) && fold_case(value.text()) == "false") {
+    if (is_flag('/' + fold_case(key)) &&
+        (fold_case(value.text()) == "false" || value.text() == "0")) {
       const auto reason = reason_of(body);
       return reason.empty() ? key + " is false" : reason;
     }
   return {};
+}
+
+/// Some systems report an empty search as a lack of success, without a reason or with this one.
+bool means_not_found(const std::string& body) {
+  const auto reason = fold_case(reason_of(body));
+  return reason.empty() ||
+         std::ranges::any_of(std::array{" found", "not exist", "gefunden"}, [&](const char* words) {
+           return reason.find(words) != std::string::npos;
+         });
 }
 
 /// The error at `pointer`. Null, false, 0 and empty values are no error.
@@ -88,11 +101,24 @@ std::string reported_error(const rest_answer& answer, std::string_view pointer) 
 /// As in "ERROR: locked", "Delivery failed with error 429" or <Status>Error</Status>. A body may
 /// echo the request or count its errors, so the word alone is not enough.
 bool is_text_of_failure(const std::string& body) {
-  const auto text = fold_case(body);
-  if (text.starts_with('<')) return text.find(">error</") != std::string::npos;
-  const bool counts_none = text.starts_with("error: 0") || text.starts_with("error: no");
-  return text == "error" || (text.starts_with("error: ") && !counts_none) ||
-         text.find("delivery failed") != std::string::npos;
+  const auto text = fold_case(trim_blanks(body));
+  const auto states_one = [](std::string_view rest) {
+    auto words = connectors::split_at_any(rest, " :=\r\n\t");
+    std::erase(words, "");
+    constexpr std::array none{"0", "no", "none", "false"};
+    return words.size() > 1 || (words.size() == 1 && std::ranges::count(none, words[0]) == 0);
+  };
+  if (!text.starts_with('<')) {
+    const auto end = std::min(text.find_first_of(" :=\r\n"), text.size());
+    const bool is_alone = text.find_first_not_of(" \r\n", end) == std::string::npos;
+    return (text.substr(0, end) == "error" && (is_alone || states_one(text.substr(end)))) ||
+           text.find("delivery failed") != std::string::npos;
+  }
+  constexpr std::string_view tag = "<error>";
+  const auto start = text.find(tag);
+  const auto content = start == std::string::npos ? "" : text.substr(start + tag.size());
+  return text.find(">error</") != std::string::npos ||
+         states_one(content.substr(0, content.find("</error>")));
 }
 
 /// The failure that a body states in one of the usual ways; empty if it states none.
@@ -306,6 +332,7 @@ std::optional<attempt_result> verdict_of_lookup(const rest_answer& answer,
   if (out.what == attempt_result::verdict::acknowledged) {
     const auto& error_pointer = request.response.error_pointer;
     out.detail = reported_error(answer, error_pointer);
+    if (error_pointer == success_flag && means_not_found(answer.body)) out.detail.clear();
     if (out.detail.empty() && (error_pointer.empty() || error_pointer == success_flag))
       out.detail = reported_error(answer, "/error");
     if (out.detail.empty() && !out.document.empty()) return out;

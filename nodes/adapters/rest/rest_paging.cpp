@@ -16,6 +16,9 @@ namespace {
 constexpr std::int64_t default_overlap_s = 60;
 constexpr std::int64_t clock_skew_ms_max = 5 * 60'000;
 
+bool is_compact_time(const std::string& text) { return text.size() == 14; }
+bool is_dashed_time(const std::string& text) { return text.size() >= 19 && text[4] == '-'; }
+
 /// Rows commit out of order, so a sweep starts a little before the cursor.
 std::string with_overlap(const std::string& cursor, const json_value& overlap) {
   const auto earlier = [&](timestamp at) {
@@ -24,7 +27,7 @@ std::string with_overlap(const std::string& cursor, const json_value& overlap) {
   if (overlap.text() == "0") return cursor;
   if (const auto at = timestamp::parse(cursor)) return earlier(*at).to_string();
   // Local times keep their form: "20261201080000" or "2026-12-01 08:00:00".
-  const bool compact = cursor.size() == 14, dashed = cursor.size() >= 19 && cursor[4] == '-';
+  const bool compact = is_compact_time(cursor), dashed = is_dashed_time(cursor);
   if (const auto at = tables::read_time(cursor, "UTC"); (compact || dashed) && at && at->given())
     return format_local(earlier(*at), "UTC",
                         compact ? "%Y%m%d%H%M%S" : "%Y-%m-%d" + cursor.substr(10, 1) + "%H:%M:%S");
@@ -34,30 +37,15 @@ std::string with_overlap(const std::string& cursor, const json_value& overlap) {
   return cursor.starts_with('0') ? out.insert(0, cursor.size() - out.size(), '0') : out;
 }
 
-/// Not given if the position is no time. One without an offset is local time in that zone.
+/// Not given if the position is no time. Without a zone, a local time counts as early as any zone
+/// could make it.
 timestamp time_at(const std::string& position, const std::string& zone) {
+  constexpr std::int64_t zone_offset_ms_max = 14 * 3'600'000LL;
   if (const auto at = timestamp::parse(position)) return *at;
-  const auto at = !zone.empty() && position.size() >= 19 && position[4] == '-'
-                      ? tables::read_time(position, zone)
-                      : timestamp();
-  return at ? *at : timestamp();
-}
-
-/// The target of rel="next" in the Link headers (RFC 8288).
-std::string next_in_link_header(const http_answer& response) {
-  for (const auto& [name, value] : response.headers) {
-    if (name != "link") continue;
-    for (auto open = value.find('<'); open != std::string::npos;) {
-      const auto close = std::min(value.find('>', open), value.size());
-      const auto following = value.find('<', close);
-      auto parameters = value.substr(close, following - close) + ';';
-      std::erase_if(parameters, [](char c) { return c == '"' || c == ' ' || c == ','; });
-      if (parameters.find(";rel=next;") != std::string::npos)
-        return value.substr(open + 1, close - open - 1);
-      open = following;
-    }
-  }
-  return {};
+  if (!is_compact_time(position) && !is_dashed_time(position)) return {};
+  const auto at = tables::read_time(position, zone.empty() ? "UTC" : zone);
+  if (!at || !at->given()) return {};
+  return zone.empty() ? at->plus_ms(-zone_offset_ms_max) : *at;
 }
 
 std::string text_at_pointer(const json_value& value, const std::string& pointer) {
@@ -93,7 +81,7 @@ result<std::string> rest_paging::position_of(const json_value& record) const {
 
 bool rest_paging::may_be_cut(const poll_sweep& sweep, std::span<const json_value> records) const {
   if (sweep.linked || records.empty() || !poll_.has("cursor") || poll_.has("next_link") ||
-      poll_.has("next_path") || poll_.has("next_body"))
+      has_later_pages())
     return false;
   // A limit that the mapping does not state is taken to be a round number.
   const bool is_full = poll_.has("page_size")
@@ -133,12 +121,17 @@ result<poll_sweep> rest_paging::advance(poll_sweep sweep, const http_answer& res
   sweep.linked |= !next_in_link_header(response).empty();
   sweep.records += records.size();
   if (may_be_cut(sweep, records)) return poll_sweep{.highest = sweep.highest, .may_be_cut = true};
+  if (sweep.pages == 1) sweep.started = now;
+  // A record of an earlier page may have changed since the start, so the next sweep covers that
+  // time.
+  const auto latest =
+      sweep.pages > 1 && has_later_pages() ? sweep.started : now.plus_ms(clock_skew_ms_max);
   for (const auto& record : records) {
     auto found = position_of(record);
     if (!found) return std::move(found).error();
     auto position = *std::move(found);
     // One record dated in the future would hide all changes until then.
-    if (time_at(position, sweep.zone) > now.plus_ms(clock_skew_ms_max)) continue;
+    if (time_at(position, file_.text("time_zone")) > latest) continue;
     if (sortable_position(position) > sortable_position(sweep.highest))
       sweep.highest = std::move(position);
   }
@@ -172,9 +165,11 @@ result<rest_paging::page_request> rest_paging::next_request(
   // The server's limit may be below the size that was asked for.
   const bool is_last =
       std::ssize(records) < page_size &&
-      !(is_round_count(records.size()) && shows_further_records(body, records.size()));
+      !(is_round_count(records.size()) &&
+        shows_further_records(body, records.size(),
+                              has_later_pages() ? sweep.records - records.size() : 0));
   if (poll_.has("next_link") || sweep.linked || (!by_token && is_last)) return page_request{};
-  if (poll_.has("next_path") || poll_.has("next_body")) {
+  if (has_later_pages()) {
     auto values = json_value::make_object({{"cursor", sweep.from},
                                            {"page", sweep.pages + 1},
                                            {"page0", sweep.pages},

@@ -19,7 +19,7 @@ struct poll_sweep {
   std::size_t records = 0;
   bool linked = false;      // the system has sent a Link header, so its absence ends the list
   std::string body = {};    // of the next page's request; empty = a GET
-  std::string zone = {};    // of positions that are local times
+  timestamp started = {};   // when the first page arrived
   bool may_be_cut = false;  // older records may be missing, so the cursor has not moved
 };
 
@@ -48,6 +48,9 @@ class rest_paging {
                                                   const http_answer& response,
                                                   const json_value& body,
                                                   std::span<const json_value> records) const;
+  [[nodiscard]] bool has_later_pages() const {
+    return poll_.has("next_path") || poll_.has("next_body");
+  }
   /// Whether the page looks like the newest records of a list that cannot be continued.
   [[nodiscard]] bool may_be_cut(const poll_sweep& sweep, std::span<const json_value> records) const;
   /// The record's change time or sequence number; empty if it has none.

@@ -7,6 +7,7 @@
 
 #include "nodes/adapters/kit/connector_support.hpp"
 #include "nodes/adapters/mapping_requests.hpp"
+#include "nodes/adapters/rest/cut_list.hpp"
 
 namespace millrace {
 namespace {
@@ -30,11 +31,10 @@ class list_attempt {
         if (!is_search(request) || !has_booking_document_) take_result(request, std::move(outcome));
       }
     }
-    for (const auto& request : list_.requests())
-      if (is_search(request) && list_.is_cut(request))
-        return failed(
-            named(request, postponed_attempt("the search has further records. Let it find only "
-                                             "those that are still to be changed")));
+    if (cut_search_ != nullptr)
+      return failed(
+          named(*cut_search_, postponed_attempt("the search has further records. Let it find only "
+                                                "those that are still to be changed")));
     return result_;
   }
 
@@ -81,6 +81,7 @@ class list_attempt {
     exchange = {rendered.method, rendered.path, rendered.body,
                 sent.status == 0 ? sent.failure : std::to_string(sent.status), sent.body};
     exchange.credentials = std::move(sent.credentials);
+    const bool has_next_link = !next_in_link_header(sent).empty();
     const auto response = rest_answer_of(std::move(sent));
     auto out = verdict_of(response, rendered, message_.what);
     out.unknown =
@@ -95,6 +96,7 @@ class list_attempt {
     }
     if (out.what != request_verdict::acknowledged) return out;
     list_.take_response(request, response.body);
+    if (list_.is_cut(request, has_next_link)) cut_search_ = &request;
     if (const auto count = list_.ambiguous_results(request)) {
       out = connectors::attempt_refused("the search found " + std::to_string(count) +
                                         " records, but the rule uses only the first. Narrow the "
@@ -145,6 +147,7 @@ class list_attempt {
   request_list& list_;
   std::vector<connectors::wire_exchange> exchanges_;
   attempt_result result_ = connectors::attempt_booked({});
+  const json_value* cut_search_ = nullptr;
   bool has_booking_document_ = false;  // `result_` has the document of a write
   bool has_written_ = false;           // in this attempt
   bool may_be_booked_ = false;         // by an earlier attempt
