@@ -51,6 +51,12 @@ std::optional<slot_number> plant_host::restore(std::string_view local) {
   const auto* k = kinds_->find(split_local(local).first);
   if (k == nullptr) return std::nullopt;
   const auto slot = actors_.intern(local, *k);
+  // The damage may be in a child row, which only a reload checks. A busy cell waits for the next
+  // call.
+  const auto& s = actors_[slot];
+  if (s.state == slot_state::phase::ready && !s.dirty && !s.imaging && !s.storing && !s.reload &&
+      s.in_flight == 0 && s.waiting == 0 && s.evolving == 0 && s.pending.empty())
+    actors_.load_slot(slot, true);
   checkpoints_.store_again(slot);
   return slot;
 }

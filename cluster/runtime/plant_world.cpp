@@ -132,7 +132,12 @@ void plant_world::evict(const std::string& local) {
 
 result<std::optional<bytes>> plant_world::read_row(std::string_view actor, std::string_view table,
                                                    std::string_view key) {
-  return read_child_row(io_.here(), plant_, actor, table, key);
+  auto row = read_child_row(io_.here(), plant_, actor, table, key);
+  if (row) return row;
+  // Other actors read these rows too, and an idle owner would never notice the damage.
+  const auto* owner = kinds_.find(actor.substr(0, actor.find('/')));
+  if (damaged_ && owner != nullptr && owner->model().referenced) damaged_(std::string(actor));
+  return row;
 }
 
 result<std::vector<row_view>> plant_world::read_rows(std::string_view actor, std::string_view table,

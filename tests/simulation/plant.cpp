@@ -319,7 +319,10 @@ result<std::optional<bytes>> sim_plant::read_row(std::string_view actor, std::st
                                                  std::string_view key) {
   auto snapshot = services_.state->snapshot();
   if (!snapshot) return snapshot.error();
-  return read_child_row(**snapshot, name_, actor, table, key);
+  auto row = read_child_row(**snapshot, name_, actor, table, key);
+  if (!row && services_.kinds->find(actor.substr(0, actor.find('/')))->model().referenced)
+    hop("/host", [this, local = std::string(actor)] { restore(local); });
+  return row;
 }
 
 result<std::vector<row_view>> sim_plant::read_rows(std::string_view actor, std::string_view table,

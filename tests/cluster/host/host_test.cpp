@@ -815,6 +815,22 @@ BOOST_AUTO_TEST_CASE(a_damaged_child_row_is_rebuilt_from_the_journal) {  // simu
   BOOST_TEST(bool(read_child_row(**snapshot, "hamburg", "counter/1", "marks", "k")));
 }
 
+// Another actor has met the damage, and its decision waits for the row.
+BOOST_AUTO_TEST_CASE(a_damaged_child_row_of_an_idle_actor_is_rebuilt_on_request) {
+  auto w = host_harness::make();
+  w->send("1", command::once, 5, "k");
+  w->host->checkpoint(w->now);
+  w->run();
+  const auto row = child_key("hamburg", "counter/1", "marks", "k");
+  BOOST_REQUIRE(w->disk->flip_bit(state_table::children, as_bytes_view(row), 33));
+  BOOST_REQUIRE(w->host->restore("counter/1"));
+  w->run();
+  w->host->checkpoint(w->now);
+  w->run();
+  BOOST_TEST(bool(read_child_row(**w->state->snapshot(), "hamburg", "counter/1", "marks", "k")));
+  BOOST_TEST(w->value("1") == 5);
+}
+
 BOOST_AUTO_TEST_CASE(a_command_beyond_its_limit_is_refused_before_it_is_decided) {
   auto w = host_harness::make();
   auto large = w->make_request("1", command::add, 1, {}, "k-1");
