@@ -24,11 +24,12 @@ namespace {
 constexpr std::size_t recorded_lots_max = 50'000;
 
 /// Leaves out empty texts and times.
+/// `to` is a reference, because the members may read it and arguments have no order.
 json_value record_with(std::initializer_list<std::pair<std::string_view, std::string>> members,
-                       json_value to = json_value::make_object()) {
+                       json_value&& to = json_value::make_object()) {
   for (const auto& [name, value] : members)
     if (!value.empty()) to.set(name, value);
-  return to;
+  return std::move(to);
 }
 std::string time_text(timestamp at) { return at.given() ? at.to_string() : ""; }
 
