@@ -237,7 +237,7 @@ plants = ["mine"]
         eventually("the measurement ends", lambda: open_holds() == [0])
 
     def test_bad_requests(self):
-        for query in ("search?q=+", "hold-preview?batch=L&supplier_lot=X", "hold-preview?serial=1", "order-timeline?order=",
+        for query in ("search?q=+", "hold-preview?made=24.12.2025", "order-timeline?order=",
                       "hold-preview?batch=L&serials=a", "hold-preview?batch=L&location=A"):
             self.assertEqual(self.cluster.request("GET", f"/v1/views/{query}&plant={self.plant}").json["code"], "request.invalid")
         self.assertIsNone(self.view("hold-preview", "batch=NONE"))

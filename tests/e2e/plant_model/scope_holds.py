@@ -6,6 +6,8 @@ from scope_drawing import pick_scope
 from scope_floor import HOME
 from scope_history import action
 
+LIST_NAMES = {"material": "materials", "supplier": "suppliers", "supplier_lot": "supplier_lots"}
+
 
 @action(0, 0)
 async def hold(h, c):
@@ -14,6 +16,8 @@ async def hold(h, c):
     if c.routine or "serial" in scope.fields:  # a hold may reject a unit that it does not know
         await h.catch_up()
     fields = {field: values[0] if len(values) == 1 else values for field, values in scope.fields.items()}
+    if h.held:  # a widening uses the other names of these fields
+        fields = {LIST_NAMES.get(field, field): values for field, values in scope.fields.items()}
     await h.must("qms", HOME, f"{path}/place-hold", fields | ({"widen": True} if h.held else {}))
     h.held.append(scope)
     if not await h.reaches(HOME, path, lambda state: state["status"].startswith("enforced")):
