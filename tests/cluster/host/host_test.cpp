@@ -818,6 +818,7 @@ BOOST_AUTO_TEST_CASE(a_damaged_child_row_is_rebuilt_from_the_journal) {  // simu
 // Another actor has met the damage, and its decision waits for the row.
 BOOST_AUTO_TEST_CASE(a_damaged_child_row_of_an_idle_actor_is_rebuilt_on_request) {
   auto w = host_harness::make();
+  w->send("1", command::add, 1);
   w->send("1", command::once, 5, "k");
   w->host->checkpoint(w->now);
   w->run();
@@ -828,7 +829,7 @@ BOOST_AUTO_TEST_CASE(a_damaged_child_row_of_an_idle_actor_is_rebuilt_on_request)
   w->host->checkpoint(w->now);
   w->run();
   BOOST_TEST(bool(read_child_row(**w->state->snapshot(), "hamburg", "counter/1", "marks", "k")));
-  BOOST_TEST(w->value("1") == 5);
+  BOOST_TEST(w->value("1") == 6);
 }
 
 BOOST_AUTO_TEST_CASE(a_command_beyond_its_limit_is_refused_before_it_is_decided) {
