@@ -11,6 +11,8 @@ namespace millrace::actors::discards {
 using entry = millrace::discard_log::EntryT;
 using source = millrace::discard_log::Source;
 inline constexpr std::string_view log_id = "all";
+/// For an actor whose parked reversal may wait for the log to have its report.
+inline constexpr std::string_view logged_tag = "discard_logged";
 
 [[nodiscard]] inline std::string row_key(source from, std::string_view subject,
                                          std::string_view report) {
@@ -36,14 +38,15 @@ template <class Line>
   return out;
 }
 
-/// The entries belong to one report.
+/// The entries belong to one report. With a `tag`, the log responds once it has them.
 template <class Schema>
-void record(decision<Schema>& d, const context& ctx, std::vector<entry> entries) {
+void record(decision<Schema>& d, const context& ctx, std::vector<entry> entries,
+            std::string_view tag = {}) {
   if (entries.empty() || !in_force(ctx, feature::discarded_reports)) return;
   millrace::discard_log::RecordT command;
   command.entries = std::move(entries);
   for (auto& one : command.entries) one.discarded_at = ctx.now();
-  d.template tell<millrace::discard_log::schema>(log_id, command, Lane::hold);
+  d.template ask<millrace::discard_log::schema>(log_id, command, tag, Lane::hold);
 }
 
 /// Whether the log has that report of the deciding actor.

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 
+#include "actors/common/parked_timer.hpp"
 #include "actors/inventory/facts/facts.hpp"
 #include "actors/inventory/facts/stopped_goods.hpp"
 #include "actors/inventory/facts/without_lot.hpp"
@@ -23,8 +24,6 @@
 namespace millrace::actors::batches {
 
 namespace {
-
-constexpr std::string_view retry_parked = "~parked";  // the cell's timer for parked facts
 
 void link_outputs(step& s, const lot::ConsumeT& c, std::optional<decimal> quantity, bool posts) {
   for (const auto& output : c.outputs) {

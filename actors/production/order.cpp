@@ -6,7 +6,9 @@
 #include <array>
 #include <charconv>
 
+#include "actors/common/discards.hpp"
 #include "actors/common/paging.hpp"
+#include "actors/common/parked_timer.hpp"
 #include "actors/production/order_lots.hpp"
 #include "actors/production/order_parts.hpp"
 #include "actors/production/production_confirmation.hpp"
@@ -325,6 +327,7 @@ decision<order::schema> order::on_answer(const schema::state& state, const answe
   using namespace order_parts;
   if (a.tag == "release") return on_release_answer(state, a);
   if (a.tag == "planned_lot") return std::move(made().settle(a.origin));
+  if (a.tag == discards::logged_tag) return std::move(made().timer(retry_parked, ctx.now()));
   const auto slash = a.tag.find('/');
   const auto prefix = a.tag.substr(0, slash);
   const auto subject = a.tag.substr(slash + 1);

@@ -499,7 +499,8 @@ made discard_consumption(const po::ReportConsumptionT& c, context& ctx) {
     unlink_parked(d, movement, ctx);
   discards::record(
       d, ctx,
-      {discards::entry_of(discards::source::order, ctx.id(), c.report, movement, ctx.parked_as())});
+      {discards::entry_of(discards::source::order, ctx.id(), c.report, movement, ctx.parked_as())},
+      discards::logged_tag);
   return d;
 }
 

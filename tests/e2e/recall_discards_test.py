@@ -179,6 +179,15 @@ class Consumptions(Discards):
                 self.shop.consume(report, "M", 7)
             self.doubts()
 
+    def test_a_reversal_that_came_before_the_discard(self):
+        self.order(10)
+        self.shop.produce("F", 10)
+        self.shop.consume("R1", "L", 10, operation="99", status=202)
+        self.shop.send("mes", "orders/O/reverse-consumption", {"report": "R1"}, 202)
+        self.shop.resolve("order.operation_unknown", "discard", reason="wrong")
+        becomes(self.shop.codes, [])
+        self.doubts()
+
     def test_a_made_from_report_whose_output_never_came(self):
         body = {"report": "R", "inputs": [{"batch": "L"} | amount(5)]}
         self.shop.send("mes", "batches/N/made-from", body, 202)

@@ -158,7 +158,7 @@ made discard_work(const po::StateT& state, const po::CommandUnion& command, cont
         discards::entry_of(discards::source::output, ctx.id(), c->report, *c, ctx.parked_as());
     if (entry.material.empty()) entry.material = state.material;
     entry.reported_at = c->occurred_at;
-    discards::record(d, ctx, {std::move(entry)});
+    discards::record(d, ctx, {std::move(entry)}, discards::logged_tag);
   }
   if (event.record && ctx.sequence() != 0) d.emit(std::move(event));
   return with_work_told(std::move(d), state, ctx);
