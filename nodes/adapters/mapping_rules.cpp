@@ -22,17 +22,17 @@ std::string lua_text_of(const json_value& code) {
   return out;
 }
 
+bool is_of_lua_name(char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_'; }
+
 /// As in `data.hold` or `data["hold"]`.
 bool names_lua_member(std::string_view code, const std::string& name) {
   for (const auto& form : {'.' + name, "[\"" + name, "['" + name})
     for (auto at = code.find(form); at != std::string_view::npos; at = code.find(form, at + 1)) {
       const auto next = at + form.size() < code.size() ? code[at + form.size()] : ' ';
-      if (std::isalnum(static_cast<unsigned char>(next)) == 0 && next != '_') return true;
+      if (!is_of_lua_name(next)) return true;
     }
   return false;
 }
-
-bool is_of_lua_name(char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_'; }
 
 /// The names and keywords of Lua code, and its opening parentheses, without comments and strings.
 std::vector<std::string_view> lua_words_of(std::string_view code) {

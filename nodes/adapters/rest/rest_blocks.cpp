@@ -23,7 +23,7 @@ class block_reader {
     if (rule_.has("match")) records = fetch_all(lots);
     std::vector<block_reading> out;
     for (const auto& lot : lots) {
-      if (!rule_.has("match")) records = fetch(lot);
+      if (!rule_.has("match")) records = all_records_of(fetch(lot));
       if (!records) return records.error();
       auto reading = judge(lot, *records);
       if (!reading) return reading.error();
@@ -33,8 +33,19 @@ class block_reader {
   }
 
  private:
+  struct record_page {
+    json_value::array records = {};
+    bool is_cut = false;  // the response shows a further page
+  };
+
   static error unreadable(const std::string& why) {
     return {"client.connection", "Reading the blocks failed: " + why};
+  }
+
+  static result<json_value::array> all_records_of(result<record_page> page) {
+    if (!page) return page.error();
+    if (page->is_cut) return unreadable("the response has a further page. Ask for larger ones.");
+    return std::move(page->records);
   }
 
   /// A system may cut a list without saying so. So the lots that a response lacks are asked for
@@ -45,10 +56,11 @@ class block_reader {
     for (auto count = missing.size(); !missing.empty();) {
       const auto end = missing.begin() + std::ptrdiff_t(count = std::min(count, missing.size()));
       json_value::array asked(missing.begin(), end);
-      const auto page = fetch(json_value::make_object({{"lots", asked}}));
-      if (!page && has_further_page_ && (count /= 2) != 0) continue;
-      if (!page) return page.error();
-      for (const auto& record : *page) {
+      auto page = fetch(json_value::make_object({{"lots", asked}}));
+      if (page && page->is_cut && (count /= 2) != 0) continue;
+      const auto records = all_records_of(std::move(page));
+      if (!records) return records.error();
+      for (const auto& record : *records) {
         // `judge` reports a record that cannot be matched.
         std::erase_if(asked, [&](const auto& lot) {
           const auto is_its_record = belongs_to(lot, record);
@@ -62,8 +74,7 @@ class block_reader {
     return out;
   }
 
-  result<json_value::array> fetch(const json_value& message) {
-    has_further_page_ = false;
+  result<record_page> fetch(const json_value& message) {
     template_renderer render(file_, message, context_);
     const auto request = render_lookup(render, rule_);
     if (!request) return request.error();
@@ -71,7 +82,7 @@ class block_reader {
     // A 404 page comes from a gateway or a wrong path, and says nothing about the lot.
     const bool is_unknown_lot = response.status == 404 && request->method == "GET" &&
                                 !rule_.has("match") && !response.body.starts_with('<');
-    if (response.status == 204 || is_unknown_lot) return json_value::array();
+    if (response.status == 204 || is_unknown_lot) return record_page{};
     if (!response.ok()) return unreadable(verdict_of(rest_answer_of(response), {}).detail);
     const auto* own = rule_.find("error");
     const auto* pointer = own != nullptr ? own : file_.at("/defaults/error");
@@ -80,14 +91,11 @@ class block_reader {
     const auto body = json_value::parse(response.body);
     if (!body) return unreadable("the response is not valid JSON: " + body.error().detail);
     const auto* list = body->at(rule_.text("records"));
-    has_further_page_ = list != nullptr && list->is_array() &&
-                        (!next_in_link_header(response).empty() ||
-                         shows_further_records(*body, list->items().size()));
-    if (has_further_page_)
-      return unreadable("the response has a further page. Ask for larger ones.");
-    if (list != nullptr && list->is_array()) return list->items();
+    if (list != nullptr && list->is_array())
+      return record_page{list->items(), !next_in_link_header(response).empty() ||
+                                            shows_further_records(*body, list->items().size())};
     if (list != nullptr && list->is_object() && !rule_.has("match"))
-      return json_value::array(1, *list);
+      return record_page{json_value::array(1, *list)};
     return unreadable("the response has no list of records at \"" + rule_.text("records") + "\".");
   }
 
@@ -132,7 +140,6 @@ class block_reader {
   const json_value& rule_;
   mapping_context context_;
   const request_sender& send_;
-  bool has_further_page_ = false;  // the latest response says so
 };
 
 }  // namespace

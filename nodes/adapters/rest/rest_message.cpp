@@ -63,14 +63,16 @@ bool is_flag(std::string_view pointer) {
   return pointer == success_flag || pointer == "/success" || pointer == "/ok";
 }
 
+bool is_lowered_flag(const json_value::member& one) {
+  return is_flag('/' + fold_case(one.key)) &&
+         (fold_case(one.value.text()) == "false" || one.value.text() == "0");
+}
+
 std::string lowered_flag(const json_value& response, const std::string& body) {
-  for (const auto& [key, value] : response.members())
-    if (is_flag('/' + fold_case(key)) &&
-        (fold_case(value.text()) == "false" || value.text() == "0")) {
-      const auto reason = reason_of(body);
-      return reason.empty() ? key + " is false" : reason;
-    }
-  return {};
+  const auto flag = std::ranges::find_if(response.members(), is_lowered_flag);
+  if (flag == response.members().end()) return {};
+  const auto reason = reason_of(body);
+  return reason.empty() ? flag->key + " is false" : reason;
 }
 
 /// Some systems report an empty search as a lack of success, without a reason or with this one.
@@ -103,8 +105,7 @@ std::string reported_error(const rest_answer& answer, std::string_view pointer) 
 bool is_text_of_failure(const std::string& body) {
   const auto text = fold_case(trim_blanks(body));
   const auto states_one = [](std::string_view rest) {
-    auto words = connectors::split_at_any(rest, " :=\r\n\t");
-    std::erase(words, "");
+    const auto words = connectors::split_at_any(rest, " :=\r\n\t");
     constexpr std::array none{"0", "no", "none", "false"};
     return words.size() > 1 || (words.size() == 1 && std::ranges::count(none, words[0]) == 0);
   };
@@ -125,15 +126,13 @@ bool is_text_of_failure(const std::string& body) {
 std::string stated_failure(const rest_answer& answer) {
   const auto parsed = json_value::parse(answer.body);
   if (!parsed) return is_text_of_failure(answer.body) ? reason_of(answer.body) : std::string();
-  std::string failure, error;
+  std::string failure = lowered_flag(*parsed, answer.body), error;
   bool states_success = false;
   for (const auto& [key, value] : parsed->members()) {
     const auto name = fold_case(key), text = fold_case(value.text());
-    const bool is_outcome = name == "success" || name == "ok";
-    const bool is_status = name == "status" || name == "result";
-    states_success |= is_outcome && text == "true";
-    if (((is_outcome || is_status) && text == "false") || (is_outcome && text == "0") ||
-        (is_status && (text == "error" || text == "fail" || text == "failed" || text == "failure")))
+    states_success |= is_flag('/' + name) && text == "true";
+    constexpr std::array failures{"false", "error", "fail", "failed", "failure"};
+    if ((name == "status" || name == "result") && std::ranges::count(failures, text) != 0)
       failure = key + " is " + value.text();
     if (name == "errcode" && !text.empty() && text != "0") failure = key + " is " + value.text();
     if (error.empty() && (name == "error" || name == "errors"))
@@ -311,15 +310,13 @@ attempt_result verdict_of(const rest_answer& answer, const mapped_request& reque
   return out;
 }
 
-attempt_result verdict_without_mapping(const rest_answer& answer, const mapped_request& request,
-                                       const attempt& a) {
-  auto out = verdict_of(answer, request, a);
-  if (out.what != attempt_result::verdict::acknowledged) return out;
-  if (const auto reason = stated_failure(answer); !reason.empty()) {
-    reject_success(out, answer, reason);
-    out.unknown |= a.may_repeat || !json_value::parse(answer.body);  // a text is weak evidence
-  }
-  return out;
+void reject_stated_failure(attempt_result& acknowledged, const rest_answer& answer,
+                           const attempt& a) {
+  const auto reason = stated_failure(answer);
+  if (reason.empty()) return;
+  reject_success(acknowledged, answer, reason);
+  acknowledged.unknown |=
+      a.may_repeat || !json_value::parse(answer.body);  // a text is weak evidence
 }
 
 std::optional<attempt_result> verdict_of_lookup(const rest_answer& answer,

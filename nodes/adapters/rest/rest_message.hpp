@@ -56,11 +56,10 @@ struct rest_answer {
 /// The same, refined by the mapping's response rules and by whether the attempt may be a repeat.
 [[nodiscard]] attempt_result verdict_of(const rest_answer& answer, const mapped_request& request,
                                         const attempt& a);
-/// The same for an endpoint without a mapping, where nothing says how its system reports an error.
-/// The usual forms, such as `"success": false`, are rejections.
-[[nodiscard]] attempt_result verdict_without_mapping(const rest_answer& answer,
-                                                     const mapped_request& request,
-                                                     const attempt& a);
+/// For an endpoint without a mapping, where nothing says how its system reports an error. The usual
+/// forms, such as `"success": false`, turn the acknowledgement into a rejection.
+void reject_stated_failure(attempt_result& acknowledged, const rest_answer& answer,
+                           const attempt& a);
 /// Reads the response to `request.lookup`: acknowledged if the booking exists, nothing if it does
 /// not, and retry if the response does not tell.
 [[nodiscard]] std::optional<attempt_result> verdict_of_lookup(const rest_answer& answer,

@@ -70,8 +70,10 @@ namespace millrace {
                                                    bool knows_errors) {
   auto out = verdict_of(response, request, a);
   if (out.what != attempt_result::verdict::acknowledged) return out;
-  if (!is_unexpected_page(map, content_type, response.body))
-    return knows_errors ? out : verdict_without_mapping(response, request, a);
+  if (!is_unexpected_page(map, content_type, response.body)) {
+    if (!knows_errors) reject_stated_failure(out, response, a);
+    return out;
+  }
   attempt_result unknown;
   unknown.detail = "HTTP " + std::to_string(response.status) +
                    " with an HTML page, which may be a logon page or a proxy's. Check the URL and "

@@ -2,6 +2,7 @@
 #include "nodes/adapters/kit/servers/logon_pause.hpp"
 
 #include <array>
+#include <atomic>
 #include <mutex>
 
 #include "cluster/base/sha256.hpp"
@@ -19,6 +20,7 @@ struct refused_logons {
 
 std::mutex refusals_mutex;
 std::map<std::string, refused_logons> refusals_by_credentials;
+std::atomic<bool> has_refusals = false;  // spares each request the mutex while the map is empty
 
 }  // namespace
 
@@ -32,6 +34,7 @@ logon_pause::logon_pause(const setting_values& given) {
 }
 
 result<void> logon_pause::check() const {
+  if (!has_refusals) return {};
   const std::lock_guard lock(refusals_mutex);
   const auto found = refusals_by_credentials.find(credentials_);
   if (found == refusals_by_credentials.end() ||
@@ -46,14 +49,17 @@ error logon_pause::note_refusal(error why) const {
       "you run `millrace endpoint test` against the plant's leader.";
   const std::lock_guard lock(refusals_mutex);
   auto& known = refusals_by_credentials[credentials_];
+  has_refusals = true;
   const auto pause_s = logon_pauses_s[std::min(known.count++, logon_pauses_s.size() - 1)];
   known.paused_until = std::chrono::steady_clock::now() + std::chrono::seconds(pause_s);
   return known.last = std::move(why);
 }
 
 void logon_pause::end() const {
+  if (!has_refusals) return;
   const std::lock_guard lock(refusals_mutex);
   refusals_by_credentials.erase(credentials_);
+  has_refusals = !refusals_by_credentials.empty();
 }
 
 }  // namespace millrace::connectors
