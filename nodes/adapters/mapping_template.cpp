@@ -51,11 +51,7 @@ result<json_value> read_as(std::string_view form, const json_value& value, std::
                            const connectors::value_reader& values) {
   const auto text = value.text();
   if (form == "text") return json_value(text);
-  if (form == "unpadded") {
-    if (text.empty() || text.find_first_not_of("0123456789") != std::string::npos)
-      return json_value(text);
-    return json_value(text.substr(std::min(text.find_first_not_of('0'), text.size() - 1)));
-  }
+  if (form == "unpadded") return json_value(without_padding(text));
   if (form == "boolean") {
     const auto truth = tables::read_truth(text);
     if (!truth) return truth.error();
@@ -153,6 +149,12 @@ std::string_view template_directive(const json_value& node) {
   for (const auto& [key, value] : node.members())
     if (key.starts_with('$')) return key;
   return {};
+}
+
+std::string without_padding(std::string text) {
+  if (!text.empty() && text.find_first_not_of("0123456789") == std::string::npos)
+    text.erase(0, std::min(text.find_first_not_of('0'), text.size() - 1));
+  return text;
 }
 
 bool has_own_reference(std::string_view text) {

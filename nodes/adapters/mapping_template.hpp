@@ -25,6 +25,8 @@ struct pattern_part {
 [[nodiscard]] std::string pointer_step(std::string_view name);
 /// The key of an object that starts with '$'; empty if there is none.
 [[nodiscard]] std::string_view template_directive(const json_value& node);
+/// A number without its leading zeros. In any other text, they are significant and stay.
+[[nodiscard]] std::string without_padding(std::string text);
 /// True if `text` contains a reference of Millrace's, in its long or short form.
 [[nodiscard]] bool has_own_reference(std::string_view text);
 

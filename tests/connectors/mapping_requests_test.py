@@ -632,6 +632,7 @@ class Offline(unittest.TestCase):
 
         self.assertEqual(shown()["body"]["domain"], [["name", "in", ["L1"]]])
         for record, reason in (({"name": "L1", "x_blocked": True}, "intact"), ({"name": "L1", "x_blocked": False}, "not blocked"),
+                               ({"name": "0L1", "x_blocked": True}, "no record"),
                                ({"name": "L2", "x_blocked": True}, "no record"), ({"lot": "L1"}, "no single value")):
             self.assertIn(reason, shown(read_blocks=[record])["reason"])
 

@@ -101,7 +101,7 @@ class block_reader {
 
   /// A system may store a number in capitals, or pad it with zeros.
   static std::string comparable(const std::string& number) {
-    return fold_case(number.substr(std::min(number.find_first_not_of('0'), number.size())));
+    return fold_case(without_padding(number));
   }
 
   /// A misspelt pointer must not make every lot seem to be missing.

@@ -5,6 +5,7 @@
 #include <pugixml.hpp>
 #include <sstream>
 
+#include "nodes/adapters/mapping_template.hpp"
 #include "schemas/time_zone.hpp"
 
 namespace millrace::connectors::sap {
@@ -242,10 +243,6 @@ std::string iso_date(const std::string& odata) {
                                                    : "";
 }
 
-std::string unpadded(std::string text) {
-  if (!text.empty() && text.find_first_not_of("0123456789") == std::string::npos)
-    text.erase(0, std::min(text.find_first_not_of('0'), text.size() - 1));
-  return text;
-}
+std::string unpadded(std::string text) { return without_padding(std::move(text)); }
 
 }  // namespace millrace::connectors::sap
