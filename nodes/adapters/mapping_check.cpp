@@ -40,7 +40,13 @@ class mapping_checker {
       found("/time_zone", "must be an IANA time zone");
     if (const auto* defaults = document_.find("defaults")) {
       only(*defaults, "/defaults",
-           {"document", "document_optional", "error", "on_202", "on_html", "retry_on", "lookup"});
+           {"document", "document_optional", "error", "on_202", "on_html", "retry_on", "lookup",
+            "not_found"});
+      if (const auto* absence = defaults->find("not_found");
+          absence != nullptr && absence->members().empty())
+        found("/defaults/not_found", "must be a condition that a response without a result meets");
+      else
+        condition("/defaults/not_found", absence, false);
       one_of(*defaults, "/defaults", "on_html", {"booked", "unknown"});
       response("/defaults", *defaults);
     }

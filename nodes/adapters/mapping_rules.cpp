@@ -319,7 +319,8 @@ bool has_request_lists(const json_value& file) {
 
 bool needs_level_6(const json_value& file) {
   const auto* poll = file.at("/inbound/poll");
-  return file.has("read_blocks") || file.dump().find("/*/") != std::string::npos ||
+  return file.has("read_blocks") || file.at(not_found_pointer) != nullptr ||
+         file.dump().find("/*/") != std::string::npos ||
          (poll != nullptr && (poll->has("body") || poll->has("error") ||
                               (poll->has("cursor") && poll->find("cursor")->is_object()))) ||
          has_delivery_entry(file, [](const json_value& entry) {

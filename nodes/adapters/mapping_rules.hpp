@@ -10,6 +10,8 @@ namespace millrace {
 
 /// The "error" of a mapping that names none. It stands for `success` or `ok` being false.
 inline constexpr std::string_view success_flag = "(success)";
+/// Where a mapping has the condition for a response which says that nothing was found.
+inline constexpr std::string_view not_found_pointer = "/defaults/not_found";
 
 /// The rules for one delivery type, which the file gives as one rule or as a list.
 [[nodiscard]] std::span<const json_value> rules_in(const json_value& entry);

@@ -241,16 +241,38 @@ class Requests(OnOneNode):
                 self.hold("H")
                 self.assertIn("Database is busy", self.dead_letter()["last_error"])
 
-    def test_a_lookup_without_success_is_empty_only_if_it_says_so(self):
-        reason = ["Database is busy"]
-        self.mes.faults["/blocks"] = lambda _: (200, {"success": False, "message": reason[0], "data": None})
+    def hold_with_lookup(self, response, **defaults):
+        self.mes.faults["/blocks"] = lambda _: (200, {"success": False, "data": None} | response)
         self.mes.once("/block/L1", lambda _: (503, {}))
-        self.connect(mapping_of(FLAG | {PLACE: FLAG[PLACE] | {"lookup": {"path": "/blocks", "document": "/data/id"}}}))
+        self.connect(mapping_of(FLAG | {PLACE: FLAG[PLACE] | {"lookup": {"path": "/blocks", "document": "/data/id"}}}, defaults=defaults))
         self.hold("H")
+
+    def test_a_lookup_without_success_is_empty_only_if_it_says_so(self):
+        response = {}
+        self.hold_with_lookup(response, not_found={"/message": "Record not found"})
+        self.until_error("success is false")
+        response["message"] = "Database is busy"
         self.until_error("Database is busy")
         self.assertFalse(self.mes.blocked())
-        reason[0] = "Record not found"
+        response["message"] = "Record not found"
         self.until("H", "enforced")
+
+    def test_the_words_of_a_failed_lookup_do_not_make_it_empty(self):
+        for member in "message", "msg":
+            with self.subTest(member):
+                self.start()
+                response = {member: "Session not found"}
+                self.hold_with_lookup(response)
+                self.until_error("set not_found")
+                self.assertFalse(self.mes.blocked())
+                response.clear()
+                self.until("H", "enforced")
+
+    def test_a_search_is_empty_if_it_meets_not_found(self):
+        self.connect(MAPPING | {"defaults": {"error": "/error", "not_found": {"/error": "E404"}}})
+        self.mes.faults["/stock.lot/search"] = lambda _: (200, {"error": "E404"})
+        self.hold("H")
+        self.until_error("found nothing so far")
 
     def test_a_hold_waits_until_the_system_has_the_lot(self):
         self.connect()
@@ -610,6 +632,15 @@ class Offline(unittest.TestCase):
             with self.subTest(fault):
                 self.assertIn(fault, self.check(FLAG[PLACE], read_blocks=reading))
         self.assertIn("needs a rule that sends", self.check({"ignore": "No."}, read_blocks=good))
+
+    def test_not_found_is_a_condition_that_also_applies_to_blocks(self):
+        for condition in {}, "none":
+            self.assertIn("must be a condition", self.check(FLAG[PLACE], defaults={"not_found": condition}))
+        mapping = MAPPING | {"defaults": {"not_found": {"$lua": "message.code == 'E404'"}}}
+        for code, reason in ("E404", "no record"), ("E500", "success is false"):
+            tried = self.attempt(mapping, PLACE, data={"batch": "B", "erp_batch": "L1", "material": "M"},
+                                 responses={"read_blocks": {"success": False, "code": code}})
+            self.assertIn(reason, tried["requests"][-1]["reason"])
 
     def test_a_lift_that_alone_names_its_hold_gets_a_warning(self):
         lift = FLAG[LIFT] | {"body": {"note": {"$text": "{/data/hold} is released"}}}

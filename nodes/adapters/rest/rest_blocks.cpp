@@ -82,7 +82,9 @@ class block_reader {
     // A 404 page comes from a gateway or a wrong path, and says nothing about the lot.
     const bool is_unknown_lot = response.status == 404 && request->method == "GET" &&
                                 !rule_.has("match") && !response.body.starts_with('<');
-    if (response.status == 204 || is_unknown_lot) return record_page{};
+    if (response.status == 204 || is_unknown_lot ||
+        says_not_found(rest_answer_of(response), file_, {}))
+      return record_page{};
     if (!response.ok()) return unreadable(verdict_of(rest_answer_of(response), {}).detail);
     const auto* own = rule_.find("error");
     const auto* pointer = own != nullptr ? own : file_.at("/defaults/error");

@@ -161,7 +161,7 @@ check_result check_rest_lookup(const endpoint_context& context, const checked_en
     return {"lookup", skipped, "The mapping has no GET lookup for holds."};
   const auto response = at.client->send(
       lookup_http_request(at.settings.url, request->lookup, at.settings.limits.timeout_ms));
-  const auto found = verdict_of_lookup(rest_answer_of(response), *request);
+  const auto found = verdict_of_lookup(rest_answer_of(response), *request, at.map->file());
   if (!found) return {"lookup", passed, "An unused reference is not found."};
   if (found->what != attempt_result::verdict::acknowledged)
     return {"lookup", failed, found->detail};

@@ -75,13 +75,16 @@ std::string lowered_flag(const json_value& response, const std::string& body) {
   return reason.empty() ? flag->key + " is false" : reason;
 }
 
-/// Some systems report an empty search as a lack of success, without a reason or with this one.
-bool means_not_found(const std::string& body) {
-  const auto reason = fold_case(reason_of(body));
-  return reason.empty() ||
-         std::ranges::any_of(std::array{" found", "not exist", "gefunden"}, [&](const char* words) {
-           return reason.find(words) != std::string::npos;
-         });
+bool is_empty_result(const json_value& value) {
+  return value.items().empty() && value.members().empty() &&
+         (value.text().empty() || value.text() == "false");
+}
+
+/// Whether a value has any content apart from false, zero and empty values.
+bool has_content(const json_value& value) {
+  if (!value.is_object()) return !is_empty_result(value) && value.text() != "0";
+  return std::ranges::any_of(value.members(),
+                             [](const auto& one) { return has_content(one.value); });
 }
 
 /// The error at `pointer`. Null, false, 0 and empty values are no error.
@@ -98,6 +101,17 @@ std::string reported_error(const rest_answer& answer, std::string_view pointer) 
   for (const auto* source : {&text, &answer.body})
     if (auto reason = reason_of(*source); !reason.empty() && reason != text) return reason;
   return shortened(text);
+}
+
+/// Some systems report an empty search as a bare lack of success. Anything more in the response may
+/// be the reason of a failure, and only the mapping can tell that from "nothing found".
+std::string error_of_lookup(const rest_answer& answer, const std::string& pointer,
+                            const json_value& file) {
+  if (pointer != success_flag) return reported_error(answer, pointer.empty() ? "/error" : pointer);
+  const auto body = json_value::parse(answer.body);
+  if (body && (has_content(*body) || file.at(not_found_pointer) != nullptr))
+    if (auto reason = lowered_flag(*body, answer.body); !reason.empty()) return reason;
+  return reported_error(answer, "/error");
 }
 
 /// As in "ERROR: locked", "Delivery failed with error 429" or <Status>Error</Status>. A body may
@@ -319,32 +333,45 @@ void reject_stated_failure(attempt_result& acknowledged, const rest_answer& answ
       a.may_repeat || !json_value::parse(answer.body);  // a text is weak evidence
 }
 
+bool says_not_found(const rest_answer& answer, const json_value& file,
+                    std::string_view document_pointer) {
+  const auto* condition = file.at(not_found_pointer);
+  if (condition == nullptr || answer.status < 200 || answer.status >= 300) return false;
+  const auto body = json_value::parse(answer.body);
+  if (!body || !document_of(answer, document_pointer).empty()) return false;
+  template_renderer render(file, *body, {});
+  return meets_condition(render, condition).value_or(false);
+}
+
 std::optional<attempt_result> verdict_of_lookup(const rest_answer& answer,
                                                 const mapped_request& request) {
+  return verdict_of_lookup(answer, request, json_value::make_object());
+}
+
+std::optional<attempt_result> verdict_of_lookup(const rest_answer& answer,
+                                                const mapped_request& request,
+                                                const json_value& file) {
   // A 404 page comes from a gateway or a wrong path and says nothing about the booking.
   if (answer.status == 204 || (answer.status == 404 && !answer.body.starts_with('<')))
     return std::nullopt;
   const std::string_view pointer = request.lookup.document_pointer;
+  if (says_not_found(answer, file, pointer)) return std::nullopt;
   auto out = verdict_of(answer, pointer);
   if (out.what == attempt_result::verdict::acknowledged) {
-    const auto& error_pointer = request.response.error_pointer;
-    out.detail = reported_error(answer, error_pointer);
-    if (error_pointer == success_flag && means_not_found(answer.body)) out.detail.clear();
-    if (out.detail.empty() && (error_pointer.empty() || error_pointer == success_flag))
-      out.detail = reported_error(answer, "/error");
+    out.detail = error_of_lookup(answer, request.response.error_pointer, file);
     if (out.detail.empty() && !out.document.empty()) return out;
     // Absence must be explicit: the pointer leads to or through an empty value. A misspelt pointer
     // would otherwise cause a second booking.
     if (const auto body = json_value::parse(answer.body); body && out.detail.empty()) {
       auto reached = pointer;
       while (body->at(reached) == nullptr) reached = reached.substr(0, reached.rfind('/'));
-      const auto& last = *body->at(reached);
-      if (last.items().empty() && last.members().empty() &&
-          (last.text().empty() || last.text() == "false"))
-        return std::nullopt;
+      if (is_empty_result(*body->at(reached))) return std::nullopt;
     }
     if (out.detail.empty())
       out.detail = "the response is not empty but has no document at " + std::string(pointer);
+    else
+      out.detail +=
+          " (if this means that nothing was found, set not_found in the mapping's defaults)";
   }
   out.answered |= out.what != attempt_result::verdict::retry;
   out.what = attempt_result::verdict::retry;

@@ -64,6 +64,13 @@ void reject_stated_failure(attempt_result& acknowledged, const rest_answer& answ
 /// not, and retry if the response does not tell.
 [[nodiscard]] std::optional<attempt_result> verdict_of_lookup(const rest_answer& answer,
                                                               const mapped_request& request);
+/// The same with the "not_found" of the mapping's `file`.
+[[nodiscard]] std::optional<attempt_result> verdict_of_lookup(const rest_answer& answer,
+                                                              const mapped_request& request,
+                                                              const json_value& file);
+/// Whether a 2xx has no document, and meets the "not_found" of the mapping's `file`.
+[[nodiscard]] bool says_not_found(const rest_answer& answer, const json_value& file,
+                                  std::string_view document_pointer);
 
 inline constexpr std::int64_t retry_after_s_max = 3600;
 inline constexpr std::size_t detail_bytes_max = 500;

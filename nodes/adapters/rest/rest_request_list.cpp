@@ -90,8 +90,9 @@ class list_attempt {
     const bool may_be_empty = out.what == request_verdict::acknowledged
                                   ? out.document.empty()
                                   : response.status == 404 && rendered.method == "GET";
-    if (may_be_empty) {
-      if (auto unclear = verdict_of_lookup(response, rendered)) return *std::move(unclear);
+    const auto& file = message_.at->map->file();
+    if (may_be_empty || says_not_found(response, file, rendered.document_pointer)) {
+      if (auto unclear = verdict_of_lookup(response, rendered, file)) return *std::move(unclear);
       out = found_nothing(request.text("on_empty"));
     }
     if (out.what != request_verdict::acknowledged) return out;

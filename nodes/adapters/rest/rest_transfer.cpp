@@ -171,7 +171,7 @@ std::optional<attempt_result> rest_transfer::look_up() {
   const auto& asked = m.request.lookup;
   lookup_ = {asked.method, asked.path, asked.body, status_text_of(response), response.body};
   lookup_->credentials = std::move(used);
-  if (auto known = verdict_of_lookup(response, m.request)) return known;
+  if (auto known = verdict_of_lookup(response, m.request, at().map->file())) return known;
   if (m.is_settling()) return unsettled_attempt();
   m.what.may_repeat = false;
   return std::nullopt;

@@ -131,7 +131,7 @@ result<void> check_mapping_is_known(const endpoint_call& in,
   if (!is_new && (endpoint.connector != "rest" || !values.has("verify_interval_s"))) return {};
   return invalid_field(
       is_new ? "settings/mapping" : "settings/verify_interval_s",
-      "older nodes cannot use a delivery's `when` or `requests`, `read_blocks`, or "
+      "older nodes cannot use a delivery's `when` or `requests`, `read_blocks`, `not_found`, or "
       "a poll's `body` or `error`; run `millrace cluster upgrade --finish` first");
 }
 

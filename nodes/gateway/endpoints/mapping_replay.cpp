@@ -50,7 +50,7 @@ std::map<std::string, json_value> unreplayed_parts(const json_value& file) {
   const auto response_rules = [&](const json_value* rule, const std::string& at) {
     copy_members(rule, at,
                  {"document", "document_optional", "error", "on_202", "on_html", "retry_on",
-                  "lookup/document"},
+                  "not_found", "lookup/document"},
                  out);
   };
   response_rules(file.find("defaults"), "/defaults");
