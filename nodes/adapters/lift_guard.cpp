@@ -9,13 +9,14 @@
 namespace millrace::connectors {
 namespace {
 
-/// Holds on quantities add up in the system, so the end of one takes nothing from another.
+/// Holds on quantities add up in the system, so the end of one takes nothing from another. But a
+/// unit that the system frees by its number may be a part of any held quantity.
 bool covers(const json_value& hold, const freed_stock& freed) {
   if (hold.text("status") == "future" || hold.has("cleared_at")) return false;
   if (freed.part_of.empty()) return true;
   if (hold.text("hold") == freed.part_of) return false;
   const auto* units = hold.find("serials");
-  if (units == nullptr || units->items().empty()) return !hold.has("quantity");
+  if (units == nullptr || units->items().empty()) return freed.names_units || !hold.has("quantity");
   return std::ranges::find_first_of(units->items(), freed.serials) != units->items().end();
 }
 
@@ -33,7 +34,8 @@ std::optional<freed_stock> stock_freed_by(const mapping& map, const attempt& a,
   if (rule->frees == chosen_rule::extent::lot) return freed_stock{data.text("batch")};
   const auto* units = data.find("serials");
   return freed_stock{data.text("batch"), data.text("hold"),
-                     units != nullptr ? units->items() : json_value::array()};
+                     units != nullptr ? units->items() : json_value::array(),
+                     reads_pointer(map.file(), *rule->node, "/data/serials")};
 }
 
 result<void> check_stock_is_free(plant_reader& plant, const freed_stock& freed) {

@@ -13,6 +13,7 @@ struct freed_stock {
   std::string lot;
   std::string part_of = {};        // the hold, if the lift frees only a part of the lot
   json_value::array serials = {};  // of that part; none if it is a quantity
+  bool names_units = false;        // the system gets the serials, and not only their number
 };
 
 /// Nothing unless the attempt is a lift that frees stock without naming its hold.

@@ -352,6 +352,23 @@ class Lifts(OnOneNode):
         lifted = eventually("a lift is sent", lambda: [one.json for one in units.requests if one.path == "/off"])
         self.assertEqual(lifted, [["S2"]])
 
+    def test_a_unit_stays_blocked_while_another_hold_covers_a_quantity(self):
+        self.must("erp", "materials/U/define", MATERIAL | {"serial_managed": True})
+        self.must("erp", "batches/U/receive", {"material": "U", "quantity": "3", "unit": "EA", "serials": ["S1", "S2", "S3"]})
+        self.mes.respond = lambda _: (200, {})
+        units = {"$from": "/data/serials", "default": []}
+        self.connect(mapping_of({PLACE: {"path": "/on", "body": units}, LIFT: {"path": "/off", "body": units}}))
+        for hold, part in ("H1", {"serials": ["S1", "S2"]}), ("H2", {"quantity": "1"}):
+            self.must("qms", "batches/U/place-hold", {"hold": hold, "type": "quality", "reason": "burrs"} | part)
+            self.until(hold, "enforced")
+        for unit in "S1", "S2":
+            self.must("qms", "batches/U/release-hold", {"hold": "H1", "reason": "fine", "serials": [unit]})
+        self.until("H1", "released")
+        self.assertEqual(self.mes.calls("/off"), [])
+        self.must("qms", "batches/U/release-hold", {"hold": "H2", "reason": "fine"})
+        self.until("H2", "released")
+        self.assertEqual([one.json for one in self.mes.calls("/off")], [[]])  # the whole lot
+
     def test_a_lift_that_has_timed_out_cannot_undo_the_next_hold(self):
         self.connect(mapping_of(FLAG), timeout_ms="1000", settle_ms="6000")
         self.hold("H1")
