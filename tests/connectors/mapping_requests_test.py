@@ -438,9 +438,12 @@ class Blocks(OnOneNode):
         self.connect(mapping)
         self.hold("H")
         self.until("H", "enforced")
-        eventually("the hold is verified", lambda: self.proof() == "verified")
+        eventually("the verification reports it", lambda: "no record of lot B" in json.dumps(self.must("qms", "holds/H/verify")))
+        self.assertEqual(self.proof(), "acknowledged")
+        self.assertNotIn("last_lapse", self.until("H", "enforced"))
         self.mes.lots.append(lot)
         eventually("the lot is blocked", self.mes.blocked)
+        eventually("the hold is verified", lambda: self.proof() == "verified")
 
     def test_a_lot_in_other_letter_case_is_its_record(self):
         self.mes.faults["/stock.lot/search_read"] = lambda book: (200, book()[1].replace("L1", "l1"))

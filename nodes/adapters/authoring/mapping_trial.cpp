@@ -103,7 +103,7 @@ json_value shown_block_reading(const json_value& file, const json_value& envelop
   if (!readings) return out.set("reason", readings.error().detail);
   if (given == nullptr) return out;
   const auto& reading = readings->front();
-  return out.set("reason", reading.covers_holds() ? "The block is intact." : reading.detail);
+  return out.set("reason", reading.detail.empty() ? "The block is intact." : reading.detail);
 }
 
 json_value shown_commands(const std::vector<connectors::input_command>& commands,

@@ -134,8 +134,10 @@ class block_reader {
       if (!*is_blocked)
         return block_reading{gone, "Lot " + lot.text("batch") + " is not blocked in the system."};
     }
-    if (is_known || rule_.text("on_missing") == "intact") return block_reading{};
-    return block_reading{gone, "The system has no record of lot " + lot.text("batch") + '.'};
+    if (is_known) return block_reading{};
+    return block_reading{
+        rule_.text("on_missing") == "intact" ? block_reading::finding::intact : gone,
+        "The system has no record of lot " + lot.text("batch") + '.'};
   }
 
   const json_value& file_;
