@@ -16,6 +16,32 @@ json_value response_value_of(std::string_view body) {
   return parsed && parsed->items().size() == 1 ? parsed->items().front() : json_value(body);
 }
 
+/// The "document" of a search, divided at the first item of a list.
+struct searched_list {
+  std::string place;     // in the message
+  std::string document;  // in each record
+  std::span<const json_value> records;
+};
+
+std::optional<searched_list> list_found_by(const json_value& search, const json_value& message) {
+  const auto pointer = search.text("document");
+  const auto first = (pointer + '/').find("/0/");
+  if (first == std::string::npos) return std::nullopt;
+  const auto place = "/responses/" + search.text("name") + pointer.substr(0, first);
+  const auto* list = message.at(place);
+  if (list == nullptr) return std::nullopt;
+  return searched_list{place, pointer.substr(first + 2), list->items()};
+}
+
+bool reads_all_records(const json_value& file, std::span<const json_value> requests,
+                       const searched_list& list) {
+  return std::ranges::any_of(requests, [&](const json_value& request) {
+    // Lua may read any item of the list that it names.
+    const bool has_lua = request.dump().find("\"$lua\"") != std::string::npos;
+    return reads_pointer(file, request, has_lua ? list.place : list.place + "/1");
+  });
+}
+
 }  // namespace
 
 bool is_search(const json_value& request) {
@@ -70,32 +96,30 @@ result<std::vector<mapped_request>> request_list::render(const json_value& reque
 }
 
 std::size_t request_list::ambiguous_results(const json_value& search) const {
-  const auto name = search.text("name"), pointer = search.text("document") + '/';
-  const auto first = pointer.find("/0/");
-  if (first == std::string::npos) return 0;
-  const auto* list = message_.at("/responses/" + name + pointer.substr(0, first));
+  const auto list = list_found_by(search, message_);
   const auto uses_first = [&](const json_value& request) {
     auto sent = json_value::make_object({{"path", request.text("path")}});
     if (const auto* body = request.find("body")) sent.set("body", *body);
-    return reads_pointer(file_, sent, "/documents/" + name);
+    return reads_pointer(file_, sent, "/documents/" + search.text("name"));
   };
-  if (list == nullptr || list->items().size() < 2) return 0;
-  return std::ranges::any_of(requests_, uses_first) ? list->items().size() : 0;
+  if (!list || list->records.size() < 2) return 0;
+  return std::ranges::any_of(requests_, uses_first) ? list->records.size() : 0;
 }
 
 bool request_list::is_cut(const json_value& search, bool has_next_link) const {
-  const auto response = "/responses/" + search.text("name"),
-             pointer = search.text("document") + '/';
-  const auto first = pointer.find("/0/");
-  const auto place = response + pointer.substr(0, first);
-  const auto* list = first != std::string::npos ? message_.at(place) : nullptr;
-  return list != nullptr &&
-         (has_next_link || shows_further_records(*message_.at(response), list->items().size())) &&
-         std::ranges::any_of(requests_, [&](const json_value& request) {
-           // Lua may read any item of the list that it names.
-           const bool has_lua = request.dump().find("\"$lua\"") != std::string::npos;
-           return reads_pointer(file_, request, has_lua ? place : place + "/1");
-         });
+  const auto list = list_found_by(search, message_);
+  return list && reads_all_records(file_, requests_, *list) &&
+         (has_next_link || shows_further_records(*message_.at("/responses/" + search.text("name")),
+                                                 list->records.size()));
+}
+
+std::set<std::string> request_list::used_records(const json_value& search) const {
+  std::set<std::string> out;
+  if (const auto list = list_found_by(search, message_);
+      list && reads_all_records(file_, requests_, *list))
+    for (const auto& record : list->records)
+      if (const auto* document = record.at(list->document)) out.insert(document->text());
+  return out;
 }
 
 result<mapped_request> request_list::first() const {

@@ -3,6 +3,8 @@
 // been done. So a new leader needs no state.
 #pragma once
 
+#include <set>
+
 #include "nodes/adapters/mapping_rules.hpp"
 
 namespace millrace {
@@ -33,6 +35,8 @@ class request_list {
   /// Whether later requests use a list of a search, and the system has more records than it has
   /// sent.
   [[nodiscard]] bool is_cut(const json_value& search, bool has_next_link) const;
+  /// The document of each record that a search has found, if later requests use its whole list.
+  [[nodiscard]] std::set<std::string> used_records(const json_value& search) const;
   /// Lets later requests read a response, and the document in it.
   void take_response(const json_value& request, std::string_view body);
   /// The same for a request that is skipped, because its lookup has found the document.

@@ -214,11 +214,24 @@ class Requests(OnOneNode):
         self.assertEqual([one.path for one in self.mes.requests if one.method == "POST"], ["/items/1", "/items/2"])
 
     def test_a_cut_search_is_repeated_until_every_record_is_changed(self):
+        self.assert_every_record_is_changed(lambda free: {"total": len(free)})
+
+    def test_a_search_that_is_cut_without_a_sign_is_repeated_too(self):
+        self.assert_every_record_is_changed(lambda _: {})
+
+    def test_a_search_that_always_has_more_is_not_booked(self):
+        self.mes.respond = lambda _: (200, {"has_more": True, "items": [{"id": 1}]})
+        write = {"name": "block", "path": "/block", "body": {"$from": "/responses/lot/items"}, "repeatable": True}
+        self.connect(mapping_of(FLAG | {PLACE: {"requests": [SEARCH | {"document": "/items/0/id"}, write]}}))
+        self.hold("H")
+        self.until_error("further records")
+
+    def assert_every_record_is_changed(self, sign):
         free = list(range(25))
 
         def respond(request):
             if request.method == "GET":
-                return 200, {"total": len(free), "items": [{"id": one} for one in free[:20]]}
+                return 200, sign(free) | {"items": [{"id": one} for one in free[:20]]}
             free.remove(int(request.path.split("/")[-1]))
             return 200, {}
 

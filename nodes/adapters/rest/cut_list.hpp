@@ -32,9 +32,9 @@ namespace millrace {
   return count != 0 && (count % 10 == 0 || count % 25 == 0);
 }
 
-/// Whether a response with that many records has a link to more, or a higher total. A total may
-/// ignore the request's filter, so it counts only beside a round number of records. `earlier` is
-/// the number of those on earlier pages.
+/// Whether a response with that many records has a link or flag for more, or a higher total. A
+/// total may ignore the request's filter, so it counts only beside a round number of records.
+/// `earlier` is the number of those on earlier pages.
 [[nodiscard]] inline bool shows_further_records(const json_value& response, std::size_t count,
                                                 std::size_t earlier = 0) {
   const auto is_link = [&](const char* pointer) {
@@ -45,6 +45,7 @@ namespace millrace {
     return json_value(response.text(name)).integer() > static_cast<std::int64_t>(earlier + count);
   };
   return std::ranges::any_of(std::array{"/next", "/@odata.nextLink", "/d/__next"}, is_link) ||
+         response.text("has_more") == "true" || response.text("hasMore") == "true" ||
          (is_round_count(count) && std::ranges::any_of(std::array{"total", "count", "total_count",
                                                                   "totalCount", "@odata.count"},
                                                        is_higher));

@@ -25,12 +25,15 @@ class list_attempt {
       if (!rendered) return failed(connectors::attempt_unmapped(rendered.error(), message_.what));
       if (rendered->empty()) may_be_booked_ |= message_.what.may_repeat && !is_search(request);
       for (const auto& wanted : *rendered) {
-        auto outcome = is_search(request) ? search(request, wanted) : write(request, wanted);
+        auto outcome = is_search(request) ? search(request, wanted, request.text("on_empty"))
+                                          : write(request, wanted);
         if (outcome.what != request_verdict::acknowledged)
           return failed(named(request, std::move(outcome)));
+        if (is_search(request)) searches_.emplace_back(&request, wanted);
         if (!is_search(request) || !has_booking_document_) take_result(request, std::move(outcome));
       }
     }
+    if (auto failure = repeat_searches()) return failed(*std::move(failure));
     if (cut_search_ != nullptr)
       return failed(
           named(*cut_search_, postponed_attempt("the search has further records. Let it find only "
@@ -71,7 +74,8 @@ class list_attempt {
     result_ = std::move(outcome);
   }
 
-  attempt_result search(const json_value& request, mapped_request rendered) {
+  attempt_result search(const json_value& request, mapped_request rendered,
+                        const std::string& on_empty) {
     if (message_.remaining_ms() < message_.what.timeout_ms) return late_attempt();
     rendered.lookup = {rendered.method, rendered.path, rendered.body, rendered.document_pointer};
     rendered.response.needs_document = rendered.response.waits_after_202 = false;
@@ -93,7 +97,7 @@ class list_attempt {
     const auto& file = message_.at->map->file();
     if (may_be_empty || says_not_found(response, file, rendered.document_pointer)) {
       if (auto unclear = verdict_of_lookup(response, rendered, file)) return *std::move(unclear);
-      out = found_nothing(request.text("on_empty"));
+      out = found_nothing(on_empty);
     }
     if (out.what != request_verdict::acknowledged) return out;
     list_.take_response(request, response.body);
@@ -105,6 +109,21 @@ class list_attempt {
       out.unknown = message_.what.may_repeat;
     }
     return out;
+  }
+
+  /// A server may cut a list without a sign. The rest shows once the first records are changed. It
+  /// needs a further attempt, which is safe only if no write can book twice.
+  std::optional<attempt_result> repeat_searches() {
+    if (!has_written_ || may_book_twice(message_.at->map->file(), list_.requests().back()))
+      return std::nullopt;
+    for (const auto& [request, rendered] : searches_) {
+      const auto changed = list_.used_records(*request);
+      if (changed.empty() || cut_search_ != nullptr) continue;
+      auto outcome = search(*request, rendered, "continue");
+      if (outcome.what != request_verdict::acknowledged) return named(*request, std::move(outcome));
+      if (!std::ranges::includes(changed, list_.used_records(*request))) cut_search_ = request;
+    }
+    return std::nullopt;
   }
 
   [[nodiscard]] attempt_result found_nothing(const std::string& on_empty) const {
@@ -148,6 +167,7 @@ class list_attempt {
   request_list& list_;
   std::vector<connectors::wire_exchange> exchanges_;
   attempt_result result_ = connectors::attempt_booked({});
+  std::vector<std::pair<const json_value*, mapped_request>> searches_;  // as they were sent
   const json_value* cut_search_ = nullptr;
   bool has_booking_document_ = false;  // `result_` has the document of a write
   bool has_written_ = false;           // in this attempt
