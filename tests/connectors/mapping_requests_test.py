@@ -383,13 +383,14 @@ class Lifts(OnOneNode):
         self.assertEqual([one.json for one in self.mes.calls("/off")], [[]])  # the whole lot
 
     def test_a_lift_that_has_timed_out_cannot_undo_the_next_hold(self):
-        self.connect(mapping_of(FLAG), timeout_ms="1000", settle_ms="6000")
+        self.connect(mapping_of(FLAG), timeout_ms="1000", settle_ms="600000")
         self.hold("H1")
         self.until("H1", "enforced")
-        next_block, applied = threading.Event(), threading.Event()
+        next_block, may_end, applied = threading.Event(), threading.Event(), threading.Event()
+        self.addCleanup(may_end.set)
 
         def slowly(book):
-            next_block.wait(3)
+            may_end.wait()
             response = book()
             applied.set()
             return response
@@ -404,8 +405,13 @@ class Lifts(OnOneNode):
         self.release("H1")
         eventually("the lift is under way", lambda: self.mes.calls("/unblock/L1"))
         self.hold("H2")
-        self.until("H2", "enforced")
+        self.until_error("still running")
+        next_block.wait(3)  # a hold that does not wait gets the time to overtake the lift
+        may_end.set()
         eventually("the lift is applied", applied.is_set)
+        settled = {"timeout_ms": "30000", "settle_ms": "1"}
+        self.assertEqual(self.cluster.request("PATCH", self.path, {"settings": settled}).status, 200)
+        self.until("H2", "enforced")
         self.assertTrue(self.mes.blocked())
 
     def test_a_late_lift_leaves_a_lot_blocked_that_is_held_again(self):
