@@ -340,7 +340,8 @@ bool says_not_found(const rest_answer& answer, const json_value& file,
   const auto body = json_value::parse(answer.body);
   if (!body || !document_of(answer, document_pointer).empty()) return false;
   template_renderer render(file, *body, {});
-  return meets_condition(render, condition).value_or(false);
+  const auto is_met = meets_condition(render, condition);
+  return is_met && *is_met;
 }
 
 std::optional<attempt_result> verdict_of_lookup(const rest_answer& answer,
