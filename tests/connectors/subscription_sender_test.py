@@ -235,6 +235,59 @@ class Responses(Hook, unittest.TestCase):
         self.assertEqual(self.endpoint_test().returncode, 0)
 
 
+class HoldOrder(Hook, unittest.TestCase):
+    """A lot announces a hold, and the hold's process announces its release."""
+
+    def refuse(self, text, status):
+        self.refused = text
+        self.listen(lambda request: (status if self.refused and self.refused in request.json["text"] else 200, {}), template="holds_chat")
+
+    def place(self, lot, hold):
+        self.receive(lot := f"{self.name}-{lot}")
+        self.hold(lot, f"{self.name}-{hold}")
+        self.wait_for(f"holds/{self.name}-{hold}", status="enforced")
+
+    def release(self, hold, *lots):
+        for lot in lots:
+            self.must("qms", f"batches/{self.name}-{lot}/release-hold", hold=f"{self.name}-{hold}", reason="test")
+        self.wait_for(f"holds/{self.name}-{hold}", status="released")
+
+    def news(self):
+        return [one.json["text"].split("*")[1].removeprefix("hamburg: ").replace(f"{self.name}-", "") for one in list(self.taken)]
+
+    def news_after_retry(self):
+        self.place("OTHER", "H2")
+        eventually("another hold passes", lambda: "Hold H2 on lot OTHER" in self.news())
+        self.refused = None
+        self.cli("retry", "--all")
+        self.wait_caught_up()
+        return list(dict.fromkeys(self.news()))
+
+    def test_a_release_waits_for_its_hold_and_other_lots_do_not(self):
+        self.refuse("-BAD", 422)
+        self.place("BAD", "H")
+        self.kept("rejected")
+        self.restart()
+        self.place("GOOD", "H")
+        self.release("H", "BAD", "GOOD")
+        self.kept("rejected", "waiting")
+        self.assertEqual(self.news_after_retry(),
+                         ["Hold H on lot GOOD", "Hold H2 on lot OTHER", "Hold H on lot BAD", "The lots of hold H are released"])
+
+    def test_a_release_waits_for_a_hold_that_is_still_repeated(self):
+        self.refuse("-BAD", 500)
+        self.place("BAD", "H")
+        self.release("H", "BAD")
+        self.assertEqual(self.news_after_retry(), ["Hold H2 on lot OTHER", "Hold H on lot BAD", "The lots of hold H are released"])
+
+    def test_a_hold_that_opens_again_waits_for_its_release(self):
+        self.refuse("are released", 422)
+        self.place("FIRST", "H")
+        self.release("H", "FIRST")
+        self.place("NEXT", "H")
+        self.assertEqual(self.news_after_retry()[-2:], ["The lots of hold H are released", "Hold H on lot NEXT"])
+
+
 class TrytonQuality(Hook, unittest.TestCase):
     """A receiver that answers as Tryton's JSON-RPC does."""
 

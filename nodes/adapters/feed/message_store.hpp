@@ -19,7 +19,8 @@ struct kept_message {
   std::string actor;           // "kind/id"
   std::string recipient = {};  // the only one that lacks it; empty = all
   std::string code = {}, reason = {};
-  bool is_waiting = false;  // it is retried without an operator
+  bool is_waiting = false;              // it is retried without an operator
+  std::vector<std::string> holds = {};  // that the event is about
 
   [[nodiscard]] std::string key() const {
     return recipient.empty() ? event : event + " to " + recipient;

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "nodes/adapters/kit/connector_support.hpp"
+#include "nodes/adapters/subscriptions/message_order.hpp"
 
 namespace millrace::connectors::subscriptions {
 namespace {
@@ -20,11 +21,6 @@ constexpr const char* unknown_code = "outcome.unknown";
 
 std::string actor_of(const message& one) { return one.event->meta.kind + '/' + one.event->meta.id; }
 
-/// The messages of one queue leave in their order.
-const std::string& queue_of(const kept_message& one) {
-  return one.recipient.empty() ? one.actor : one.recipient;
-}
-
 kept_message kept_form(const message& one, std::string recipient = {}) {
   return {one.event->id,
           one.event->meta.type,
@@ -32,7 +28,12 @@ kept_message kept_form(const message& one, std::string recipient = {}) {
           std::move(recipient),
           "node.not_ready",
           "It waits for an earlier message that is set aside.",
-          true};
+          true,
+          holds_named_by(*one.event)};
+}
+
+bool waits_behind(const message& one, std::span<const kept_message> earlier) {
+  return !earlier.empty() && must_follow_any(kept_form(one), earlier);
 }
 
 bool concerns_all(const attempt_result& verdict) {
@@ -75,10 +76,10 @@ sent_message log_entry(std::span<const message> group, const send_result& outcom
 message_sender::message_sender(transport& to, feed_source& source, message_store& store,
                                std::optional<std::uint64_t> sent_before)
     : transport_(&to), source_(source), store_(store), sent_before_(sent_before) {
-  std::set<std::string> queues;
-  for (const auto& one : store_.kept())
-    if (queues.insert(queue_of(one)).second && one.is_waiting)
-      histories_[one.key()].unknown_since = started_;
+  const std::span<const kept_message> all(store_.kept());
+  for (std::size_t i = 0; i < all.size(); ++i)
+    if (all[i].is_waiting && !must_follow_any(all[i], all.first(i)))
+      histories_[all[i].key()].unknown_since = started_;
 }
 
 result<void> message_sender::check_pause() const {
@@ -94,10 +95,15 @@ retry_advice message_sender::take_advice() {
 
 result<void> message_sender::send(std::vector<message> messages) {
   // A repeated batch must not queue a message behind a later one that is already set aside.
-  std::set<std::string> kept_later;
+  std::vector<kept_message> kept_later;
   for (auto one = messages.rbegin(); one != messages.rend(); ++one) {
-    if (kept_later.contains(actor_of(*one))) done_.insert(one->event->id);
-    if (is_kept(one->event->id)) kept_later.insert(actor_of(*one));
+    if (is_kept(one->event->id)) {
+      kept_later.push_back(kept_form(*one));
+    } else if (!kept_later.empty()) {
+      const auto earlier = kept_form(*one);
+      const auto follows = [&](const kept_message& later) { return must_follow(later, earlier); };
+      if (std::ranges::any_of(kept_later, follows)) done_.insert(one->event->id);
+    }
   }
   pass run{{std::make_move_iterator(messages.begin()), std::make_move_iterator(messages.end())}};
   while (!run.rest.empty())
@@ -110,9 +116,9 @@ result<void> message_sender::send(std::vector<message> messages) {
 
 result<void> message_sender::send_next(pass& run) {
   const auto& first = run.rest.front();
-  if (suspects_.contains(first.event->id)) run.stalled.insert(actor_of(first));
-  const auto is_passed =
-      run.stalled.contains(actor_of(first)) ? result<bool>(true) : settle_unsent(first);
+  const bool is_stalled = suspects_.contains(first.event->id) || waits_behind(first, run.stalled);
+  if (is_stalled) run.stalled.push_back(kept_form(first));
+  const auto is_passed = is_stalled ? result<bool>(true) : settle_unsent(first);
   if (!is_passed) return is_passed.error();
   if (*is_passed) {
     run.rest.pop_front();
@@ -136,7 +142,7 @@ result<bool> message_sender::settle_unsent(const message& one) {
   if (!one.once.empty())
     if (auto was_sent = store_.was_sent(one.once); !was_sent || *was_sent) return was_sent;
   result<void> outcome;
-  if (has_kept(actor_of(one))) {
+  if (waits_behind(one, store_.kept())) {
     outcome = set_aside(kept_form(one), one);
   } else if (one.fault) {
     outcome = keep_failed(kept_form(one), one, attempt_refused(one.fault->detail));
@@ -157,8 +163,8 @@ result<bool> message_sender::settle_unsent(const message& one) {
 result<std::vector<message>> message_sender::take_group(pass& run) {
   const auto can_join = [&](const message& one) {
     return !one.fault && one.once.empty() && !done_.contains(one.event->id) &&
-           !suspects_.contains(one.event->id) && !run.stalled.contains(actor_of(one)) &&
-           !has_kept(actor_of(one));
+           !suspects_.contains(one.event->id) && !waits_behind(one, run.stalled) &&
+           !waits_behind(one, store_.kept());
   };
   std::vector<message> group{run.rest.front()};
   const auto size_max = run.singly > 0 || !group[0].once.empty() ? 1 : transport_->group_size_max();
@@ -197,7 +203,7 @@ result<void> message_sender::follow_failure(pass& run, std::span<const message> 
   if (is_doubtful) {
     for (const auto& one : group) {
       suspects_.insert(one.event->id);
-      run.stalled.insert(actor_of(one));
+      run.stalled.push_back(kept_form(one));
     }
     const auto why = pause(verdict, group.front());
     return ++run.errors < errors_per_pass_max ? check_pause() : result<void>(why);
@@ -213,7 +219,7 @@ result<void> message_sender::follow_failure(pass& run, std::span<const message> 
 result<void> message_sender::send_kept(const renderer& render) {
   if (auto read = store_.refresh(); !read) return read;
   const auto recipients = transport_->recipients();
-  std::set<std::string> stalled;
+  std::vector<kept_message> stalled;
   unsigned count = 0;
   for (const auto& kept : std::vector(store_.kept())) {
     const auto key = kept.key();
@@ -221,14 +227,14 @@ result<void> message_sender::send_kept(const renderer& render) {
       if (auto removed = store_.remove(kept); !removed) return removed;
       continue;
     }
-    if (!stalled.insert(queue_of(kept)).second || !kept.is_waiting) continue;
-    if (const auto past = histories_.find(key);
-        past != histories_.end() && steady::now() < past->second.due)
-      continue;
-    if (++count > resent_per_call_max) break;
-    if (auto sent = send_again(kept, render); !sent) return sent;
-    if (std::ranges::count(store_.kept(), key, &kept_message::key) == 0)
-      stalled.erase(queue_of(kept));
+    const auto past = histories_.find(key);
+    const bool is_due = past == histories_.end() || past->second.due <= steady::now();
+    if (kept.is_waiting && is_due && !must_follow_any(kept, stalled)) {
+      if (++count > resent_per_call_max) break;
+      if (auto sent = send_again(kept, render); !sent) return sent;
+      if (std::ranges::count(store_.kept(), key, &kept_message::key) == 0) continue;
+    }
+    stalled.push_back(kept);
   }
   return {};
 }
@@ -383,9 +389,9 @@ bool message_sender::is_kept(const std::string& event) const {
   });
 }
 
-bool message_sender::has_kept(const std::string& queue) const {
+bool message_sender::has_kept(const std::string& recipient) const {
   return std::ranges::any_of(store_.kept(),
-                             [&](const kept_message& one) { return queue_of(one) == queue; });
+                             [&](const kept_message& one) { return one.recipient == recipient; });
 }
 
 bool message_sender::is_full(bool for_recipient) const {

@@ -1,6 +1,6 @@
 // Decides what follows each result of a subscription's transport: go on, repeat, pause, or set the
-// message aside. The results mean what they mean for deliveries. Order is kept for each actor, and
-// for each recipient that has refused a message.
+// message aside. The results mean what they mean for deliveries. message_order.hpp says which
+// messages wait for each other.
 #pragma once
 
 #include <deque>
@@ -42,8 +42,8 @@ class message_sender {
   /// One run through the messages of a batch.
   struct pass {
     std::deque<message> rest;
-    std::set<std::string> stalled = {};  // actors whose next message waits for a later pass
-    std::size_t singly = 0;              // how many go alone, to find the one at fault
+    std::vector<kept_message> stalled = {};  // these wait for a later pass
+    std::size_t singly = 0;                  // how many go alone, to find the one at fault
     unsigned errors = 0;
   };
 
@@ -64,7 +64,7 @@ class message_sender {
   error pause(const attempt_result& verdict, const message& one);
   [[nodiscard]] std::vector<std::string> open_recipients() const;
   [[nodiscard]] bool is_kept(const std::string& event) const;
-  [[nodiscard]] bool has_kept(const std::string& queue) const;
+  [[nodiscard]] bool has_kept(const std::string& recipient) const;
   [[nodiscard]] bool is_full(bool for_recipient) const;
 
   transport* transport_;
