@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 
+#include "cluster/api/retry_rule.hpp"
 #include "cluster/api/unknown_outcome.hpp"
 #include "cluster/base/check.hpp"
 #include "cluster/base/traced_correlation.hpp"
@@ -33,6 +34,10 @@ bool was_refused(std::string_view error) {
 /// trusted.
 bool may_be_booked(std::string_view error) {
   return !was_refused(error) && !error.starts_with("HTTP 4") && !error.starts_with("mapping.");
+}
+
+retry_limits retry_limits_of(const outbox_limits& all) {
+  return {all.attempts_max, all.outage_us_max, all.backoff_first_us, all.backoff_us_max};
 }
 }  // namespace
 
@@ -345,10 +350,6 @@ void outbox::verdict(std::uint64_t number, std::uint32_t attempt, const attempt_
       settle(number, *p.what, engine::DeliveryEnd::dead, r, ended);
       return;
     case attempt_result::verdict::gone:
-      e.gate.pause(timestamp::from_micros(now.micros() + limits_.outage_us_max),
-                   "the endpoint returned 410 Gone");
-      fail(e, number, r, now, ended);
-      return;
     case attempt_result::verdict::retry:
       fail(e, number, r, now, ended);
       return;
@@ -358,6 +359,14 @@ void outbox::verdict(std::uint64_t number, std::uint32_t attempt, const attempt_
 void outbox::fail(endpoint& e, std::uint64_t number, const attempt_result& r, timestamp now,
                   std::vector<delivery_end>& ended) {
   auto& i = e.items.find(number)->second;
+  // Time in which no leader ran says nothing about the endpoint.
+  const auto since = std::max({i.due_from, i.retried_at, e.gate.window_end(), took_over_});
+  const auto step =
+      step_after_failure(r, {i.answered, i.others_pass, i.in_doubt, now.micros() - since.micros()},
+                         retry_limits_of(limits_));
+  if (step.gone_us > 0)
+    e.gate.pause(timestamp::from_micros(now.micros() + step.gone_us),
+                 "the endpoint returned 410 Gone");
   if (r.endpoint_failure && !r.answered)
     e.gate.trip(now);
   else
@@ -368,21 +377,14 @@ void outbox::fail(endpoint& e, std::uint64_t number, const attempt_result& r, ti
   e.last_failure = now;
   e.last_error = r.detail;
   i.last_error = r.detail;
-  // Where nothing passes it is the endpoint that is ill, and that makes no dead letters.
-  if (r.answered && i.others_pass) ++i.answered;
-  // Time in which no leader ran says nothing about the endpoint.
-  const auto since = std::max({i.due_from, i.retried_at, e.gate.window_end(), took_over_});
-  // With both flags (404) it is the message's fault as soon as it recurs while others pass.
-  const bool singled_out = r.endpoint_failure && r.answered && i.others_pass && i.answered > 1;
-  if (singled_out || i.answered >= limits_.attempts_max ||
-      since.micros() + limits_.outage_us_max < now.micros()) {
+  i.answered = static_cast<std::uint16_t>(step.errors);
+  if (step.gives_up) {
     auto last = r;
-    last.unknown = i.in_doubt;
+    last.unknown = step.in_doubt;
     settle(number, i, engine::DeliveryEnd::dead, last, ended);
     return;
   }
-  const auto wait =
-      std::max<std::int64_t>(backoff(i.attempts), std::int64_t{r.retry_after_ms} * 1000);
+  const auto wait = step.wait_us(backoff(i.attempts));
   make_ready(e, number, i, timestamp::from_micros(now.micros() + wait));
   // An outage may not have opened the breaker yet. But a hold that keeps failing while other
   // deliveries pass has a problem of its own.
@@ -429,9 +431,7 @@ void outbox::settle(std::uint64_t number, item& i, engine::DeliveryEnd how, cons
 }
 
 std::int64_t outbox::backoff(std::uint32_t attempts) {
-  const auto doubled = limits_.backoff_first_us
-                       << std::min<std::uint32_t>(attempts > 0 ? attempts - 1 : 0, 20);
-  const auto base = std::min(doubled, limits_.backoff_us_max);
+  const auto base = retry_limits_of(limits_).backoff_us(attempts);
   return base / 2 +
          static_cast<std::int64_t>(random_() % static_cast<std::uint64_t>(base));  // 50 % .. 150 %
 }

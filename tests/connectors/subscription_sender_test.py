@@ -162,6 +162,12 @@ class Responses(Hook, unittest.TestCase):
             eventually("the event arrives", lambda: "/lots" in [one.path for one in list(receiver.requests)])
             self.assertEqual([one["source"] for one in self.rejected()], [f"batch/{self.name}"])
 
+    def test_a_404_that_recurs_while_others_pass_is_final_as_for_a_delivery(self):
+        self.listen(lambda request: (404 if b"-BAD" in request.body else 200, {}), mapping=LOTS)
+        self.receive(f"{self.name}-BAD")
+        self.receive(self.name)
+        self.assertEqual(eventually("it is set aside", self.rejected)[0]["status"], "rejected")
+
     def test_a_conflict_with_a_repeat_stops_no_other_lot(self):
         responses = [None]
         self.listen(lambda request: (responses.pop() if responses else (409, {})) if b"-LOST" in request.body else (200, {}), mapping=LOTS)

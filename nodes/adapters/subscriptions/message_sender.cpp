@@ -1,5 +1,5 @@
-// An error such as HTTP 500 can be the fault of the message or of the receiver. The message is set
-// aside only if it fails again after another one has succeeded, so an outage sets nothing aside.
+// The feed's cursor waits for a message until it is known to be at fault itself, so an outage sets
+// nothing aside.
 #include "nodes/adapters/subscriptions/message_sender.hpp"
 
 #include <spdlog/spdlog.h>
@@ -14,9 +14,8 @@ namespace {
 using verdict_kind = attempt_result::verdict;
 using std::chrono::milliseconds;
 
-constexpr unsigned errors_per_message_max = 10, errors_per_pass_max = 2, resent_per_call_max = 50;
-constexpr milliseconds kept_backoff_min{200}, kept_backoff_max{60'000};
-constexpr std::chrono::hours gone_pause{72};
+constexpr unsigned errors_per_pass_max = 2, resent_per_call_max = 50;
+constexpr retry_limits message_retries;
 constexpr const char* unknown_code = "outcome.unknown";
 
 std::string actor_of(const message& one) { return one.event->meta.kind + '/' + one.event->meta.id; }
@@ -34,11 +33,6 @@ kept_message kept_form(const message& one, std::string recipient = {}) {
 
 bool waits_behind(const message& one, std::span<const kept_message> earlier) {
   return !earlier.empty() && must_follow_any(kept_form(one), earlier);
-}
-
-bool concerns_all(const attempt_result& verdict) {
-  return verdict.what == verdict_kind::gone ||
-         (verdict.what == verdict_kind::retry && verdict.tried && !verdict.answered);
 }
 
 error at_event(std::string code, const std::string& detail, const message& one) {
@@ -145,7 +139,7 @@ result<bool> message_sender::settle_unsent(const message& one) {
   if (waits_behind(one, store_.kept())) {
     outcome = set_aside(kept_form(one), one);
   } else if (one.fault) {
-    outcome = keep_failed(kept_form(one), one, attempt_refused(one.fault->detail));
+    outcome = keep_refused(kept_form(one), one, attempt_refused(one.fault->detail));
   } else if (const auto all = transport_->recipients(); !all.empty() && open_recipients().empty()) {
     // Nobody gets it now, so it must not be given up at the limit.
     outcome = set_aside(kept_form(one, all.front()), one);
@@ -181,16 +175,11 @@ result<std::vector<message>> message_sender::take_group(pass& run) {
 }
 
 result<void> message_sender::follow_failure(pass& run, std::span<const message> group,
-                                            attempt_result verdict) {
-  if (concerns_all(verdict)) return pause(verdict, group.front());
-  auto& past = histories_[group.front().event->id];
-  // Nothing can overtake a page of the snapshot, so earlier successes have to do.
-  const bool is_snapshot = group.front().event->meta.type == snapshot_type;
-  const bool have_others_passed =
-      past.errors > 1 && successes_ > (is_snapshot ? 0 : past.successes);
-  past.successes = successes_;
-  const bool is_doubtful =
-      verdict.what == verdict_kind::retry && verdict.tried && !have_others_passed;
+                                            const attempt_result& verdict) {
+  auto step = note_failure(group.front().event->id, group.front(), verdict);
+  for (const auto& one : group.subspan(1)) note_failure(one.event->id, one, verdict);
+  if (step.at_fault == retry_step::fault::receiver) return pause(step, verdict, group.front());
+  const bool is_doubtful = step.at_fault == retry_step::fault::unclear;
   // Alone, its messages would have new ids, and a receiver that has the group would take them.
   const bool must_stay_whole =
       verdict.what == verdict_kind::retry && verdict.unknown && (is_doubtful || !verdict.tried);
@@ -205,12 +194,12 @@ result<void> message_sender::follow_failure(pass& run, std::span<const message> 
       suspects_.insert(one.event->id);
       run.stalled.push_back(kept_form(one));
     }
-    const auto why = pause(verdict, group.front());
+    const auto why = pause(step, verdict, group.front());
     return ++run.errors < errors_per_pass_max ? check_pause() : result<void>(why);
   }
-  if (group.size() > 1) verdict.what = verdict_kind::dead;
+  if (group.size() > 1) step.gives_up = true;
   for (const auto& one : group) {
-    if (auto kept = keep_failed(kept_form(one), one, verdict); !kept) return kept;
+    if (auto kept = keep_failed(kept_form(one), one, verdict, step); !kept) return kept;
     done_.insert(one.event->id);
   }
   return {};
@@ -250,7 +239,7 @@ result<void> message_sender::send_again(kept_message kept, const renderer& rende
   if (!made) return made.error();
   if (!*made) return store_.remove(kept);
   const auto& one = **made;
-  if (one.fault) return keep_failed(std::move(kept), one, attempt_refused(one.fault->detail));
+  if (one.fault) return keep_refused(std::move(kept), one, attempt_refused(one.fault->detail));
   const bool is_for_all = kept.recipient.empty();
   if (is_for_all) {
     const auto was_sent = one.once.empty() ? result<bool>(false) : store_.was_sent(one.once);
@@ -267,25 +256,49 @@ result<void> message_sender::send_again(kept_message kept, const renderer& rende
   }
   const auto refusal = outcome.refusals.find(kept.recipient);
   const auto& verdict = refusal != outcome.refusals.end() ? refusal->second : outcome.verdict;
-  if (concerns_all(verdict)) return pause(verdict, one);
-  return keep_failed(std::move(kept), one, verdict);
+  const auto step = note_failure(kept.key(), one, verdict);
+  if (step.at_fault == retry_step::fault::receiver) return pause(step, verdict, one);
+  return keep_failed(std::move(kept), one, verdict, step);
+}
+
+retry_step message_sender::note_failure(const std::string& key, const message& one,
+                                        const attempt_result& verdict) {
+  auto& past = histories_[key];
+  const auto now = steady::now();
+  // Nothing can overtake a page of the snapshot, so earlier successes have to do.
+  const bool stops_all = one.event->meta.type == snapshot_type && !past.kept_since;
+  const retry_history known{
+      .errors = past.errors,
+      .others_pass = past.errors == 0 || successes_ > (stops_all ? 0 : past.successes),
+      .in_doubt = past.unknown_since.has_value(),
+      .waited_us = (now - past.kept_since.value_or(now)) / std::chrono::microseconds(1)};
+  const auto step = step_after_failure(verdict, known, message_retries);
+  ++past.attempts;
+  past.errors = step.errors;
+  if (verdict.unknown) past.unknown_since = now;
+  if (step.at_fault != retry_step::fault::receiver) past.successes = successes_;
+  return step;
+}
+
+result<void> message_sender::keep_refused(kept_message kept, const message& one,
+                                          const attempt_result& verdict) {
+  const auto step = note_failure(kept.key(), one, verdict);
+  return keep_failed(std::move(kept), one, verdict, step);
 }
 
 result<void> message_sender::keep_failed(kept_message kept, const message& one,
-                                         const attempt_result& verdict) {
+                                         const attempt_result& verdict, const retry_step& step) {
   const auto key = kept.key();
   auto& past = histories_[key];
-  const auto backoff = kept_backoff_min * (1 << std::min(past.attempts, 10U));
-  past.due =
-      steady::now() + std::max<milliseconds>(std::min<milliseconds>(backoff, kept_backoff_max),
-                                             milliseconds(verdict.retry_after_ms));
+  if (!past.kept_since) past.kept_since = steady::now();
+  past.due = steady::now() +
+             std::chrono::microseconds(step.wait_us(message_retries.backoff_us(past.attempts)));
   const bool is_unknown = verdict.unknown || (verdict.what == verdict_kind::retry &&
-                                              past.unknown_since && verdict.answered);
+                                              step.in_doubt && (verdict.answered || step.gives_up));
   const std::string code = one.fault    ? one.fault->code
                            : is_unknown ? unknown_code
                                         : "request.invalid";
-  const bool is_waiting =
-      verdict.what == verdict_kind::retry && past.errors < errors_per_message_max;
+  const bool is_waiting = !step.gives_up;
   // A repeated failure is not worth a journal entry.
   if (is_waiting && kept.is_waiting && kept.code == code) return {};
   kept.code = code;
@@ -325,13 +338,6 @@ send_result message_sender::attempt_group(std::span<const message> group,
   if (outcome.verdict.what == verdict_kind::acknowledged) {
     ++successes_;
     has_advanced_ = true;
-    return outcome;
-  }
-  for (const auto& one : group) {
-    auto& past = histories_[key_of(one)];
-    ++past.attempts;
-    if (outcome.verdict.answered) ++past.errors;
-    if (outcome.verdict.unknown) past.unknown_since = steady::now();
   }
   return outcome;
 }
@@ -349,7 +355,7 @@ result<void> message_sender::finish(const message& one, const send_result& outco
       spdlog::warn("event {} is not sent to {}, and cannot be set aside", kept.event, recipient);
       continue;
     }
-    auto stored = is_queued ? set_aside(kept, one) : keep_failed(kept, one, refusal->second);
+    auto stored = is_queued ? set_aside(kept, one) : keep_refused(kept, one, refusal->second);
     if (!stored) return stored;
   }
   return one.once.empty() ? result<void>() : store_.note_sent(one.once);
@@ -366,11 +372,12 @@ result<void> message_sender::set_aside(const kept_message& kept, const message& 
   return why;
 }
 
-error message_sender::pause(const attempt_result& verdict, const message& one) {
+error message_sender::pause(const retry_step& step, const attempt_result& verdict,
+                            const message& one) {
   last_error_ = at_event("client.connection", verdict.detail, one);
-  paused_until_ = steady::now() + milliseconds(verdict.retry_after_ms);
-  if (verdict.what != verdict_kind::gone) return last_error_;
-  paused_until_ = steady::now() + gone_pause;
+  paused_until_ =
+      steady::now() + std::chrono::microseconds(std::max(step.retry_after_us, step.gone_us));
+  if (step.gone_us == 0) return last_error_;
   last_error_.detail +=
       " The receiver is gone, so the subscription pauses for 72 hours, or until its settings "
       "change.";

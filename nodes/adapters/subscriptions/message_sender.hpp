@@ -1,10 +1,10 @@
-// Decides what follows each result of a subscription's transport: go on, repeat, pause, or set the
-// message aside. The results mean what they mean for deliveries. message_order.hpp says which
-// messages wait for each other.
+// Sends a subscription's messages, and repeats, pauses or sets aside as retry_rule.hpp says.
+// message_order.hpp says which messages wait for each other.
 #pragma once
 
 #include <deque>
 
+#include "cluster/api/retry_rule.hpp"
 #include "nodes/adapters/feed/message_store.hpp"
 #include "nodes/adapters/subscriptions/subscription.hpp"
 
@@ -37,6 +37,7 @@ class message_sender {
     unsigned attempts = 0, errors = 0;
     std::uint64_t successes = 0;                      // of the sender, at its latest error
     std::optional<steady::time_point> unknown_since;  // the receiver may have it
+    std::optional<steady::time_point> kept_since;
     steady::time_point due;
   };
   /// One run through the messages of a batch.
@@ -51,9 +52,15 @@ class message_sender {
   /// True if the message is done without an attempt.
   result<bool> settle_unsent(const message& one);
   result<std::vector<message>> take_group(pass& run);
-  result<void> follow_failure(pass& run, std::span<const message> group, attempt_result verdict);
+  result<void> follow_failure(pass& run, std::span<const message> group,
+                              const attempt_result& verdict);
   result<void> send_again(kept_message kept, const renderer& render);
-  result<void> keep_failed(kept_message kept, const message& one, const attempt_result& verdict);
+  /// Adds the failure to the history of the message with that key.
+  retry_step note_failure(const std::string& key, const message& one,
+                          const attempt_result& verdict);
+  result<void> keep_refused(kept_message kept, const message& one, const attempt_result& verdict);
+  result<void> keep_failed(kept_message kept, const message& one, const attempt_result& verdict,
+                           const retry_step& step);
 
   send_result attempt_group(std::span<const message> group, std::vector<std::string> recipients,
                             const kept_message* kept);
@@ -61,7 +68,7 @@ class message_sender {
   result<void> finish(const message& one, const send_result& outcome);
   result<void> set_aside(const kept_message& kept, const message& one);
   /// For a failure that concerns all messages.
-  error pause(const attempt_result& verdict, const message& one);
+  error pause(const retry_step& step, const attempt_result& verdict, const message& one);
   [[nodiscard]] std::vector<std::string> open_recipients() const;
   [[nodiscard]] bool is_kept(const std::string& event) const;
   [[nodiscard]] bool has_kept(const std::string& recipient) const;

@@ -5,6 +5,7 @@
 
 #include <spdlog/spdlog.h>
 
+#include "cluster/api/retry_rule.hpp"
 #include "nodes/common/correlation.hpp"
 #include "nodes/common/wall_clock.hpp"
 #include "nodes/gateway/feeds/feed_events.hpp"
@@ -18,7 +19,7 @@ using std::chrono::milliseconds;
 
 constexpr milliseconds follower_pause{500}, save_interval_max{1'000}, report_interval{10'000};
 constexpr milliseconds secret_check_interval{1'000};
-constexpr milliseconds backoff_min{250}, backoff_max{8'000};
+constexpr retry_limits feed_retries{.backoff_first_us = 250'000, .backoff_us_max = 8'000'000};
 constexpr milliseconds keep_alive_interval{10'000};  // a closed connection restarts the snapshots
 constexpr std::uint64_t unsaved_entries_max = 100;
 constexpr std::size_t reports_per_outage_max = 10;
@@ -64,8 +65,8 @@ milliseconds feed_runner::step() {
   const auto advice = sink_ ? sink_->take_advice() : connectors::retry_advice();
   if (advice.has_advanced) failures_ = 0;
   note_failure(more.error());
-  return std::min(advice.wait.value_or(backoff_min * (1 << std::min(failures_ - 1, 5u))),
-                  backoff_max);
+  const milliseconds backoff(feed_retries.backoff_us(failures_) / 1000);
+  return std::min(advice.wait.value_or(backoff), milliseconds(feed_retries.backoff_us_max / 1000));
 }
 
 result<bool> feed_runner::advance() {
