@@ -515,6 +515,12 @@ class Mail(OneNode, unittest.TestCase):
         self.wait_caught_up()
         self.assertEqual(self.subjects(), [f"Hold H2 on lot {self.name} (and 1 more)"])
 
+    def test_a_wrong_client_secret_pauses(self):
+        with Stub(lambda _: (401, {"error": "invalid_client"})) as issuer:
+            client = {"password": None, "token_url": issuer.url, "client_id": "app", "client_secret": "wrong"}
+            self.endpoint = self.own_feed(**self.start_server("xoauth2") | client)
+            self.assertIn("invalid_client. To avoid a lockout, logons pause", self.error())
+
     def test_oauth2(self):
         tokens = ["expired", "mail-token"]
         with Stub(lambda _: (200, {"access_token": tokens.pop(0), "expires_in": 3600})) as issuer:

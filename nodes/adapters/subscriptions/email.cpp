@@ -124,10 +124,7 @@ class mailer final : public transport {
     if (auto allowed = logons.check(); !allowed) return allowed;
     const auto token = tokens_ ? tokens_->log_in(given.integer("timeout_ms"))
                                : result<http_headers>(http_headers());
-    if (!token)
-      return token.error().code == "auth.invalid"
-                 ? logons.note_refusal({token.error().code, token.error().detail + '.'})
-                 : token.error();
+    if (!token) return token.error();
     const auto addresses = permitted_addresses(context_);
     if (!addresses) return addresses.error();
     auto pinned = given.text("host") + ':' + given.text("port") + ':';
@@ -202,6 +199,7 @@ result<std::unique_ptr<transport>> open_mailer(const endpoint_context& context,
   if (has_token) {
     auto access = http_access_of(given, context.allow_loopback);
     access.username.clear();
+    access.logons = std::make_shared<logon_pause>(given);
     auto client = guarded_client::open(std::move(access));
     if (!client) return client.error();
     tokens = *std::move(client);
