@@ -30,7 +30,7 @@ using lots::Verdict;
 constexpr std::string_view ask_start = "start", ask_usage = "usage", ask_cancel = "cancel",
                            ask_hold = "hold", ask_namesakes = "namesakes";
 
-constexpr std::uint32_t namesakes_max = 1000;
+constexpr std::uint32_t namesakes_per_page = 100;
 
 bool exists(const lots::StateT& state) { return !state.batch.empty() && state.refused.empty(); }
 
@@ -449,6 +449,10 @@ made cancel(const lots::StateT& state, const lots::CancelT& c, context& ctx) {
   return d;
 }
 
+void find_namesakes(made& d, const lots::StateT& state, std::string_view after) {
+  d.find_page("inspection", {{"qms_id", state.qms_id}}, ask_namesakes, after, namesakes_per_page);
+}
+
 made started(const lots::StateT& state, const answer& a, context& ctx) {
   made d;
   const auto command = state.pending ? state.pending->id : a.origin;
@@ -484,8 +488,7 @@ made started(const lots::StateT& state, const answer& a, context& ctx) {
   const bool planned = resolve(released, created.material, ctx);
   d.emit(std::move(created));
   if (planned) d.emit(std::move(released));
-  if (later_verdict_corrects(state.qms_id, ctx))
-    d.find("inspection", {{"qms_id", state.qms_id}}, ask_namesakes, namesakes_max);
+  if (later_verdict_corrects(state.qms_id, ctx)) find_namesakes(d, state, {});
   d.settle(command);
   return d;
 }
@@ -508,9 +511,13 @@ made hold_former_lots(const lots::StateT& state, const answer& a, context& ctx) 
     hold.type = lot::HoldType::quality;
     hold.reason =
         "inspection " + state.qms_id + " of the quality system now names lot " + state.batch;
+    hold.reason += hold.hold == id
+                       ? "; retest this lot"
+                       : "; retest this lot, and then release this hold, which no retest ends";
     hold.source = "inspection/" + std::string(id);
     d.ask<lot::schema>(earlier->batch, hold, ask_hold, Lane::hold);
   }
+  if (a.truncated && !a.found.empty()) find_namesakes(d, state, a.found.back());
   return d;
 }
 

@@ -66,6 +66,35 @@ class CorrectedVerdicts(MappedCase):
         self.expect_held("L")
         self.expect("batches/OTHER", allocatable="5")
 
+    def receive_other(self, lot="OTHER"):
+        self.must("erp", f"batches/{lot}/receive", {"material": "4711", "quantity": "5", "unit": "KGM", "stock": "quality_inspection"})
+
+    def test_the_first_lot_is_found_behind_a_page_of_other_inspections(self):
+        for number in range(101):
+            self.receive_other(f"A-{number}")
+            self.must("qms", f"inspections/A-{number}/create", {"batch": f"A-{number}", "qms_id": "7"})
+        self.test_a_verdict_that_moves_to_another_lot_holds_the_first()
+
+    def test_the_hold_of_a_moved_verdict_says_how_it_ends(self):
+        self.test_a_verdict_that_moves_to_another_lot_holds_the_first()
+        for version in (3, 4):
+            self.must("qms", "batches/L/release-hold", {"hold": self.state("batches/L")["holds"][0]["hold"], "reason": "test"})
+            self.verdict(version, "accept", lot="OTHER")
+            self.expect_held("L")
+            self.assertIn("then release this hold", self.state("batches/L")["holds"][0]["reason"])
+
+    def test_a_retest_ends_the_first_hold_of_a_moved_verdict(self):
+        self.test_a_verdict_that_moves_to_another_lot_holds_the_first()
+        self.verdict(3, "accept")
+        self.expect_lot([], unrestricted=10)
+
+    def test_without_the_rule_one_inspection_can_free_several_lots(self):
+        self.receive_other()
+        self.verdict(1, "accept")
+        self.verdict(2, "accept", lot="OTHER")
+        self.expect("batches/OTHER", allocatable="5")
+        self.expect_lot([], unrestricted=10)
+
     def test_a_corrected_result_that_fails_holds_the_released_lot(self):
         self.verdict(1, "accept")
         self.verdict(2, "accept", "rejected", pressure="12")
