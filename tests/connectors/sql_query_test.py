@@ -74,6 +74,8 @@ class Vendor(PlantSteps):
         self.assertIn("more than 60", self.cli("recall", "--batch", "L"))
         self.assertIn("more than 60", json.dumps(self.cluster.get(f"/v1/views/trace-records?plant={self.plant}&batch=L")["limits"]))
         self.assertIn("It can miss", run("endpoint", "test", self.endpoint, "--plant", self.plant, "--url", self.cluster.url).stdout)
+        self.must("qms", "batches/L/place-hold", hold="H", type="quality", reason="test")
+        eventually("the hold states the limit", lambda: "more than 60" in self.cli("hold", "show", "H"))
 
     def test_a_number_as_watermark_and_a_start(self):
         self.insert((5, "00:00"), (100, "00:00"))

@@ -71,6 +71,7 @@ void print_whole_hold(const json_value& view) {
                      " closed the recall: " + terminal::summary(value_at(one, "/open_customers")));
   terminal::section("Doubts", terminal::doubt_rows(value_at(view, "/doubts").items()),
                     terminal::doubt_columns());
+  print_section(view, "input_limits", "Limits of inputs", {"plant", "endpoint", "may_miss"});
 }
 
 void note_release_effects(const json_value& preview) {

@@ -149,8 +149,9 @@ std::vector<input_reading> input_freshness::readings() const {
   return out;
 }
 
-void await_inputs(core& g, const call_ptr& c, std::set<std::string> plants,
-                  std::function<void(const actors::doubts::reasons&)> then) {
+void await_inputs(
+    core& g, const call_ptr& c, std::set<std::string> plants,
+    std::function<void(const actors::doubts::reasons&, const std::vector<input_reading>&)> then) {
   g.engine.plants(on_thread_of<std::vector<plant_status>>(
       c, [&g, c, wanted = std::move(plants), next = std::move(then)](const auto& all) {
         if (!all) return c->fail(all.error());
@@ -162,7 +163,7 @@ void await_inputs(core& g, const call_ptr& c, std::set<std::string> plants,
                         std::erase_if(late, [](const auto& one) {
                           return one.why->ends != actors::doubts::ends_by::waiting;
                         });
-                        next(late);
+                        next(late, inputs->readings());
                       });
       }));
 }

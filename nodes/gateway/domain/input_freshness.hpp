@@ -54,8 +54,9 @@ class input_freshness : public std::enable_shared_from_this<input_freshness> {
 };
 
 /// Lets the inputs of these plants catch up. `then` gets the reasons of those that are still
-/// reading.
-void await_inputs(core& g, const call_ptr& c, std::set<std::string> plants,
-                  std::function<void(const actors::doubts::reasons&)> then);
+/// reading, and the state of each input.
+void await_inputs(
+    core& g, const call_ptr& c, std::set<std::string> plants,
+    std::function<void(const actors::doubts::reasons&, const std::vector<input_reading>&)> then);
 
 }  // namespace millrace::gateway

@@ -130,6 +130,13 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
   /// The lots are read after this, so an input that catches up later may have reported others.
   void note_late_inputs(actors::doubts::reasons late) { late_inputs_ = std::move(late); }
 
+  void note_input_limits(const std::vector<input_reading>& inputs) {
+    for (const auto& one : inputs)
+      if (!one.may_miss.empty() && whole_.is_in(one.plant))
+        input_limits_.push_back(json_value::make_object(
+            {{"plant", one.plant}, {"endpoint", one.endpoint}, {"may_miss", one.may_miss}}));
+  }
+
   void preview_release() {
     read_lots()->run([self = shared_from_this()] { self->read_release_effects(); });
   }
@@ -427,6 +434,7 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
     add_unread_parts();
     const auto missing = actors::doubts::texts_of(reasons_);
     out.set("doubts", doubts_json(reasons_));
+    if (!input_limits_.empty()) out.set("input_limits", std::move(input_limits_));
     out.set("unavailable", json_texts(unavailable_));
     if (runs_recall() || !missing.empty()) out.set("complete", missing.empty());
     call_->json(200, out.set("incomplete", json_texts(missing)).dump());
@@ -547,7 +555,7 @@ class hold_view : public std::enable_shared_from_this<hold_view> {
   actors::doubts::records known_;
   actors::doubts::reasons reasons_, late_inputs_;
   std::vector<held_lot> lots_;
-  json_value::array escaped_, customers_, decisions_;
+  json_value::array escaped_, customers_, decisions_, input_limits_;
   std::vector<millrace::hold::EscapeT> escapes_;  // as stored, each with its plant
   customer_table_view table_;
   std::map<std::string, std::string> withdrawn_by_;                   // by plant
@@ -586,15 +594,17 @@ void serve_hold(core& g, const call_ptr& c, const std::function<void(hold_view&)
 /// With `fresh`, the hold is read after its plants' inputs have caught up, so that it has the lots
 /// that they report.
 void show_hold(core& g, const call_ptr& c) {
-  const auto show = [&g, c](const actors::doubts::reasons& late) {
-    serve_hold(g, c, [late](hold_view& view) {
+  const auto show = [&g, c](const actors::doubts::reasons& late,
+                            const std::vector<input_reading>& inputs) {
+    serve_hold(g, c, [late, inputs](hold_view& view) {
       view.note_late_inputs(late);
+      view.note_input_limits(inputs);
       view.show();
     });
   };
   if (c->target.get("fresh") != "true" || !c->target.get("cursor").empty() ||
       !is_actor_id(c->param("id")))
-    return show({});
+    return show({}, {});
   find_holds(g, c, c->param("id"), [&g, c, show](const found_holds& found) {
     std::set<std::string> plants;
     for (const auto& one : found.holds)
@@ -624,6 +634,7 @@ void add_hold_view_routes(route_table& routes) {
       decisions: {plant, decision: `placed`|`released`|`recall_closed`, at: Time, by, reason,
                   open_customers?: string[] "At the closing", open_count?: integer}[],
       customer_table: CustomerLine[] "By customer and product",
+      input_limits?: {plant, endpoint, may_miss}[] "Only with fresh=true",
       unavailable: string[], next?,
       complete?: boolean "Never true on a later page, or with reasons=false",
       doubts: Doubt[], incomplete: string[] "Why the hold may not reach everything"})");
