@@ -1,7 +1,13 @@
 import { ApiError, get } from "./client";
 
-export const openRecords = (input?: { rejected: number; discarded: number }) =>
-  input ? input.rejected - input.discarded : 0;
+interface RecordCounts {
+  input?: { rejected: number; discarded: number };
+  feed?: { set_aside?: number };
+}
+
+/** The records that an input has kept, or the messages that a subscription has set aside. */
+export const openRecords = ({ input, feed }: RecordCounts) =>
+  input ? input.rejected - input.discarded : (feed?.set_aside ?? 0);
 
 /** Below feature level 3, a cluster has no replicated endpoints. */
 export const endpointsOf = (plant: string) =>

@@ -88,7 +88,7 @@ function Faults(endpoint: Endpoint) {
 export function CurrentProblems({ plant, name }: { plant: string; name: string }) {
   const { data } = useGet("/v1/plants/{plant}/endpoints/{name}", { plant, name });
   if (!data) return null;
-  const open = (data.output?.dead ?? 0) + openRecords(data.input);
+  const open = (data.output?.dead ?? 0) + openRecords(data);
   return (
     <>
       <Faults {...data} />
@@ -103,8 +103,8 @@ export function CurrentProblems({ plant, name }: { plant: string; name: string }
 }
 
 function Health(endpoint: Endpoint) {
-  const { plant, name, output, input, warnings } = endpoint;
-  const open = (output?.dead ?? 0) + openRecords(input);
+  const { plant, name, output, warnings } = endpoint;
+  const open = (output?.dead ?? 0) + openRecords(endpoint);
   if (output?.paused) return <Badge tone="warn">Paused</Badge>;
   if (faultsOf(endpoint).length)
     return onlyLags(endpoint) ? <Badge tone="warn">Lagging</Badge> : <Badge tone="bad">Failing</Badge>;

@@ -65,9 +65,7 @@ async function loadViews(plant: string) {
     endpoints: endpoints.items,
     disconnected: endpoints.problems,
     problems:
-      parked.exceptions.count +
-      sum(queues.items.map(({ dead }) => dead)) +
-      sum(endpoints.items.map(({ input }) => openRecords(input))),
+      parked.exceptions.count + sum(queues.items.map(({ dead }) => dead)) + sum(endpoints.items.map(openRecords)),
   };
 }
 
@@ -181,11 +179,11 @@ function* endpointFindings({ plant, now, queues, endpoints }: Views): Iterable<F
           href: href("/messages", { plant, endpoint: name }),
         };
     }
-    if (openRecords(input))
+    if (openRecords(endpoint))
       yield {
         rank: Rank.exception,
-        title: count(openRecords(input), "rejected record"),
-        detail: `From the endpoint ${name}`,
+        title: count(openRecords(endpoint), input ? "rejected record" : "unsent message"),
+        detail: `${input ? "From" : "To"} the endpoint ${name}`,
         href: problems,
       };
   }

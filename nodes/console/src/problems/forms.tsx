@@ -78,7 +78,7 @@ export async function approve(problems: Selection) {
 
 /** Whole messages and records are edited one at a time. */
 export const canCorrect = ([first, ...rest]: Selection) =>
-  first.source === "exception" ? !!first.command : isPosting(first) || !rest.length;
+  first.source === "exception" ? !!first.command : isPosting(first) || (!rest.length && !first.isEvent);
 
 const correctPosting: Act = async ({ address = "", body }, fields) => {
   const { plant, id } = parseAddress(address);

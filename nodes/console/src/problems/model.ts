@@ -22,6 +22,8 @@ export interface Problem {
   message?: string;
   /** The other system may have booked this dead letter. */
   outcomeUnknown?: boolean;
+  /** A subscription makes this message from an event, so it cannot be edited. */
+  isEvent?: boolean;
   since?: string;
   correlation?: string;
   body?: unknown;
@@ -94,12 +96,12 @@ async function itemsOf<T>(load: (cursor?: string) => Promise<ListPage<T>>, all: 
   return all ? (await allPages(load)).pages.flatMap(({ items }) => items) : (await load()).items;
 }
 
-async function loadRecords(plant: string, name: string, all: boolean) {
+async function loadRecords(plant: string, name: string, isEvent: boolean, all: boolean) {
   const items = await itemsOf(
     (cursor) => get("/v1/plants/{plant}/endpoints/{name}/rejected", { plant, name, limit, cursor }),
     all,
   );
-  return items.map(({ id, code, key, status, reason, received_at }): Problem => ({
+  return items.map(({ id, code, key, status, reason, received_at, source, summary }): Problem => ({
     source: "rejected_record",
     path: url("/v1/plants/{plant}/endpoints/{name}/rejected/{id}", { plant, name, id }),
     cause: [name, status, code].join(),
@@ -108,6 +110,13 @@ async function loadRecords(plant: string, name: string, all: boolean) {
     message: reason,
     since: received_at,
     plant,
+    ...(isEvent && {
+      isEvent,
+      heading: `A message to ${name} ${status === "waiting" ? "waits to be sent" : "is set aside"}`,
+      subject: eventLabel(summary),
+      address: `${plant}/${source}`,
+      outcomeUnknown: code === "outcome.unknown",
+    }),
   }));
 }
 
@@ -119,7 +128,7 @@ async function loadPlant(plant: string, all: boolean): Promise<Problem[][]> {
     endpointsOf(plant),
   ]);
   const records = await Promise.all(
-    endpoints.items.filter(({ input }) => openRecords(input)).map(({ name }) => loadRecords(plant, name, all)),
+    endpoints.items.filter(openRecords).map(({ name, input }) => loadRecords(plant, name, !input, all)),
   );
   return [dead.map(fromDeadLetter), exceptions.map(fromException), ...records];
 }
