@@ -14,8 +14,10 @@
 #include "actors/inventory/picture/promises.hpp"
 #include "actors/inventory/portions/same_goods.hpp"
 #include "actors/inventory/records/movement_keys.hpp"
+#include "actors/policy/plant_time.hpp"
 #include "cluster/base/sha256.hpp"
 #include "schemas/text.hpp"
+#include "schemas/time_zone.hpp"
 
 namespace millrace::actors::batches {
 
@@ -44,6 +46,18 @@ timestamp expiry_of(const millrace::material::StateT& material, timestamp named,
   if (named.given() || material.shelf_life_days == 0) return named;
   return made_at.plus_ms(day_ms * static_cast<std::int64_t>(material.shelf_life_days));
 }
+
+namespace {
+
+/// A day is kept as its midnight. So is today, because the report may come hours after the goods.
+timestamp time_of_receipt(step& s, const lot::ReceiveT& c) {
+  if (c.occurred_at.given()) return c.occurred_at;
+  if (c.posting_date.empty()) return s.ctx.now();
+  const auto day = start_of_day(c.posting_date, plant_time_zone(s.ctx));
+  return day ? std::min(*day, s.ctx.now()) : s.ctx.now();
+}
+
+}  // namespace
 
 timestamp earlier_arrival(step& s, timestamp occurred_at, const std::string& posting_date) {
   if (!in_force(s.ctx, feature::mass_balance)) return {};
@@ -243,9 +257,7 @@ std::optional<made> take_receipt(step& s, lot::ReceiveT c) {
   event.by = by_whom(s.ctx);
   event.indexed = s.any_size;
   event.named_expiry = c.expires;
-  if (const auto stated = stated_time(s, c.occurred_at, c.posting_date);
-      in_force(s.ctx, feature::scopes))
-    event.dated_at = stated.given() ? stated : s.ctx.now();
+  if (in_force(s.ctx, feature::scopes)) event.dated_at = time_of_receipt(s, c);
   event.in_plant_since = earlier_arrival(s, c.occurred_at, c.posting_date);
   event.places_units = !c.serials.empty() && in_force(s.ctx, feature::holds_follow_stock);
   if (!s.next.material.empty() && event.stock == lot::StockType::unrestricted &&

@@ -1,6 +1,8 @@
 """The field `made`: a period in the plant's local time, and lots whose time of making is not known."""
 
+import datetime
 import unittest
+import zoneinfo
 
 from recall_workbook import records
 from scope_case import Scopes, causes, customers, lots
@@ -138,6 +140,15 @@ class Making(Scopes):
         self.assertEqual(customers(self.assert_recalls("", "B", made="2025-12-23T14:00.."), "possible_shipments"), ["K1"])
         self.assert_recalls("", "B", made="2025-12-22..2025-12-23T00:30")
         self.assert_recalls("", made=["2025-12-22", "2025-12-24"])
+
+    def test_a_receipt_with_todays_date_may_have_come_before_its_report(self):
+        self.shop.deliver("FIRST", dec(1))
+        arrived = now()
+        today = datetime.datetime.fromisoformat(arrived).astimezone(zoneinfo.ZoneInfo("Europe/Berlin")).date()
+        self.shop.receive("F", 10, "FLOUR", posting_date=str(today))
+        self.assert_recalls("F", received=str(today))
+        self.assert_recalls("", "F", received=f"{today}..{arrived}")
+        self.assert_recalls("", received=f"{now()}..")
 
     def test_a_signature_ends_the_doubt_about_an_undecided_lot(self):
         self.shop.make("FIRST", dec(1), "ROLL")

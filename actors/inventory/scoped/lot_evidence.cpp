@@ -68,7 +68,10 @@ class arrivals {
   [[nodiscard]] span time_of(timestamp stated, timestamp booked) const {
     if (booked == state_.received_at && (state_.opening_stock || state_.counted_in))
       return span_of({}, booked);
-    return stated.given() ? instant_or_day(stated, zone_) : span_of(booked, booked);
+    if (!stated.given()) return span_of(booked, booked);
+    // The goods of a day had arrived when they were reported.
+    return span_of(stated,
+                   std::clamp<timestamp>(booked, stated, instant_or_day(stated, zone_).until));
   }
 
   void add_receipts() {
