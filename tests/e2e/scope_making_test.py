@@ -7,7 +7,7 @@ import zoneinfo
 from recall_workbook import records
 from scope_case import Scopes, causes, customers, lots
 from scope_shop import days, dec, now
-from shop import line
+from shop import amount, line
 
 CHRISTMAS = {"material": ["BUN", "ROLL"], "made": days(23, 25)}
 
@@ -164,6 +164,19 @@ class Making(Scopes):
         self.shop.deliver("BOUGHT", dec(27), "BUN", supplier="ACME")
         self.assert_recalls("", "BOUGHT", material="BUN", made=days(23, 25))
         self.assert_recalls("", made=days(23, 28))
+
+    def test_a_receipt_without_a_supplier_is_bought_unless_the_plant_makes_the_material(self):
+        self.shop.make("FIRST", dec(1), "ROLL")
+        self.shop.define("JAM", routing=[])
+        for material in "JAM", "BUN":
+            self.shop.deliver(material, dec(27), material)
+        scope = {"material": ["JAM", "BUN"], "made": days(10, 12)}
+        self.assert_recalls("", "JAM", **scope)
+        body = {"report": "R", "occurred_at": dec(27), "inputs": [{"batch": "FIRST"} | amount(1)]}
+        self.shop.send("erp", "batches/JAM/made-from", body)
+        self.assert_recalls("", **scope)
+        self.shop.send("erp", "batches/JAM/reverse-made-from", {"report": "R", "reason": "Wrong lot"})
+        self.assert_recalls("", "JAM", **scope)
 
     def test_a_period_before_the_opening_stock_is_before_the_history(self):
         self.shop.deliver("OPENING", dec(24), opening_stock=True)

@@ -57,9 +57,17 @@ class arrivals {
     last_output_ = std::max(last_output_, when.from);
   }
 
+  [[nodiscard]] bool is_made_here() const {
+    const auto* product = reader_.material(id_.plant, state_.material);
+    return product != nullptr && std::ranges::any_of(product->revisions, [](const auto& one) {
+             return !one.routing.empty() || !one.components.empty() || one.archived;
+           });
+  }
+
   void add(const std::string& supplier, const std::string& supplier_lot, const span& when) {
-    const bool is_bought = !supplier.empty() || !supplier_lot.empty();
-    if (is_linked_ && !is_bought) return add_output(when);
+    const bool names_source = !supplier.empty() || !supplier_lot.empty();
+    if (is_linked_ && !names_source) return add_output(when);
+    const bool is_bought = names_source || !is_made_here();
     to_.receipts.push_back({std::string(trim_blanks(supplier)),
                             std::string(trim_blanks(supplier_lot)), when, is_bought});
   }
