@@ -132,6 +132,17 @@ class Making(Scopes):
         self.assertTrue(self.cli_recall(f"made={before}..{between}", "--hold", self.hold, "--reason", "Glass", code=(0, 1))["all_held"])
         self.assert_stock(held="B", free="FIRST")
 
+    def test_a_component_without_a_time_starts_the_work_unless_a_confirmation_does(self):
+        self.shop.deliver("F", dec(1))
+        for lot in "UNCONFIRMED", "CONFIRMED":
+            self.shop.start(lot, "BUN", line("FLOUR"))
+        period = f"{now()}..{now()}"
+        self.shop.work("CONFIRMED", now(), now())
+        for lot in "UNCONFIRMED", "CONFIRMED":
+            self.shop.use(lot, "F", "FLOUR")
+            self.shop.output(lot, lot, now())
+        self.assert_recalls("", "UNCONFIRMED", made=period)
+
     def test_a_posting_date_is_a_whole_local_day(self):
         self.shop.make("FIRST", dec(1), "ROLL")
         self.shop.make("B", None, posting_date="2025-12-23")

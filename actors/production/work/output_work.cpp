@@ -81,6 +81,7 @@ class work_assignment {
     if (outputs_.empty()) return;
     assign_confirmations();
     assign_consumptions();
+    assign_untimed_starts();
     for (const auto& one : order_.unposted) assign_unposted(one);
     for (const auto& one : outputs_) assign_production(one);
     for (auto& [id, lot] : lots_) {
@@ -440,6 +441,20 @@ class work_assignment {
       share_with_peers(first, end, done.from,
                        [this, &issued = done](output_lot& lot) { add(lot, issued); });
     }
+  }
+
+  /// Without confirmations, only its components show when work on a lot began. If their report has
+  /// no time, that may have been at any time since the order's release.
+  void assign_untimed_starts() {
+    if (!std::ranges::all_of(order_.confirmations, &po::ConfirmationT::cancelled)) return;
+    std::map<std::string, work> by_output;  // the empty name stands for all
+    for (const auto& one : order_.consumptions)
+      if (is_in_force(one) && !one.backflush && !states_time(one))
+        by_output.try_emplace(one.unassigned ? std::string() : one.output_batch, time_of(one));
+    for (auto& [id, lot] : lots_)
+      for (const auto& name : {id, std::string()})
+        if (const auto found = by_output.find(name); found != by_output.end())
+          add_time_between(lot, found->second.from, lot.last_output, true);
   }
 
   /// An output without equipment comes off that of its operation, by default the last one.
