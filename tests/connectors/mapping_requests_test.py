@@ -566,6 +566,12 @@ class Polls(OnOneNode):
         eventually("a second sweep starts", lambda: len(self.mes.requests) > 2)
         self.assertEqual((self.status()["committed"], [one.json.get("skip") for one in self.mes.requests[:3]]), (20, [None, 10, None]))
 
+    def test_a_page_of_any_size_is_continued_if_it_says_that_there_is_more(self):
+        rows = [order(f"O{n}") | {"id": n} for n in range(5)]
+        self.mes.respond = lambda request: (200, {"has_more": "skip" not in request.json, "result": rows[request.json.get("skip", 0):][:3]})
+        self.poll(page_size=100, body={}, next_body={"skip": {"$from": "/offset", "number": True}})
+        eventually("all are read", lambda: self.status()["committed"] == 5)
+
     def test_a_page_without_success_is_not_an_empty_one(self):
         self.assert_fails({"result": [], "success": False, "message": "no rights"})
 

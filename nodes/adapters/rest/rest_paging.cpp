@@ -165,7 +165,7 @@ result<rest_paging::page_request> rest_paging::next_request(
   // The server's limit may be below the size that was asked for.
   const bool is_last =
       std::ssize(records) < page_size &&
-      !(is_round_count(records.size()) &&
+      !((has_later_pages() ? !records.empty() : is_round_count(records.size())) &&
         shows_further_records(body, records.size(),
                               has_later_pages() ? sweep.records - records.size() : 0));
   if (poll_.has("next_link") || sweep.linked || (!by_token && is_last)) return page_request{};
