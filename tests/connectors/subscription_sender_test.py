@@ -168,6 +168,15 @@ class Responses(Hook, unittest.TestCase):
         self.receive(self.name)
         self.assertEqual(eventually("it is set aside", self.rejected)[0]["status"], "rejected")
 
+    def test_a_lookup_is_empty_if_it_meets_not_found(self):
+        responses = [(200, {"id": 1}), None]
+        rules = mapping({"types": [RECEIVED], "body": {}, "lookup": {"path": "/find", "document": "/id"}},
+                        defaults={"not_found": {"/code": "NO_RECORD"}})
+        self.listen(lambda request: (200, {"success": False, "code": "NO_RECORD"}) if request.method == "GET" else responses.pop(),
+                    mapping=rules, settle_ms="300")
+        self.receive(self.name)
+        eventually("the lost message is sent again", lambda: not responses)
+
     def test_a_conflict_with_a_repeat_stops_no_other_lot(self):
         responses = [None]
         self.listen(lambda request: (responses.pop() if responses else (409, {})) if b"-LOST" in request.body else (200, {}), mapping=LOTS)

@@ -272,7 +272,9 @@ retry_step message_sender::note_failure(const std::string& key, const message& o
       .others_pass = past.errors == 0 || successes_ > (stops_all ? 0 : past.successes),
       .in_doubt = past.unknown_since.has_value(),
       .waited_us = (now - past.kept_since.value_or(now)) / std::chrono::microseconds(1)};
-  const auto step = step_after_failure(verdict, known, message_retries);
+  auto step = step_after_failure(verdict, known, message_retries);
+  // They do not rule out an outage, so such a state is set aside, but still retried.
+  if (stops_all && verdict.what == verdict_kind::retry) step.gives_up = false;
   ++past.attempts;
   past.errors = step.errors;
   if (verdict.unknown) past.unknown_since = now;

@@ -102,7 +102,8 @@ class webhook final : public transport {
   std::optional<attempt_result> look_up(const mapped_request& request,
                                         const send_options& options) {
     const auto response = client_->send(lookup_http_request(url_, request.lookup, timeout_ms_));
-    if (auto known = verdict_of_lookup(rest_answer_of(response), request)) return known;
+    if (auto known = verdict_of_lookup(rest_answer_of(response), request, pages_->file()))
+      return known;
     if (!options.repeat_age || *options.repeat_age >= settle_) return std::nullopt;
     auto out = attempt_failed(unsettled_attempt().detail);
     out.retry_after_ms = static_cast<std::uint32_t>((settle_ - *options.repeat_age).count());
@@ -136,7 +137,7 @@ class webhook final : public transport {
   std::shared_ptr<guarded_client> client_;
   webhook_secrets secrets_;
   bool is_mapped_;
-  const mapping* pages_;  // says which web pages are no acknowledgement
+  const mapping* pages_;  // describes logon pages and empty results
   std::set<std::string> paths_;
 };
 
