@@ -76,11 +76,13 @@ class list_attempt {
 
   attempt_result search(const json_value& request, mapped_request rendered,
                         const std::string& on_empty) {
-    if (message_.remaining_ms() < message_.what.timeout_ms) return late_attempt();
+    // A search books nothing, so it may be cut short by the end of the attempt.
+    const auto timeout_ms = std::min<long>(message_.remaining_ms(), message_.what.timeout_ms);
+    if (timeout_ms <= 0) return late_attempt();
     rendered.lookup = {rendered.method, rendered.path, rendered.body, rendered.document_pointer};
     rendered.response.needs_document = rendered.response.waits_after_202 = false;
     auto sent = message_.at->client->send(
-        lookup_http_request(message_.at->settings.url, rendered.lookup, message_.what.timeout_ms));
+        lookup_http_request(message_.at->settings.url, rendered.lookup, timeout_ms));
     auto& exchange = exchanges_.emplace_back();
     exchange = {rendered.method, rendered.path, rendered.body,
                 sent.status == 0 ? sent.failure : std::to_string(sent.status), sent.body};
