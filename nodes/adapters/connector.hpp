@@ -219,6 +219,7 @@ struct block_reading {
   };
   finding what = finding::intact;
   std::string detail = {};  // for the operator, unless it is intact
+  bool is_unseen = false;   // intact only because the system lacks the lot, as `detail` says
 
   [[nodiscard]] bool covers_holds() const {
     return what == finding::intact || what == finding::surplus;

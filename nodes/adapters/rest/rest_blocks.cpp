@@ -135,9 +135,9 @@ class block_reader {
         return block_reading{gone, "Lot " + lot.text("batch") + " is not blocked in the system."};
     }
     if (is_known) return block_reading{};
-    return block_reading{
-        rule_.text("on_missing") == "intact" ? block_reading::finding::intact : gone,
-        "The system has no record of lot " + lot.text("batch") + '.'};
+    const bool may_lack_it = rule_.text("on_missing") == "intact";
+    return block_reading{may_lack_it ? block_reading::finding::intact : gone,
+                         "The system has no record of lot " + lot.text("batch") + '.', may_lack_it};
   }
 
   const json_value& file_;

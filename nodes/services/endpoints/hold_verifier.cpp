@@ -349,8 +349,8 @@ void hold_verifier::judge(const std::vector<lot_claim>& all,
   std::optional<lot_activity> now;
   for (const auto& claim : all) {
     if (!contradicts(reading, claim.is_released)) {
-      // An intact reading with a detail is no lapse, but has seen no block that would be a proof.
-      if (reading.what == finding::intact && !claim.is_released && claim.run->problem.empty())
+      // Such a reading is no lapse, but has seen no block that would be a proof.
+      if (reading.is_unseen && !claim.is_released && claim.run->problem.empty())
         claim.run->problem = reading.detail;
       // A connector that finds a block too small has not looked for a surplus.
       const bool confirms = !claim.is_released || reading.what == finding::intact;
