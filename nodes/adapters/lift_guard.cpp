@@ -16,7 +16,8 @@ bool covers(const json_value& hold, const freed_stock& freed) {
   if (freed.part_of.empty()) return true;
   if (hold.text("hold") == freed.part_of) return false;
   const auto* units = hold.find("serials");
-  if (units == nullptr || units->items().empty()) return freed.names_units || !hold.has("quantity");
+  if (units == nullptr || units->items().empty())
+    return !hold.has("quantity") || (freed.names_units && hold.text("quantity") != "0");
   return std::ranges::find_first_of(units->items(), freed.serials) != units->items().end();
 }
 

@@ -364,6 +364,9 @@ class Lifts(OnOneNode):
             self.must("qms", "batches/U/release-hold", {"hold": "H1", "reason": "fine", "serials": [unit]})
         lifted = eventually("a lift is sent", lambda: [one.json for one in units.requests if one.path == "/off"])
         self.assertEqual(lifted, [["S2"]])
+        for hold, unit in ("H2", "S1"), ("H1", "S3"):  # H2 stays open, but covers nothing
+            self.must("qms", "batches/U/release-hold", {"hold": hold, "reason": "fine", "serials": [unit]})
+        eventually("all are lifted", lambda: sorted(one.json for one in units.requests if one.path == "/off") == [["S1"], ["S2"], ["S3"]])
 
     def test_a_unit_stays_blocked_while_another_hold_covers_a_quantity(self):
         self.must("erp", "materials/U/define", MATERIAL | {"serial_managed": True})
@@ -374,8 +377,8 @@ class Lifts(OnOneNode):
         for hold, part in ("H1", {"serials": ["S1", "S2"]}), ("H2", {"quantity": "1"}):
             self.must("qms", "batches/U/place-hold", {"hold": hold, "type": "quality", "reason": "burrs"} | part)
             self.until(hold, "enforced")
-        for unit in "S1", "S2":
-            self.must("qms", "batches/U/release-hold", {"hold": "H1", "reason": "fine", "serials": [unit]})
+        for part in {"serials": ["S1"]}, {}:
+            self.must("qms", "batches/U/release-hold", {"hold": "H1", "reason": "fine"} | part)
         self.until("H1", "released")
         self.assertEqual(self.mes.calls("/off"), [])
         self.must("qms", "batches/U/release-hold", {"hold": "H2", "reason": "fine"})
