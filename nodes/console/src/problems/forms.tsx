@@ -59,7 +59,7 @@ export const reject = (problems: Selection) => form("reject", problems, { schema
 
 export function discard(problems: Selection) {
   const outbound = problems[0].source === "dead_letter";
-  const intro = `${outbound ? "The other system will never receive this" : "Millrace will never apply this"}. Discarding cannot be undone.`;
+  const intro = `${outbound || problems[0].isEvent ? "The other system will never receive this" : "Millrace will never apply this"}. Discarding cannot be undone.`;
   return form("discard", problems, { intro, schema: outbound ? undefined : REASON, danger: true });
 }
 
