@@ -454,8 +454,8 @@ made produce(step& s, const lot::ProduceT& c) {
   event.serials = c.serials;
   event.serial_managed = known->serial_managed;
   event.dated = in_force(s.ctx, feature::scopes);
-  const auto made_at = event.dated ? stated_time(s, c.occurred_at, c.posting_date) : c.occurred_at;
-  event.expires = expiry_of(*known, c.expires, made_at.given() ? made_at : s.ctx.now());
+  event.expires =
+      expiry_of(*known, c.expires, start_of_shelf_life(s, c.occurred_at, c.posting_date));
   event.occurred_at = c.occurred_at;
   event.posting_date = c.posting_date;
   event.recognised_at = recognition_of(c, event.stock);

@@ -248,7 +248,8 @@ std::optional<made> take_receipt(step& s, lot::ReceiveT c) {
   event.quality = where.quality;
   event.supplier = c.supplier;
   event.supplier_lot = c.supplier_lot;
-  event.expires = expiry_of(*known, c.expires, c.occurred_at.given() ? c.occurred_at : s.ctx.now());
+  event.expires =
+      expiry_of(*known, c.expires, start_of_shelf_life(s, c.occurred_at, c.posting_date));
   copy_references(c, event);
   event.occurred_at = c.occurred_at;
   event.posting_date = c.posting_date;

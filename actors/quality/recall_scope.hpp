@@ -34,6 +34,7 @@ struct parked_flow {
   timestamp reported_at = {};
   millrace::batch::WorkT work = {};  // the times and the equipment that it states
   std::string product = {};          // of a production, if it names its material
+  std::string posting_date = {};
 };
 
 /// nullopt if the command has no bearing on genealogy. `actor` is "kind/id".

@@ -161,6 +161,19 @@ class Making(Scopes):
         self.assert_recalls("", "F", received=f"{today}..{arrived}")
         self.assert_recalls("", received=f"{now()}..")
 
+    def test_a_parked_report_with_only_a_day_stands_for_that_day(self):
+        self.shop.make("FIRST", dec(1), "ROLL")
+        for day, time in (23, {"occurred_at": dec(22, "23:00")}), (27, {"posting_date": "2025-12-27"}):
+            self.shop.start(f"O{day}")
+            self.shop.confirm("C", 10, f"O{day}", operation="99", status=202, **time)
+            self.assertEqual(causes(self.view(made=f"{dec(day, '13:00')}..{dec(day, '14:00')}")), ["report_undecided"])
+        self.assert_recalls("", made=days(24, 26))
+
+    def test_the_shelf_life_of_a_receipt_starts_on_its_posting_date(self):
+        self.shop.define("JAM", shelf_life_days=10)
+        self.shop.receive("J", 10, "JAM", posting_date="2025-12-20")
+        self.assert_recalls("J", material="JAM", expires="2025-12-30")
+
     def test_a_signature_ends_the_doubt_about_an_undecided_lot(self):
         self.shop.make("FIRST", dec(1), "ROLL")
         self.shop.make("B", None, posting_date="2025-12-23")

@@ -58,4 +58,10 @@ timestamp stated_time(step& s, timestamp occurred_at, const std::string& posting
   return day ? *day : timestamp();
 }
 
+timestamp start_of_shelf_life(step& s, timestamp occurred_at, const std::string& posting_date) {
+  const auto stated =
+      in_force(s.ctx, feature::scopes) ? stated_time(s, occurred_at, posting_date) : occurred_at;
+  return stated.given() ? stated : s.ctx.now();
+}
+
 }  // namespace millrace::actors::batches

@@ -19,5 +19,8 @@ namespace millrace::actors::batches {
 /// The time of the report, else the start of its posting date if that has passed.
 [[nodiscard]] timestamp stated_time(step& s, timestamp occurred_at,
                                     const std::string& posting_date);
+/// That time, or else now. Below feature level 6, a posting date does not count.
+[[nodiscard]] timestamp start_of_shelf_life(step& s, timestamp occurred_at,
+                                            const std::string& posting_date);
 
 }  // namespace millrace::actors::batches

@@ -76,6 +76,9 @@ class arrivals {
   [[nodiscard]] span time_of(timestamp stated, timestamp booked) const {
     if (booked == state_.received_at && (state_.opening_stock || state_.counted_in))
       return span_of({}, booked);
+    // Below feature level 6, a receipt did not keep a posting date that was the day of its booking.
+    if (!stated.given() && !state_.dated)
+      if (const auto day = day_of(local_date(booked, zone_), zone_)) stated = day->from;
     if (!stated.given()) return span_of(booked, booked);
     // The goods of a day had arrived when they were reported.
     return span_of(stated,

@@ -550,14 +550,19 @@ void add_work(output_work& to, const scope& asked, const order_reports& order,
   if (!asked.given.contains.empty()) add_unlinked_inputs(to, order);
 }
 
-finding judge_parked(const scope& asked, work stated, const po::StateT& order,
-                     timestamp reported_at, const machine_reader& machines) {
-  stated.shows = WorkEvidence::both;
-  if (!stated.from.given()) stated.from = std::min(order.released_at, reported_at);
-  if (!stated.until.given()) stated.until = reported_at;
+finding judge_parked(const scope& asked, const work& stated, const std::string& posting_date,
+                     const po::StateT& order, timestamp reported_at,
+                     const machine_reader& machines) {
+  po::ConfirmationT report;
+  report.started = stated.from;
+  report.finished = stated.until;
+  report.posting_date = posting_date;
+  report.equipment = stated.equipment;
+  // Without a release, nothing bounds a report that has no time.
+  const auto earliest = order.released_at.given() ? order.released_at : timestamp::from_micros(1);
   machine_relations relations(asked, order, machines);
   for (const auto& one : order.operations) relations.note_report(stated.equipment, one.work_center);
-  return judge_work(asked, relations.related(std::move(stated)));
+  return judge_work(asked, relations.related(work_of(report, earliest, reported_at, asked.zone)));
 }
 
 std::set<std::string> equipment_of(const order_reports& order) {

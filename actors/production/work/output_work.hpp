@@ -34,7 +34,8 @@ void add_work(output_work& to, const scope& asked, const order_reports& order,
               const machine_reader& machines);
 
 /// Judges a parked report, completed from its order. `stated` has only its times and equipment.
-[[nodiscard]] finding judge_parked(const scope& asked, millrace::batch::WorkT stated,
+[[nodiscard]] finding judge_parked(const scope& asked, const millrace::batch::WorkT& stated,
+                                   const std::string& posting_date,
                                    const millrace::order::StateT& order, timestamp reported_at,
                                    const machine_reader& machines);
 /// The equipment and the work centers that the order names.

@@ -271,7 +271,7 @@ void origin_search::judge_reports(records& known, const std::vector<parked_flow>
     if ((!product.empty() && !scopes::allows(given_.material, product)) ||
         (!given_.batch.empty() && !scopes::may_name(site->asked, flow.output, {}, product)) ||
         (!given_.serial.empty() && given_.batch.empty()) ||
-        scopes::judge_parked(site->asked, flow.work, order, flow.reported_at,
+        scopes::judge_parked(site->asked, flow.work, flow.posting_date, order, flow.reported_at,
                              machines_in(known, flow.plant))
                 .is == verdict::out)
       continue;
