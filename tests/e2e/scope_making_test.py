@@ -135,9 +135,10 @@ class Making(Scopes):
     def test_a_component_without_a_time_starts_the_work_unless_a_confirmation_does(self):
         self.shop.deliver("F", dec(1))
         for lot in "UNCONFIRMED", "CONFIRMED":
-            self.shop.start(lot, "BUN", line("FLOUR"))
+            self.shop.start(lot, "BUN", line("FLOUR"), op10="OVEN", op20="PACKING")
         period = f"{now()}..{now()}"
-        self.shop.work("CONFIRMED", now(), now())
+        self.shop.work("CONFIRMED", now(), now(), operation="10")
+        self.shop.work("UNCONFIRMED", now(), now(), operation="20")
         for lot in "UNCONFIRMED", "CONFIRMED":
             self.shop.use(lot, "F", "FLOUR")
             self.shop.output(lot, lot, now())

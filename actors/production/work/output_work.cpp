@@ -443,17 +443,19 @@ class work_assignment {
     }
   }
 
-  /// Without confirmations, only its components show when work on a lot began. If their report has
-  /// no time, that may have been at any time since the order's release.
+  /// Unless its first operation is confirmed, only its components show when work on a lot began. If
+  /// their report has no time, that may have been at any time since the order's release.
   void assign_untimed_starts() {
-    if (!std::ranges::all_of(order_.confirmations, &po::ConfirmationT::cancelled)) return;
+    const auto& routing = order_.state.operations;
+    const auto first = routing.empty() ? std::string() : routing.front().operation;
     std::map<std::string, work> by_output;  // the empty name stands for all
     for (const auto& one : order_.consumptions)
       if (is_in_force(one) && !one.backflush && !states_time(one))
         by_output.try_emplace(one.unassigned ? std::string() : one.output_batch, time_of(one));
     for (auto& [id, lot] : lots_)
       for (const auto& name : {id, std::string()})
-        if (const auto found = by_output.find(name); found != by_output.end())
+        if (const auto found = by_output.find(name);
+            found != by_output.end() && !lot.equipment.contains(first))
           add_time_between(lot, found->second.from, lot.last_output, true);
   }
 
