@@ -202,6 +202,9 @@ class Making(Scopes):
         self.assert_recalls("", **scope)
         self.shop.send("erp", "batches/JAM/reverse-made-from", {"report": "R", "reason": "Wrong lot"})
         self.assert_recalls("", "JAM", **scope)
+        self.shop.repack("JAM", "FIRST", dec(28), "JAM")
+        self.assert_recalls("", "JAM", **scope)
+        self.assert_recalls("JAM", material="JAM", received=days(27, 27))
 
     def test_a_period_before_the_opening_stock_is_before_the_history(self):
         self.shop.deliver("OPENING", dec(24), opening_stock=True)

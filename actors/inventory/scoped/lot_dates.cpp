@@ -33,11 +33,14 @@ void note_entry(lot::StateT& state, timestamp from, timestamp until, timestamp n
     state.entered = scopes::days_of(*state.entries, now);
 }
 
-/// Any receipt may be a purchase, until a made-from report shows that it is the plant's output.
+/// Any receipt may be a purchase. A made-from report shows that a lot's only one is an output.
 void note_making(lot::StateT& state, const lot::MadeFromChangedT& e) {
   const bool has_other_origin = !state.supplier.empty() || !state.supplier_lot.empty() ||
                                 !state.sources.empty() || !state.root.empty() || state.past;
-  if (!has_other_origin) state.bought = e.record->reversed ? state.material : std::string();
+  if (e.record->reversed)
+    state.bought = state.material;
+  else if (!has_other_origin && state.entries->from == state.entries->until)
+    state.bought.clear();
 }
 
 void note_history(lot::StateT& state, const lot::PastRecordedT& e, timestamp at) {

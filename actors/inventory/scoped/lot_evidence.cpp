@@ -27,8 +27,9 @@ class arrivals {
   void collect() {
     if (state_.inputs != 0 || !state_.awaiting.empty())
       for (const auto& [key, row] : reader_.rows(id_, "made_from", {}))
-        is_linked_ |= !unpack_table<lot::MadeFromRowT>(row).reversed;
-    is_linked_ |= state_.past && state_.past->made;
+        if (!unpack_table<lot::MadeFromRowT>(row).reversed)
+          made_.insert(movement_key::receipt(key));
+    is_linked_ = state_.past && state_.past->made;
     const bool is_only_made = state_.dated && !state_.entries;
     if (!is_only_made) add_receipts();
     if (state_.past) add_history();
@@ -87,28 +88,34 @@ class arrivals {
 
   void add_receipts() {
     bool has_first = state_.dated, has_last = state_.dated || !state_.last_arrival.given();
-    std::vector<lot::MovementRowT> rows;
+    std::vector<std::pair<lot::MovementRowT, bool>> rows;  // and whether made-from has brought it
     for (const auto* prefix : {movement_key::receipts, movement_key::unnamed_receipts})
       for (const auto& [key, body] : reader_.rows(id_, "movements", prefix))
-        rows.push_back(unpack_table<lot::MovementRowT>(body));
-    std::ranges::sort(rows, {}, &lot::MovementRowT::at);
+        rows.emplace_back(unpack_table<lot::MovementRowT>(body), made_.contains(key));
+    std::ranges::sort(rows, {}, [](const auto& one) { return one.first.at; });
+    // A report that has brought its own stock says nothing about the other receipts.
+    is_linked_ |=
+        std::ranges::count_if(rows, [](const auto& one) { return one.second; }) < std::ssize(made_);
     // The first receipts are the opening stock, whose origin the imported history has.
     auto opening = state_.past && state_.past->has_origin ? state_.past->opening : decimal();
-    for (const auto& row : rows) {
+    for (const auto& [row, is_made] : rows) {
       has_first |= row.at == state_.received_at;
       has_last |= row.at == state_.last_arrival || row.occurred_at == state_.last_arrival;
       if (row.reversed || (!row.lines.empty() && row.lines[0].type == lot::StockType::returns))
         continue;
       const bool is_opening = row.quantity <= opening && !(row.source && has_source(*row.source));
-      if (is_opening) opening -= row.quantity;
-      if (!is_opening)
+      if (is_opening)
+        opening -= row.quantity;
+      else if (is_made && !(row.source && has_source(*row.source)))
+        add_output(time_of(row.occurred_at, row.at));
+      else
         add(row.source ? row.source->supplier : state_.supplier,
             row.source ? row.source->supplier_lot : state_.supplier_lot,
             time_of(row.occurred_at, row.at));
     }
     // Below feature level 6, a receipt without an id left no row.
     const bool began_otherwise = state_.past || !state_.order.empty() || !state_.root.empty() ||
-                                 !state_.returned.empty() || (state_.inputs != 0 && !is_linked_);
+                                 !state_.returned.empty() || (state_.inputs != 0 && made_.empty());
     const auto first = time_of(state_.in_plant_since, state_.received_at);
     if (!has_first && !began_otherwise) add(state_.supplier, state_.supplier_lot, first);
     if (has_last) return;
@@ -170,6 +177,7 @@ class arrivals {
   lot_id id_;
   const std::string& zone_;
   lot_evidence& to_;
+  std::set<std::string> made_;  // the keys that the receipts of its made-from reports would have
   bool is_linked_ = false;
   timestamp first_output_, last_output_, made_from_, made_until_;
 };
