@@ -64,14 +64,15 @@ def work(erp):
 class HistoryStart(unittest.TestCase):
     def test_a_lot_with_moves_before_the_start_is_older_than_the_history(self):
         today = datetime.date.today()
-        plant = self.enterContext(connected_plant(1, moves_from=str(today + datetime.timedelta(2))))
+        plant = self.enterContext(connected_plant(1, moves_from=str(today - datetime.timedelta(7))))
         erp = plant.erp
+        plant.cluster.nodes[0].kill()  # it must not see the old moves before they are backdated
         old, new = erp.receive(("PUMP", "OLD", 50))[0], erp.new_lot("PUMP", "NEW")
         erp.move("PUMP", old, 50, "STO", "CUS", "NORDIC")
-        earlier = [line["id"] for line in erp.admin.search("stock.move.line", [])]
+        for line in erp.admin.search("stock.move.line", []):
+            erp.admin.write("stock.move.line", line["id"], date=f"{today - datetime.timedelta(30)} 12:00:00")
+        plant.cluster.start()
         erp.book(*(erp.line("PUMP", lot, 20, "SUP", "STO") for lot in (old, new)), partner="ACME")
-        for line in erp.admin.search("stock.move.line", [["id", "not in", earlier]]):
-            erp.admin.write("stock.move.line", line["id"], date=f"{today + datetime.timedelta(3)} 12:00:00")
         for batch in "OLD", "NEW":
             plant.wait_for(f"batches/{batch}", arrived="20")
 
