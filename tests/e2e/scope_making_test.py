@@ -107,6 +107,13 @@ class Making(Scopes):
         found = self.view(batch="PART", made=days(23, 25))
         self.assertIn("PART", lots(found) + lots(found, "possible_batches"))
 
+    def test_a_part_bears_the_dates_of_its_source(self):
+        for day in 20, 25:
+            self.shop.deliver("F", dec(1), expires=f"2099-02-{day}T12:00:00Z")
+        self.shop.split("F", "PART")
+        self.assert_recalls("PART", batch="PART", expires="2099-02-25")
+        self.assert_recalls("", batch="PART", expires="2099-02-26")
+
     def test_a_split_or_transfer_makes_nothing_but_repacking_does(self):
         other, since = self.new_shop(), now()
         self.shop.make("B", dec(20))

@@ -201,12 +201,12 @@ bool has_other_source(const scope& asked, const lot::StateT& state) {
   return judge_source(asked, only).is == verdict::out;
 }
 
-/// A part is usually recalled as a descendant of its lot. If the scope reaches only the part, it
-/// was made and received when that lot was.
-void add_origins_of_part(const scope& asked, lot_reader& reader, const lot::StateT& state,
-                         lot_evidence& to) {
-  std::set<lot_id> seen{{asked.plant, to.id}};
-  for (std::vector open{std::pair(*seen.begin(), &state)}; !open.empty();) {
+/// Visits the lots that a lot is a part of. `visit` gets no state for one that cannot be read, and
+/// returns whether to go on to that lot's sources.
+template <class Visit>
+void visit_sources(lot_reader& reader, const lot_id& id, const lot::StateT& state, Visit visit) {
+  std::set<lot_id> seen{id};
+  for (std::vector open{std::pair(id, &state)}; !open.empty();) {
     const auto [part, of_part] = open.back();
     open.pop_back();
     for (const auto& row : reader.inputs(part, *of_part)) {
@@ -214,15 +214,42 @@ void add_origins_of_part(const scope& asked, lot_reader& reader, const lot::Stat
       const lot_id whole{row.link->plant.empty() ? part.plant : row.link->plant, row.link->batch};
       if (!seen.insert(whole).second) continue;
       const auto* source = reader.lot(whole);
-      if (source != nullptr && reader.can_scan(whole)) {
-        add_origin(asked, reader, whole, *source, to);
-      } else if (source == nullptr || !has_other_source(asked, *source)) {
-        to.unread_source_at = std::max(to.unread_source_at, row.link->at);
-        continue;
-      }
-      open.emplace_back(whole, source);
+      if (visit(whole, source, row.link->at) && source != nullptr) open.emplace_back(whole, source);
     }
   }
+}
+
+/// A part is usually recalled as a descendant of its lot. If the scope reaches only the part, it
+/// was made and received when that lot was.
+void add_origins_of_part(const scope& asked, lot_reader& reader, const lot::StateT& state,
+                         lot_evidence& to) {
+  const auto add = [&](const lot_id& whole, const lot::StateT* source, timestamp parted_at) {
+    if (source != nullptr && reader.can_scan(whole)) {
+      add_origin(asked, reader, whole, *source, to);
+    } else if (source == nullptr || !has_other_source(asked, *source)) {
+      to.unread_source_at = std::max(to.unread_source_at, parted_at);
+      return false;
+    }
+    return true;
+  };
+  visit_sources(reader, {asked.plant, to.id}, state, add);
+}
+
+/// A part gets one date from its lot, but its packs may bear any of the others.
+void add_expiries_of_part(const scope& asked, lot_reader& reader, const lot::StateT& state,
+                          lot_evidence& to) {
+  const auto add = [&](const lot_id&, const lot::StateT* source, timestamp) {
+    if (source == nullptr) {
+      to.likely_expiries.push_back(asked.expires.front().from);  // it may have had any date
+      return false;
+    }
+    to.expiries.insert(to.expiries.end(), source->other_expiries.begin(),
+                       source->other_expiries.end());
+    for (const auto& one : source->fresher)
+      if (one.expires.given()) to.expiries.push_back(span_of(one.expires, one.expires));
+    return true;
+  };
+  visit_sources(reader, {asked.plant, to.id}, state, add);
 }
 
 /// Packs bear a day, and a lot has a time. The time can lie in the next or the previous local day
@@ -259,6 +286,8 @@ void add_expiries(const scope& asked, lot_reader& reader, const lot::StateT& sta
   if (!state.undated) add(state.expires);
   for (const auto& one : state.fresher) add(one.expires);
   if (state.past) add(state.past->expires);
+  if (!to.expiries.empty() && (!asked.given.batch.empty() || !asked.given.serial.empty()))
+    add_expiries_of_part(asked, reader, state, to);
   const auto* product = reader.material(asked.plant, state.material);
   for (const auto& one : to.expiries)
     add_printed_day(asked, one.from, product == nullptr ? 0 : product->shelf_life_days, to);
