@@ -160,6 +160,26 @@ class Making(Scopes):
         self.assert_recalls("", "B", made="2025-12-22..2025-12-23T00:30")
         self.assert_recalls("", made=["2025-12-22", "2025-12-24"])
 
+    def test_work_with_only_a_day_may_precede_any_output_of_that_day(self):
+        self.shop.deliver("F", dec(1))
+        self.shop.start("USED", "BUN", line("FLOUR"))
+        self.shop.use("USED", "F", "FLOUR", posting_date="2025-12-23")
+        self.shop.output("USED", "A", dec(23))
+        self.shop.start("O", quantity=20)
+        self.shop.confirm("C", 10, posting_date="2025-12-23")
+        self.shop.work("O", dec(23, "10:00"), dec(23, "11:00"))
+        self.shop.output("O", "B", dec(23))
+        self.shop.output("O", "C", dec(23, "13:00"))
+        self.assert_recalls("", "A B C", made=f"{dec(23, '06:00')}..{dec(23, '07:00')}")
+
+    def test_an_unconfirmed_operation_may_have_used_its_component_on_any_equipment(self):
+        self.shop.deliver("F", dec(1))
+        self.shop.make("A", dec(23), equipment="LINE-2")
+        self.shop.start("O", "BUN", line("FLOUR"))
+        self.shop.use("O", "F", "FLOUR", occurred_at=dec(23, "06:00"), operation="10")
+        self.shop.output("O", "B", dec(23), equipment="LINE-1")
+        self.assert_recalls("A", "B", equipment="LINE-2")
+
     def test_a_receipt_with_todays_date_may_have_come_before_its_report(self):
         self.shop.deliver("FIRST", dec(1))
         arrived = now()

@@ -17,7 +17,8 @@ bool is_in_force(const po::MovementT& m) {
   return m.status != po::MovementStatus::refused && m.status != po::MovementStatus::reversed;
 }
 
-bool states_time(const po::MovementT& m) {
+template <class Report>
+bool states_time(const Report& m) {
   return m.occurred_at.given() || !m.posting_date.empty();
 }
 
@@ -112,6 +113,10 @@ class work_assignment {
     const po::ConfirmationT* report;
     work done;
     decimal total = {};  // that has passed the operation, up to and including this work
+
+    [[nodiscard]] bool has_only_day() const {
+      return !done.exact && (states_time(*report) || report->finished.given());
+    }
   };
 
   template <class Report>
@@ -246,13 +251,21 @@ class work_assignment {
   [[nodiscard]] std::vector<bool> drained(const std::vector<confirmed>& all,
                                           const std::multimap<timestamp, decimal>& scrap) const {
     std::vector<bool> out;
-    decimal entered, scrapped;
+    // Work with only a day sorts last in that day, but may be in process during all of it.
+    std::vector<decimal> change(outputs_.size() + 1);
+    for (const auto& one : all) {
+      if (!one.has_only_day()) continue;
+      change[first_from(one.done.from)] += one.report->yield;
+      change[first_from(one.done.until)] -= one.report->yield;
+    }
+    decimal entered, scrapped, unordered;
     auto next = all.begin();
     auto lost = scrap.begin();
     for (const auto& one : outputs_) {
       for (; next != all.end() && next->done.until <= one.done.until; ++next) entered = next->total;
       for (; lost != scrap.end() && lost->first <= one.done.until; ++lost) scrapped += lost->second;
-      out.push_back(one.total + scrapped >= entered);
+      unordered += change[out.size()];
+      out.push_back(one.total + scrapped >= entered + unordered);
     }
     return out;
   }
@@ -372,7 +385,11 @@ class work_assignment {
     while (first != 0 && outputs_[first - 1].total > before) --first;
     if (done.exact) first = std::min(first, first_from(done.from.plus_ms(1)));
     for (auto n = first; n < next; ++n) take(*outputs_[n].lot, true);
-    if (next != 0 && report->yield.is_positive() && outputs_[next - 1].total >= yield) {
+    if (one.has_only_day())
+      for (const auto of_day = first_from(done.from); first > of_day;)
+        take(*outputs_[--first].lot, false);
+    if (next != 0 && report->yield.is_positive() && outputs_[next - 1].total >= yield &&
+        is_drained[next - 1]) {
       if (is_all_confirmed || next == outputs_.size()) return {first, next};
       take(*outputs_[next].lot, false);  // with a confirmation missing, quantities prove nothing
       return {first, next + 1};
@@ -419,9 +436,13 @@ class work_assignment {
       auto done = time_of(one);
       issues[one.material].insert(first_from(done.until));
       if (done.equipment.empty()) done.equipment = work_center_of(one.operation);
-      if (done.equipment.empty()) done.shows = WorkEvidence::time;
+      // If nothing confirms its operation, it is the only trace of work on unknown equipment.
+      const bool is_only_trace = order_.confirmations.empty() && !one.operation.empty();
+      const bool is_unplaced = done.equipment.empty() && is_only_trace;
+      if (done.equipment.empty() && !is_unplaced) done.shows = WorkEvidence::time;
       if (!states_time(one)) done.shows = WorkEvidence::equipment;
-      if (states_time(one) || !one.equipment.empty()) all.emplace_back(&one, std::move(done));
+      if (states_time(one) || !one.equipment.empty() || is_unplaced)
+        all.emplace_back(&one, std::move(done));
     }
     std::map<std::string, std::vector<bool>> left_over;
     for (const auto& [material_id, places] : issues) left_over[material_id] = rests_of(material_id);
@@ -438,9 +459,18 @@ class work_assignment {
         add(*outputs_[n].lot, done);
       }
       done.shared = true;
+      if (order_.confirmations.empty() || states_time(*report)) share_with_earlier(done, first);
       share_with_peers(first, end, done.from,
                        [this, &issued = done](output_lot& lot) { add(lot, issued); });
     }
+  }
+
+  /// An issue without an exact time sorts at its latest, but may have preceded the outputs before
+  /// `next` that lie in its span.
+  void share_with_earlier(const work& issued, std::size_t next) {
+    if (issued.exact) return;
+    auto& n = shared_until_[{issued.equipment, issued.from, issued.shows}];
+    for (n = std::max(n, first_from(issued.from)); n < next; ++n) add(*outputs_[n].lot, issued);
   }
 
   /// Unless its first operation is confirmed, only its components show when work on a lot began. If
@@ -498,6 +528,8 @@ class work_assignment {
   timestamp start_;              // the release, or the first report if that is dated earlier
   std::vector<output> outputs_;  // by time
   std::map<std::string, std::vector<std::size_t>> side_outputs_;  // positions, by material
+  /// Equal issues give an output the same evidence, so it gets only the first of them.
+  std::map<std::tuple<std::string, timestamp, WorkEvidence>, std::size_t> shared_until_;
 };
 
 /// Any input counts, because the scope's component may be inside it.
