@@ -107,7 +107,8 @@ class scope_search {
       if (steps_.at(progress_.step).kind == "order")
         s_.d.ask<millrace::order::schema>(id, request, tag_for(request_type::order), Lane::hold);
       else if (const auto* state = s_.ctx.look_up_state<millrace::batch::schema>(id);
-               state != nullptr && scopes::may_name(*asked_, id, state->erp_id, state->material))
+               state != nullptr && (scopes::may_name(*asked_, id, state->erp_id, state->material) ||
+                                    (!asked_->expires.empty() && !state->other_expiries.empty())))
         ask_lot(id);
     }
     end_page(a.found.empty() ? std::string_view() : a.found.back(),

@@ -114,6 +114,15 @@ class Making(Scopes):
         self.assert_recalls("PART", batch="PART", expires="2099-02-25")
         self.assert_recalls("", batch="PART", expires="2099-02-26")
 
+    def test_a_part_with_a_date_of_its_own_has_the_name_of_its_source(self):
+        self.shop.deliver("F", dec(1), expires="2099-02-20T12:00:00Z")
+        self.shop.split("F", "PART")
+        body = {"expires": "2099-02-10T12:00:00Z", "reason": "Opened", "signature": {"meaning": "approval", "reason": "Checked"}}
+        self.shop.send("qms", "batches/PART/set-expiry", body)
+        self.assert_recalls("PART", batch="F", expires="2099-02-10")
+        self.shop.place(self.hold, batch="F", expires="2099-02-10")
+        self.assert_stock(held="PART", free="F")
+
     def test_a_split_or_transfer_makes_nothing_but_repacking_does(self):
         other, since = self.new_shop(), now()
         self.shop.make("B", dec(20))

@@ -88,6 +88,9 @@ search_plan searches_for(const scope& asked, bool by_day, timestamp now) {
   if (!given.batch.empty()) {
     out.lots = lots_named(asked);
     if (!given.material.empty()) add(out.lists, "batch", "erp_id", given.batch);
+    // No index finds the parts of these lots that have a date of their own.
+    if (!given.expires.empty()) add(out.lists, "batch", "material", given.material);
+    if (!given.expires.empty() && given.material.empty()) out.lists.push_back({"batch"});
   } else if (!given.supplier_lot.empty()) {
     add(out.lists, "batch", "supplier_lot", given.supplier_lot);
     out.lists.push_back({"batch", "sources", "several"});

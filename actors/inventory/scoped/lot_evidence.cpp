@@ -303,6 +303,26 @@ void add_expiries(const scope& asked, lot_reader& reader, const lot::StateT& sta
             .plus_ms(day_ms * product->shelf_life_days));
 }
 
+/// The id and the ERP's number by which the scope names a lot. A part is usually recalled as a
+/// descendant. But only the part may match with a date of its own, so it then has its sources'
+/// names.
+std::optional<std::pair<std::string, std::string>> naming_of(const scope& asked, lot_reader& reader,
+                                                             const std::string& id,
+                                                             const lot::StateT& state) {
+  if (may_name(asked, id, state.erp_id, state.material)) return std::pair(id, state.erp_id);
+  std::optional<std::pair<std::string, std::string>> out;
+  const auto take = [&](const lot_id& whole, const lot::StateT* source, timestamp) {
+    const auto erp_id = source != nullptr ? source->erp_id : std::string();
+    for (const auto& name : {whole.batch, whole.plant + '/' + whole.batch})
+      if (may_name(asked, name, erp_id, state.material)) out.emplace(name, erp_id);
+    return !out;
+  };
+  if (!asked.expires.empty() && !state.other_expiries.empty() &&
+      allows(asked.given.material, state.material))
+    visit_sources(reader, {asked.plant, id}, state, take);
+  return out;
+}
+
 void add_units(const scope& asked, lot_reader& reader, const lot::StateT& state, lot_evidence& to) {
   const auto& wanted = asked.given.serial;
   if (decimal::from_units(std::ssize(wanted)) > state.arrived) {
@@ -318,7 +338,8 @@ void add_units(const scope& asked, lot_reader& reader, const lot::StateT& state,
 
 judgement judge_lot(const scope& asked, lot_reader& reader, const std::string& id,
                     const lot::StateT& state) {
-  if (!may_name(asked, id, state.erp_id, state.material)) return {};
+  const auto named = naming_of(asked, reader, id, state);
+  if (!named) return {};
   lot_evidence found{id, state.erp_id, state.material};
   if (asked.asks_receipts() || asked.asks_work()) {
     add_origin(asked, reader, {asked.plant, id}, state, found);
@@ -333,6 +354,7 @@ judgement judge_lot(const scope& asked, lot_reader& reader, const std::string& i
   }
   if (!asked.expires.empty()) add_expiries(asked, reader, state, found);
   if (!asked.given.serial.empty()) add_units(asked, reader, state, found);
+  std::tie(found.id, found.erp_id) = *named;
   found.has.whole = verdict::in;  // the inputs are followed only if nothing else rules the lot out
   auto out = judge(asked, found);
   if (asked.given.contains.empty() || (out.lot.is == verdict::out && out.units.empty())) return out;

@@ -117,7 +117,9 @@ void origin_search::list_lots(records& known, plant_search& site, const scopes::
                 }
                 if (state_decides)
                   take(site, lot, scopes::judge(site.asked, lot));
-                else if (scopes::may_name(site.asked, lot.id, lot.erp_id, lot.material))
+                else if (scopes::may_name(site.asked, lot.id, lot.erp_id, lot.material) ||
+                         (!given_.expires.empty() &&
+                          flatbuffers::VectorLength(state.other_expiries()) != 0))
                   site.lots.insert(lot.id);
               });
 }
