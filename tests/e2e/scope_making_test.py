@@ -117,7 +117,7 @@ class Making(Scopes):
     def test_a_part_with_a_date_of_its_own_has_the_name_of_its_source(self):
         self.shop.deliver("F", dec(1), expires="2099-02-20T12:00:00Z")
         self.shop.split("F", "PART")
-        body = {"expires": "2099-02-10T12:00:00Z", "reason": "Opened", "signature": {"meaning": "approval", "reason": "Checked"}}
+        body = {"expires": "2099-02-10T12:00:00Z", "reason": "Opened"}
         self.shop.send("qms", "batches/PART/set-expiry", body)
         self.assert_recalls("PART", batch="F", expires="2099-02-10")
         self.shop.place(self.hold, batch="F", expires="2099-02-10")
@@ -188,6 +188,15 @@ class Making(Scopes):
         self.shop.use("O", "F", "FLOUR", occurred_at=dec(23, "06:00"), operation="10")
         self.shop.output("O", "B", dec(23), equipment="LINE-1")
         self.assert_recalls("A", "B", equipment="LINE-2")
+
+    def test_a_component_without_a_time_is_work_on_its_work_center(self):
+        self.shop.deliver("F", dec(1))
+        self.shop.start("O", "BUN", line("FLOUR"), quantity=20, op10="LINE-1")
+        period = f"{now()}..{now()}"
+        self.shop.use("O", "F", "FLOUR", 20, operation="10")
+        for lot in "A", "B":
+            self.shop.output("O", lot, now())
+        self.assert_recalls("", "A B", equipment="LINE-1", made=period)
 
     def test_a_receipt_with_todays_date_may_have_come_before_its_report(self):
         self.shop.deliver("FIRST", dec(1))

@@ -388,8 +388,9 @@ class work_assignment {
     if (one.has_only_day())
       for (const auto of_day = first_from(done.from); first > of_day;)
         take(*outputs_[--first].lot, false);
-    if (next != 0 && report->yield.is_positive() && outputs_[next - 1].total >= yield &&
-        is_drained[next - 1]) {
+    const bool has_left =
+        next != 0 && report->yield.is_positive() && outputs_[next - 1].total >= yield;
+    if (has_left && is_drained[next - 1]) {
       if (is_all_confirmed || next == outputs_.size()) return {first, next};
       take(*outputs_[next].lot, false);  // with a confirmation missing, quantities prove nothing
       return {first, next + 1};
@@ -397,8 +398,9 @@ class work_assignment {
     for (auto n = next; n < outputs_.size(); ++n) {
       const auto earlier = n == 0 ? decimal() : outputs_[n - 1].total;
       // First in, first out is the rule; any other order is possible.
-      take(*outputs_[n].lot, outputs_[n].total > before ? n == next || earlier < yield
-                                                        : !report->yield.is_positive());
+      take(*outputs_[n].lot, outputs_[n].total > before
+                                 ? (n == next && !has_left) || earlier < yield
+                                 : !report->yield.is_positive());
       const bool has_twin =
           n + 1 < outputs_.size() && outputs_[n + 1].done.until == outputs_[n].done.until;
       if (is_drained[n] && !has_twin) return {first, n + 1};
@@ -436,12 +438,11 @@ class work_assignment {
       auto done = time_of(one);
       issues[one.material].insert(first_from(done.until));
       if (done.equipment.empty()) done.equipment = work_center_of(one.operation);
-      // If nothing confirms its operation, it is the only trace of work on unknown equipment.
+      // If nothing confirms its operation, it is the only trace of that work, however vague.
       const bool is_only_trace = order_.confirmations.empty() && !one.operation.empty();
-      const bool is_unplaced = done.equipment.empty() && is_only_trace;
-      if (done.equipment.empty() && !is_unplaced) done.shows = WorkEvidence::time;
+      if (done.equipment.empty() && !is_only_trace) done.shows = WorkEvidence::time;
       if (!states_time(one)) done.shows = WorkEvidence::equipment;
-      if (states_time(one) || !one.equipment.empty() || is_unplaced)
+      if (states_time(one) || !one.equipment.empty() || is_only_trace)
         all.emplace_back(&one, std::move(done));
     }
     std::map<std::string, std::vector<bool>> left_over;
@@ -477,15 +478,17 @@ class work_assignment {
   /// their report has no time, that may have been at any time since the order's release.
   void assign_untimed_starts() {
     const auto& routing = order_.state.operations;
-    const auto first = routing.empty() ? std::string() : routing.front().operation;
+    const auto is_confirmed = [&routing](const output_lot& lot) {
+      return routing.empty() ? !lot.equipment.empty()
+                             : lot.equipment.contains(routing.front().operation);
+    };
     std::map<std::string, work> by_output;  // the empty name stands for all
     for (const auto& one : order_.consumptions)
       if (is_in_force(one) && !one.backflush && !states_time(one))
         by_output.try_emplace(one.unassigned ? std::string() : one.output_batch, time_of(one));
     for (auto& [id, lot] : lots_)
       for (const auto& name : {id, std::string()})
-        if (const auto found = by_output.find(name);
-            found != by_output.end() && !lot.equipment.contains(first))
+        if (const auto found = by_output.find(name); found != by_output.end() && !is_confirmed(lot))
           add_time_between(lot, found->second.from, lot.last_output, true);
   }
 
@@ -596,7 +599,11 @@ finding judge_parked(const scope& asked, const work& stated, const std::string& 
   const auto earliest = order.released_at.given() ? order.released_at : timestamp::from_micros(1);
   machine_relations relations(asked, order, machines);
   for (const auto& one : order.operations) relations.note_report(stated.equipment, one.work_center);
-  return judge_work(asked, relations.related(work_of(report, earliest, reported_at, asked.zone)));
+  auto done = work_of(report, earliest, reported_at, asked.zone);
+  // Work whose start nobody reported may have been on its equipment since then.
+  if (!asked.given.equipment.empty() && !stated.from.given())
+    done.from = std::min(done.from, earliest);
+  return judge_work(asked, relations.related(std::move(done)));
 }
 
 std::set<std::string> equipment_of(const order_reports& order) {
