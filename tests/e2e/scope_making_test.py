@@ -115,11 +115,13 @@ class Making(Scopes):
         self.assert_recalls("", batch="PART", expires="2099-02-26")
 
     def test_a_part_with_a_date_of_its_own_has_the_name_of_its_source(self):
-        self.shop.deliver("F", dec(1), expires="2099-02-20T12:00:00Z")
+        for number in "X", "Y":
+            self.shop.deliver("F", dec(1), expires="2099-02-20T12:00:00Z", supplier="MILL", supplier_lot=number)
         self.shop.split("F", "PART")
         body = {"expires": "2099-02-10T12:00:00Z", "reason": "Opened"}
         self.shop.send("qms", "batches/PART/set-expiry", body)
         self.assert_recalls("PART", batch="F", expires="2099-02-10")
+        self.assert_recalls("PART", supplier_lot="Y", expires="2099-02-10")
         self.shop.place(self.hold, batch="F", expires="2099-02-10")
         self.assert_stock(held="PART", free="F")
 

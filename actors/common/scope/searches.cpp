@@ -73,7 +73,9 @@ bool extend(std::unique_ptr<span>& all, const span& more) {
 
 search_plan searches_for(const scope& asked, bool by_day, timestamp now) {
   const auto& given = asked.given;
-  by_day &= given.expires.empty();  // a part has no days of its own, but can have its own expiry
+  // A part can have its own expiry, and no index has the names, receipts or days of its source.
+  const bool by_origin = given.expires.empty();
+  by_day &= by_origin;
   const auto none = std::set<std::string>();
   const auto made = by_day ? ranges_of(asked.made, now) : none;
   const auto received = by_day ? ranges_of(asked.received, now) : none;
@@ -85,13 +87,10 @@ search_plan searches_for(const scope& asked, bool by_day, timestamp now) {
   if (!made.empty()) add(out.orders, "order", "life", names{"partially_released", "released"});
   if (made.empty() && asked.asks_work()) out.orders = {{"order"}};
 
-  if (!given.batch.empty()) {
-    out.lots = lots_named(asked);
+  out.lots = lots_named(asked);
+  if (!given.batch.empty() && by_origin) {
     if (!given.material.empty()) add(out.lists, "batch", "erp_id", given.batch);
-    // No index finds the parts of these lots that have a date of their own.
-    if (!given.expires.empty()) add(out.lists, "batch", "material", given.material);
-    if (!given.expires.empty() && given.material.empty()) out.lists.push_back({"batch"});
-  } else if (!given.supplier_lot.empty()) {
+  } else if (!given.supplier_lot.empty() && by_origin) {
     add(out.lists, "batch", "supplier_lot", given.supplier_lot);
     out.lists.push_back({"batch", "sources", "several"});
   } else if (!received.empty()) {

@@ -89,6 +89,9 @@ void origin_search::list_candidates(records& known) {
       list_units(known, site);
     } else if (given_.batch.empty() && !given_.supplier_lot.empty()) {
       list_receipts(known, site);
+      if (!given_.expires.empty())  // for the parts with a date of their own
+        for (const auto& list : scopes::searches_for(site.asked, master.dated, now_).lists)
+          list_lots(known, site, list);
     } else {
       const auto plan = scopes::searches_for(site.asked, master.dated, now_);
       site.lots.insert(plan.lots.begin(), plan.lots.end());
