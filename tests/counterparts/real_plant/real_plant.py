@@ -38,6 +38,8 @@ class LossyLink:
                 reply = response.status, response.read()
         except urllib.error.HTTPError as error:
             reply = error.code, error.read()
+        except OSError:
+            return None
         if self.has_lost or self.mark not in request.path + request.body.decode():
             return reply
         self.has_lost = True
