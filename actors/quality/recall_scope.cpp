@@ -41,7 +41,7 @@ bool read_report(parked_flow& out, std::string_view command, bytes_view body) {
   out.output = c.batch;
   out.product = c.material;
   if constexpr (std::is_same_v<Production, millrace::order::ReportProductionT>) {
-    out.work.from = out.work.until = c.occurred_at;
+    out.work.until = c.occurred_at;
     out.posting_date = c.posting_date;
     out.work.equipment = c.equipment;
   }
@@ -55,7 +55,7 @@ bool read_lot_fact(parked_flow& out, std::string_view id, std::string_view comma
     const auto c = unpack_table<millrace::batch::ProduceT>(body);
     out.order = c.order;
     out.product = c.material;
-    out.work.from = out.work.until = c.occurred_at;
+    out.work.until = c.occurred_at;
     out.posting_date = c.posting_date;
     out.output = id;
     return true;
@@ -219,7 +219,7 @@ std::optional<parked_flow> parked_flow_of(std::string_view actor, std::string_vi
     const auto c = unpack_table<millrace::order::ConfirmOperationT>(body);
     out.output = c.output_batch;
     out.work.until = c.finished.given() ? c.finished : c.occurred_at;
-    out.work.from = c.started.given() ? c.started : out.work.until;
+    out.work.from = c.started;
     out.posting_date = c.posting_date;
     out.work.equipment = c.equipment;
     matters = true;

@@ -217,6 +217,13 @@ class Making(Scopes):
             self.assertEqual(causes(self.view(made=f"{dec(day, '13:00')}..{dec(day, '14:00')}")), ["report_undecided"])
         self.assert_recalls("", made=days(24, 26))
 
+    def test_parked_work_without_a_start_may_have_been_on_its_equipment_earlier(self):
+        self.shop.make("FIRST", dec(1), "ROLL", equipment="LINE-1")
+        self.shop.start("O")
+        period = f"{now()}..{now()}"
+        self.shop.confirm("C", 10, operation="99", status=202, finished=now(), equipment="LINE-1")
+        self.assertEqual(causes(self.view(equipment="LINE-1", made=period)), ["report_undecided"])
+
     def test_the_shelf_life_of_a_receipt_starts_on_its_posting_date(self):
         self.shop.define("JAM", shelf_life_days=10)
         self.shop.receive("J", 10, "JAM", posting_date="2025-12-20")

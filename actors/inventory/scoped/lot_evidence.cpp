@@ -313,8 +313,9 @@ std::optional<std::pair<std::string, std::string>> naming_of(const scope& asked,
   std::optional<std::pair<std::string, std::string>> out;
   const auto take = [&](const lot_id& whole, const lot::StateT* source, timestamp) {
     const auto erp_id = source != nullptr ? source->erp_id : std::string();
-    for (const auto& name : {whole.batch, whole.plant + '/' + whole.batch})
-      if (may_name(asked, name, erp_id, state.material)) out.emplace(name, erp_id);
+    const bool needs_plant = whole.plant != asked.plant && !has(asked.given.batch, whole.batch);
+    const auto name = needs_plant ? whole.plant + '/' + whole.batch : whole.batch;
+    if (may_name(asked, name, erp_id, state.material)) out.emplace(name, erp_id);
     return !out;
   };
   if (!asked.expires.empty() && !state.other_expiries.empty() &&
