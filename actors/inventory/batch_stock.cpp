@@ -259,7 +259,8 @@ std::optional<made> take_receipt(step& s, lot::ReceiveT c) {
   event.indexed = s.any_size;
   event.named_expiry = c.expires;
   if (in_force(s.ctx, feature::scopes)) event.dated_at = time_of_receipt(s, c);
-  event.in_plant_since = earlier_arrival(s, c.occurred_at, c.posting_date);
+  event.in_plant_since =
+      earlier_arrival(s, event.dated_at.given() ? event.dated_at : c.occurred_at, c.posting_date);
   event.places_units = !c.serials.empty() && in_force(s.ctx, feature::holds_follow_stock);
   if (!s.next.material.empty() && event.stock == lot::StockType::unrestricted &&
       in_force(s.ctx, feature::holds_follow_stock))

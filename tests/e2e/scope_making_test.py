@@ -209,6 +209,13 @@ class Making(Scopes):
         self.assert_recalls("", "F", received=f"{today}..{arrived}")
         self.assert_recalls("", received=f"{now()}..")
 
+    def test_a_receipt_with_todays_date_may_be_in_an_earlier_output_that_lacks_its_inputs(self):
+        today = datetime.datetime.now(zoneinfo.ZoneInfo("Europe/Berlin")).date()
+        self.shop.start("O", "BUN", line("FLOUR"))
+        self.shop.output("O", "B", now())
+        self.shop.receive("F", 10, "FLOUR", posting_date=str(today))
+        self.assertEqual(lots(self.view(batch="F"), "possible_batches"), ["B"])
+
     def test_a_parked_report_with_only_a_day_stands_for_that_day(self):
         self.shop.make("FIRST", dec(1), "ROLL")
         for day, time in (23, {"occurred_at": dec(22, "23:00")}), (27, {"posting_date": "2025-12-27"}):
