@@ -11,7 +11,6 @@ namespace {
 using connectors::kept_message;
 
 constexpr std::uint32_t records_per_page = 500;
-constexpr std::string_view recipient_setting = "to=", hold_setting = "hold=";
 constexpr std::chrono::milliseconds outcome_poll_interval{100};
 constexpr int outcome_polls_max = 100;
 
@@ -44,12 +43,9 @@ result<std::vector<endpoints::rejected_record>> kept_records(endpoints::input_le
 }
 
 kept_message kept_message_of(const endpoints::rejected_record& row) {
-  kept_message out{row.key, row.summary, row.source, {}, row.code, row.reason, row.waiting};
-  for (const auto& setting : row.overrides)
-    if (setting.starts_with(recipient_setting))
-      out.recipient = setting.substr(recipient_setting.size());
-    else if (setting.starts_with(hold_setting))
-      out.holds.push_back(setting.substr(hold_setting.size()));
+  kept_message out{row.key,  row.summary, row.source, row.recipient,
+                   row.code, row.reason,  row.waiting};
+  out.holds = row.holds;
   return out;
 }
 
@@ -95,8 +91,8 @@ result<void> ledger_store::keep(const kept_message& one, const std::string& even
   row.summary = one.type;
   row.code = one.code;
   row.reason = endpoints::display_text(redact ? redact(one.reason) : one.reason);
-  if (!one.recipient.empty()) row.overrides = {std::string(recipient_setting) + one.recipient};
-  for (const auto& hold : one.holds) row.overrides.push_back(std::string(hold_setting) + hold);
+  row.recipient = one.recipient;
+  row.holds = one.holds;
   row.current = std::make_unique<endpoint_input::ContentT>(*content);
   const auto status =
       one.is_waiting ? endpoint_input::Status::waiting : endpoint_input::Status::rejected;
