@@ -200,6 +200,7 @@ void evolve_scopes(lot::StateT& state, const std::vector<lot::StockLineT>& stock
                                                       bool is_defined);
 /// The same as a part of a larger decision; the rejection, or nullopt.
 [[nodiscard]] std::optional<made> take_receipt(step& s, lot::ReceiveT c);
+[[nodiscard]] std::optional<made> take_receipt(step& s, lot::ReceiveT c, bool is_output);
 [[nodiscard]] made reverse_receipt(step& s, const lot::ReverseReceiptT& c);
 /// The stock of a receipt or production: where it went, then wherever it has been put since.
 /// nullopt if some of it has left the lot or is allocated.

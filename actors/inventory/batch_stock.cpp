@@ -50,10 +50,10 @@ timestamp expiry_of(const millrace::material::StateT& material, timestamp named,
 namespace {
 
 /// A day is kept as its midnight. So is today, because the report may come hours after the goods.
-timestamp time_of_receipt(step& s, const lot::ReceiveT& c) {
-  if (c.occurred_at.given()) return c.occurred_at;
-  if (c.posting_date.empty()) return s.ctx.now();
-  const auto day = start_of_day(c.posting_date, plant_time_zone(s.ctx));
+timestamp time_of_arrival(step& s, timestamp occurred_at, const std::string& posting_date) {
+  if (occurred_at.given()) return occurred_at;
+  if (posting_date.empty()) return s.ctx.now();
+  const auto day = start_of_day(posting_date, plant_time_zone(s.ctx));
   return day ? std::min(*day, s.ctx.now()) : s.ctx.now();
 }
 
@@ -61,7 +61,8 @@ timestamp time_of_receipt(step& s, const lot::ReceiveT& c) {
 
 timestamp earlier_arrival(step& s, timestamp occurred_at, const std::string& posting_date) {
   if (!in_force(s.ctx, feature::mass_balance)) return {};
-  const auto at = stated_time(s, occurred_at, posting_date);
+  const auto at = in_force(s.ctx, feature::scopes) ? time_of_arrival(s, occurred_at, posting_date)
+                                                   : stated_time(s, occurred_at, posting_date);
   const timestamp known = s.next.in_plant_since.given() ? timestamp(s.next.in_plant_since)
                           : s.next.material.empty()     ? s.ctx.now()
                                                         : timestamp(s.next.received_at);
@@ -214,6 +215,10 @@ std::optional<made> why_not_of_material(const step& s, const std::string& id, bo
 }
 
 std::optional<made> take_receipt(step& s, lot::ReceiveT c) {
+  return take_receipt(s, std::move(c), /*is_output=*/false);
+}
+
+std::optional<made> take_receipt(step& s, lot::ReceiveT c, bool is_output) {
   c.supplier = std::string(trim_blanks(c.supplier));
   c.supplier_lot = std::string(trim_blanks(c.supplier_lot));
   const auto* known = s.ctx.look_up<material>(c.material);
@@ -258,9 +263,11 @@ std::optional<made> take_receipt(step& s, lot::ReceiveT c) {
   event.by = by_whom(s.ctx);
   event.indexed = s.any_size;
   event.named_expiry = c.expires;
-  if (in_force(s.ctx, feature::scopes)) event.dated_at = time_of_receipt(s, c);
-  event.in_plant_since =
-      earlier_arrival(s, event.dated_at.given() ? event.dated_at : c.occurred_at, c.posting_date);
+  if (in_force(s.ctx, feature::scopes)) {
+    event.dated_at = time_of_arrival(s, c.occurred_at, c.posting_date);
+    event.made_here = is_output && c.supplier.empty() && c.supplier_lot.empty();
+  }
+  event.in_plant_since = earlier_arrival(s, c.occurred_at, c.posting_date);
   event.places_units = !c.serials.empty() && in_force(s.ctx, feature::holds_follow_stock);
   if (!s.next.material.empty() && event.stock == lot::StockType::unrestricted &&
       in_force(s.ctx, feature::holds_follow_stock))

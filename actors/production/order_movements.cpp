@@ -9,6 +9,7 @@
 #include "actors/common/discards.hpp"
 #include "actors/common/paging.hpp"
 #include "actors/common/row_keys.hpp"
+#include "actors/common/scope/scope.hpp"
 #include "actors/common/stock_names.hpp"
 #include "actors/inventory/records/movement_keys.hpp"
 #include "actors/inventory/units.hpp"
@@ -586,9 +587,13 @@ made resume_movements(const po::StateT& state, std::string_view rows, const cont
 static bool predates_lot(const po::MovementT& m, context& ctx) {
   if (!m.backflush || !m.occurred_at.given() || !in_force(ctx, feature::doubts)) return false;
   const auto* source = ctx.look_up_state<lot::schema>(m.batch);
-  return source != nullptr &&
-         m.occurred_at <
-             (source->in_plant_since.given() ? source->in_plant_since : source->received_at);
+  if (source == nullptr) return false;
+  const timestamp since =
+      source->in_plant_since.given() ? source->in_plant_since : source->received_at;
+  if (m.occurred_at < since) return true;
+  if (m.occurred_at >= source->received_at || !in_force(ctx, feature::scopes)) return false;
+  // A lot whose report has only a day may have arrived at the end of that day.
+  return m.occurred_at < scopes::instant_or_day(since, plant_time_zone(ctx)).until;
 }
 
 void consume(made& d, const po::StateT& state, po::MovementT movement, context& ctx) {

@@ -179,7 +179,7 @@ made made_from(step& s, const lot::MadeFromT& c) {
   }
   if (c.quantity) {
     if (!s.ctx.look_up<material>(c.material)) return park_until_defined(s, c.material);
-    if (auto no = take_receipt(s, receipt_of(s, c))) {
+    if (auto no = take_receipt(s, receipt_of(s, c), /*is_output=*/true)) {
       no->outcome = engine::Outcome::parked;
       return std::move(*no);
     }

@@ -33,16 +33,6 @@ void note_entry(lot::StateT& state, timestamp from, timestamp until, timestamp n
     state.entered = scopes::days_of(*state.entries, now);
 }
 
-/// Any receipt may be a purchase. A made-from report shows that a lot's only one is an output.
-void note_making(lot::StateT& state, const lot::MadeFromChangedT& e) {
-  const bool has_other_origin = !state.supplier.empty() || !state.supplier_lot.empty() ||
-                                !state.sources.empty() || !state.root.empty() || state.past;
-  if (e.record->reversed)
-    state.bought = state.material;
-  else if (!has_other_origin && state.entries->from == state.entries->until)
-    state.bought.clear();
-}
-
 void note_history(lot::StateT& state, const lot::PastRecordedT& e, timestamp at) {
   for (const auto& row : e.added) {
     if (row.what != lot::PastKind::receipt && row.what != lot::PastKind::output) continue;
@@ -80,7 +70,7 @@ void evolve_dates(lot::StateT& state, const lot::EventUnion& event, timestamp at
     state.dated |= state.arrived.is_zero();
     const bool is_older = e->opening_stock || e->counted_in;
     note_entry(state, is_older ? timestamp() : e->dated_at, is_older ? at : e->dated_at, at);
-    state.bought = e->material;
+    if (!e->made_here) state.bought = e->material;
     note_arriving_expiry(state, e->expires, e->named_expiry.given());
   }
   if (const auto* e = event.AsProduced(); e != nullptr && e->dated) {
@@ -95,7 +85,8 @@ void evolve_dates(lot::StateT& state, const lot::EventUnion& event, timestamp at
     if (const auto& link = *e->link; is_made_from(link.order) && link.at.given())
       note_entry(state, std::min(link.at, state.entries->from), state.entries->until, at);
   if (const auto* e = event.AsMadeFromChanged(); e != nullptr && state.entries)
-    note_making(state, *e);
+    if (e->record->reversed) state.bought = state.material;
+  if (event.AsSupplierLotAdded() != nullptr && state.dated) state.bought = state.material;
   if (const auto* e = event.AsPastRecorded(); e != nullptr && e->dated) note_history(state, *e, at);
   if (const auto* e = event.AsExpiryChanged(); e != nullptr && e->dated && !state.undated)
     if (e->expires != state.expires) remember_expiry(state, state.expires);
