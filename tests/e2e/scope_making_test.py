@@ -7,7 +7,7 @@ import zoneinfo
 from recall_workbook import records
 from scope_case import Scopes, causes, customers, lots
 from scope_shop import days, dec, now
-from shop import amount, line
+from shop import amount, flushed, line
 
 CHRISTMAS = {"material": ["BUN", "ROLL"], "made": days(23, 25)}
 
@@ -266,6 +266,73 @@ class Making(Scopes):
         self.shop.repack("JAM", "FIRST", dec(28), "JAM")
         self.assert_recalls("", "JAM", **scope)
         self.assert_recalls("JAM", material="JAM", received=days(27, 27))
+
+    def test_an_output_says_nothing_about_another_receipt_of_the_same_time(self):
+        self.shop.make("FIRST", dec(1), "ROLL")
+        self.shop.define("JAM", routing=[])
+        self.shop.deliver("MIXED", dec(26, "23:00"), "JAM")
+        for lot in "MIXED", "MADE":
+            self.shop.repack(lot, "FIRST", dec(26, "23:00"), "JAM")
+        self.assert_recalls("", "MIXED", material="JAM", made=days(10, 12))
+
+    def test_a_confirmation_of_another_operation_does_not_show_where_a_component_was_used(self):
+        shop = self.shop
+        shop.deliver("F", dec(1))
+        shop.make("A", dec(23), equipment="LINE-2")
+        shop.define("PIE", routing=[{"operation": "10"}, {"operation": "20"}])
+        shop.start("O", "PIE", line("FLOUR"))
+        shop.use("O", "F", "FLOUR", occurred_at=dec(23, "06:00"), operation="10")
+        shop.output("O", "B", dec(23), equipment="PACK")
+        shop.work("O", dec(23, "10:00"), dec(23, "11:00"), operation="20", equipment="PACK")
+        self.assert_recalls("A", "B", equipment="LINE-2")
+        shop.work("O", dec(23, "06:00"), dec(23, "07:00"), operation="10", equipment="LINE-1")
+        self.assert_recalls("A", equipment="LINE-2")
+
+    def test_the_confirmation_of_one_lot_does_not_show_where_the_next_was_made(self):
+        shop = self.shop
+        shop.deliver("F", dec(1))
+        shop.make("OTHER", dec(23), equipment="LINE-2")
+        shop.define("PIE", routing=[{"operation": "10"}, {"operation": "20"}])
+        shop.start("O", "PIE", quantity=20)
+        shop.work("O", dec(23, "06:00"), dec(23, "07:00"), operation="10", equipment="LINE-1")
+        shop.output("O", "A", dec(23, "08:00"), equipment="PACK")
+        shop.use("O", "F", "FLOUR", occurred_at=dec(23, "09:00"), operation="10")
+        shop.output("O", "B", dec(23, "10:00"), equipment="PACK")
+        self.assert_recalls("OTHER", "B", equipment="LINE-2")
+
+    def test_a_milestone_shows_that_the_components_of_earlier_operations_are_used_up(self):
+        shop = self.shop
+        shop.deliver("F", dec(1))
+        shop.define("PIE", routing=[{"operation": "10"}, {"operation": "20", "milestone": True}])
+        shop.start("O", "PIE", line("FLOUR"), quantity=20)
+        for day, lot in (23, "A"), (24, "B"):
+            shop.use("O", "F", "FLOUR", 11, occurred_at=dec(day, "06:00"), operation="10")
+            shop.work("O", dec(day, "10:00"), dec(day, "11:00"), operation="20")
+            shop.output("O", lot, dec(day))
+        self.assert_recalls("A", made=days(23, 23))
+
+    def test_a_release_that_is_booked_after_parked_work_does_not_bound_its_start(self):
+        self.shop.make("FIRST", dec(1), "ROLL", equipment="LINE-1")
+        self.shop.start("O")
+        self.shop.confirm("C", 10, operation="99", status=202, finished=dec(23), equipment="LINE-1")
+        self.assertEqual(causes(self.view(equipment="LINE-1", made=f"{dec(23, '08:00')}..{dec(23, '09:00')}")), ["report_undecided"])
+
+    def test_an_output_with_todays_date_may_be_in_an_earlier_output_that_lacks_its_inputs(self):
+        today = datetime.datetime.now(zoneinfo.ZoneInfo("Europe/Berlin")).date()
+        self.shop.start("O", "BUN", line("FLOUR"))
+        self.shop.output("O", "B", now())
+        self.shop.make("F", None, "FLOUR", posting_date=str(today))
+        self.assertEqual(lots(self.view(batch="F"), "possible_batches"), ["B"])
+
+    def test_a_backflush_may_predate_a_lot_whose_receipt_has_only_that_day(self):
+        shop = self.shop
+        shop.deliver("OLD", dec(1), expires="2099-01-01T00:00:00Z")
+        shop.receive("NEW", 100, "FLOUR", posting_date="2025-12-23", expires="2098-01-01T00:00:00Z")
+        for day in 23, 24:
+            shop.start(f"O{day}", "BUN", flushed("FLOUR"))
+            shop.confirm("C", 10, f"O{day}", occurred_at=dec(day, "08:00"))
+            shop.output(f"O{day}", f"B{day}", dec(day))
+        self.assertEqual(lots(self.view(batch="OLD"), "possible_batches"), ["B23"])
 
     def test_a_period_before_the_opening_stock_is_before_the_history(self):
         self.shop.deliver("OPENING", dec(24), opening_stock=True)

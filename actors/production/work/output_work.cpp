@@ -99,8 +99,24 @@ class work_assignment {
     timestamp first_certain, last_certain;         // it was being made between them
     std::map<std::string, std::string> equipment;  // by operation, as last confirmed
     std::set<std::string> unconfirmed;             // operations that only its outputs name
+    std::set<std::string> operations;              // that are confirmed for it
+    std::set<std::string> implied;  // operations that get no confirmation of their own
     finding best;
     work witness;
+
+    /// The empty name asks whether it has no confirmation at all.
+    [[nodiscard]] bool lacks_confirmation(const std::string& operation) const {
+      return operation.empty() ? operations.empty() : !operations.contains(operation);
+    }
+    [[nodiscard]] bool has_passed(const std::string& operation) const {
+      return !lacks_confirmation(operation) || implied.contains(operation);
+    }
+    void note_confirmation(const po::ConfirmationT& report, const po::StateT& order) {
+      operations.insert(report.operation);
+      for (const auto& one : report.implied) implied.insert(one.operation);
+      for (const auto& one : order.operations)
+        if (!one.confirmation_required) implied.insert(one.operation);
+    }
   };
   struct output {
     const po::MovementT* report;
@@ -291,7 +307,9 @@ class work_assignment {
         part.shared = !is_certain;
         add(lot, part);
         if (!report.started.given()) add_possible_start(lot, part, earliest);
-        if (is_certain) lot.equipment[report.operation] = part.equipment;
+        if (!is_certain) return;
+        lot.note_confirmation(report, order_.state);
+        lot.equipment[report.operation] = part.equipment;
       };
       const auto take_possibly = [&](output_lot& lot) { take(lot, false); };
       share_with_side_outputs(one, take_possibly);
@@ -327,6 +345,7 @@ class work_assignment {
         if (collected_at.given() && until != collected_at) break;
         if (until >= one.done.until) collected_at = until;
         take(*outputs_[*side].lot);
+        outputs_[*side].lot->note_confirmation(*one.report, order_.state);
       }
     }
   }
@@ -408,14 +427,13 @@ class work_assignment {
     return {first, outputs_.size()};
   }
 
-  /// By output: whether, by the plan, issued material was still in process after it. Confirmations
-  /// show that better, so an order that has any gets none.
+  /// By output: whether, by the plan, issued material was still in process after it.
   [[nodiscard]] std::vector<bool> rests_of(const std::string& material_id) const {
     std::vector<bool> out(outputs_.size());
     decimal planned, issued;
     for (const auto& line : order_.state.components)
       if (line.material == material_id) planned += line.planned;
-    if (!order_.confirmations.empty() || !planned.is_positive()) return out;
+    if (!planned.is_positive()) return out;
     std::vector<decimal> issued_before(outputs_.size() + 1);
     for (const auto& one : order_.consumptions)
       if (is_in_force(one) && one.material == material_id)
@@ -428,50 +446,71 @@ class work_assignment {
     return out;
   }
 
-  /// A component feeds the outputs until more of it is issued and it is used up. Its report shows
-  /// the time only if it states one, because components are often booked long after their use.
+  /// The report of a component shows the time only if it states one, because components are often
+  /// booked long after their use. If nothing confirms its operation for the lot, it is the only
+  /// trace of that work, however vague.
+  void add_issue(output_lot& lot, const po::MovementT& report, work done) {
+    const bool is_only_trace =
+        !report.operation.empty() && lot.lacks_confirmation(report.operation);
+    if (done.equipment.empty() && !is_only_trace) done.shows = WorkEvidence::time;
+    if (!states_time(report)) done.shows = WorkEvidence::equipment;
+    if (states_time(report) || !report.equipment.empty() || is_only_trace) add(lot, done);
+  }
+
+  /// A component feeds the outputs until more of it is issued and it is used up. The plan says when
+  /// it is used up only where no confirmation does.
   void assign_consumptions() {
     std::map<std::string, std::set<std::size_t>> issues;  // by material: before which outputs
+    std::map<std::string, std::size_t> unconfirmed_end;   // by operation
     std::vector<std::pair<const po::MovementT*, work>> all;
     for (const auto& one : order_.consumptions) {
       if (!is_in_force(one) || one.backflush) continue;
       auto done = time_of(one);
       issues[one.material].insert(first_from(done.until));
       if (done.equipment.empty()) done.equipment = work_center_of(one.operation);
-      // If nothing confirms its operation, it is the only trace of that work, however vague.
-      const bool is_only_trace = order_.confirmations.empty() && !one.operation.empty();
-      if (done.equipment.empty() && !is_only_trace) done.shows = WorkEvidence::time;
-      if (!states_time(one)) done.shows = WorkEvidence::equipment;
-      if (states_time(one) || !one.equipment.empty() || is_only_trace)
+      auto& end = unconfirmed_end.try_emplace(one.operation, outputs_.size()).first->second;
+      while (end != 0 && outputs_[end - 1].lot->has_passed(one.operation)) --end;
+      if (states_time(one) || !one.equipment.empty() || !one.operation.empty())
         all.emplace_back(&one, std::move(done));
     }
     std::map<std::string, std::vector<bool>> left_over;
     for (const auto& [material_id, places] : issues) left_over[material_id] = rests_of(material_id);
     for (auto& [report, done] : all) {
+      const auto take = [this, &one = *report, &issued = done](output_lot& lot) {
+        add_issue(lot, one, issued);
+      };
+      const auto take_rest = [&take, &one = *report](output_lot& lot) {
+        if (!lot.has_passed(one.operation)) take(lot);
+      };
       if (const auto named = lots_.find(report->output_batch); named != lots_.end())
-        add(named->second, done);
+        take(named->second);
       if (!report->output_batch.empty() && !report->unassigned) continue;
       const auto first = first_from(done.until);
       const auto later = issues[report->material].upper_bound(first);
-      auto end = later == issues[report->material].end() ? outputs_.size() : *later;
-      while (end < outputs_.size() && left_over[report->material][end - 1]) ++end;
+      const auto next_issue = later == issues[report->material].end() ? outputs_.size() : *later;
+      auto end = next_issue;
+      while (end < unconfirmed_end[report->operation] && left_over[report->material][end - 1])
+        ++end;
       for (auto n = first; n < end; ++n) {
         done.shared = outputs_[n].done.until != outputs_[first].done.until;
-        add(*outputs_[n].lot, done);
+        n < next_issue ? take(*outputs_[n].lot) : take_rest(*outputs_[n].lot);
       }
       done.shared = true;
-      if (order_.confirmations.empty() || states_time(*report)) share_with_earlier(done, first);
-      share_with_peers(first, end, done.from,
-                       [this, &issued = done](output_lot& lot) { add(lot, issued); });
+      share_with_earlier(*report, done, first);
+      share_with_peers(first, next_issue, done.from, take);
+      share_with_peers(next_issue, end, done.from, take_rest);
     }
   }
 
   /// An issue without an exact time sorts at its latest, but may have preceded the outputs before
   /// `next` that lie in its span.
-  void share_with_earlier(const work& issued, std::size_t next) {
+  void share_with_earlier(const po::MovementT& report, const work& issued, std::size_t next) {
     if (issued.exact) return;
-    auto& n = shared_until_[{issued.equipment, issued.from, issued.shows}];
-    for (n = std::max(n, first_from(issued.from)); n < next; ++n) add(*outputs_[n].lot, issued);
+    auto& n = shared_until_[{report.operation, report.equipment, issued.from, states_time(report)}];
+    for (n = std::max(n, first_from(issued.from)); n < next; ++n)
+      if (auto& lot = *outputs_[n].lot;
+          states_time(report) || lot.lacks_confirmation(report.operation))
+        add_issue(lot, report, issued);
   }
 
   /// Unless its first operation is confirmed, only its components show when work on a lot began. If
@@ -532,7 +571,7 @@ class work_assignment {
   std::vector<output> outputs_;  // by time
   std::map<std::string, std::vector<std::size_t>> side_outputs_;  // positions, by material
   /// Equal issues give an output the same evidence, so it gets only the first of them.
-  std::map<std::tuple<std::string, timestamp, WorkEvidence>, std::size_t> shared_until_;
+  std::map<std::tuple<std::string, std::string, timestamp, bool>, std::size_t> shared_until_;
 };
 
 /// Any input counts, because the scope's component may be inside it.
@@ -600,9 +639,10 @@ finding judge_parked(const scope& asked, const work& stated, const std::string& 
   machine_relations relations(asked, order, machines);
   for (const auto& one : order.operations) relations.note_report(stated.equipment, one.work_center);
   auto done = work_of(report, earliest, reported_at, asked.zone);
-  // Work whose start nobody reported may have been on its equipment since then.
+  // Work whose start nobody reported may have been on its equipment since then. A release that was
+  // booked after the work bounds nothing.
   if (!asked.given.equipment.empty() && !stated.from.given())
-    done.from = std::min(done.from, earliest);
+    done.from = done.until < earliest ? timestamp::from_micros(1) : std::min(done.from, earliest);
   return judge_work(asked, relations.related(std::move(done)));
 }
 
