@@ -334,6 +334,17 @@ class Making(Scopes):
             shop.output(f"O{day}", f"B{day}", dec(day))
         self.assertEqual(lots(self.view(batch="OLD"), "possible_batches"), ["B23"])
 
+    def test_an_output_without_a_time_may_be_as_old_as_work_that_precedes_the_release(self):
+        self.shop.make("FIRST", dec(1), "ROLL")
+        self.shop.start("O", quantity=21)
+        self.shop.work("O", dec(23, "10:00"), dec(23, "11:00"))
+        self.shop.work("O", dec(25, "10:00"), dec(25, "11:00"))
+        self.shop.output("O", "A", dec(25))
+        self.shop.output("O", "B", dec(26))
+        self.shop.work("O", dec(27, "10:00"), dec(27, "11:00"), 1)
+        self.shop.output("O", "LATE", None, 1)
+        self.assert_recalls("A", "B LATE", made=days(23, 23))
+
     def test_a_period_before_the_opening_stock_is_before_the_history(self):
         self.shop.deliver("OPENING", dec(24), opening_stock=True)
         self.shop.make("B", dec(25))

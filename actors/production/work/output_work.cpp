@@ -535,6 +535,7 @@ class work_assignment {
   void assign_production(const output& one) {
     const auto operation = operation_of_output(order_.state, *one.report);
     auto done = one.done;
+    if (!states_time(*one.report)) done.from = start_;
     const auto known = one.lot->equipment.find(operation);
     if (done.equipment.empty())
       done.equipment =
