@@ -76,7 +76,8 @@ void origin_search::list_candidates(records& known) {
   for (const auto& site : plants_) masters.push_back(known.actor({site, "plant", site}));
   if (!known.suffices()) return;
   for (std::size_t i = 0; i < plants_.size(); ++i) {
-    const auto master = masters[i] ? masters[i]->as<plant::StateT>() : plant::StateT();
+    const auto master =
+        masters[i] ? masters[i]->as<millrace::plant::StateT>() : millrace::plant::StateT();
     auto& site = sites_.emplace_back(plant_search{{given_, plants_[i], master.time_zone}});
     site.asked.is_local = plants_.size() == 1;
     for (const auto* all : {&site.asked.made, &site.asked.received})
@@ -155,7 +156,7 @@ void origin_search::list_receipts(records& known, plant_search& site) {
   });
   // Below feature level 3, only its supplier knew a lot's later receipts.
   const auto* master = known.actor({lots.plant, "plant", lots.plant});
-  if (master != nullptr && master->as<plant::StateT>().indexed) return;
+  if (master != nullptr && master->as<millrace::plant::StateT>().indexed) return;
   known.visit({records::source::list, {lots.plant, "supplier", {}}},
               [&site, take_rows](const records::item& one) {
                 take_rows({site.asked.plant, "supplier", one.key}, "receipts",
