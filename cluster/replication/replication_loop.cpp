@@ -167,9 +167,12 @@ void replication_loop::install(group_number group, node_number from, snapshot_he
                                std::function<void(const group_status&)> then) {
   call([this, group, from, head = std::move(head), then = std::move(then)](loop_core& core) {
     if (auto ok = core.install(group, from, head, now_ms()); !ok) die(ok.error());
-    const auto status = core.status(group);
-    if (!status) die(status.error());
-    then(*status);
+    // The next turn replaces the old entries in the journal, and a nested call runs after it.
+    call([group, then](loop_core& later) {
+      const auto status = later.status(group);
+      if (!status) die(status.error());
+      then(*status);
+    });
   });
 }
 

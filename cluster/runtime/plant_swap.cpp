@@ -1,5 +1,5 @@
 // A plant begins anew from a snapshot: its host and its actors end, the rows are changed on the
-// writer's thread, another host is loaded from them, and the log goes on behind. Meanwhile a host
+// writer's thread, the log goes on behind, and another host is loaded from both. Meanwhile a host
 // without any state answers that the plant is not led from here.
 #include <utility>
 
@@ -85,16 +85,18 @@ void plant_shell::forget(node_number leader, std::function<void()> done) {
 void plant_shell::go_on(const result<void>& changed, node_number from, snapshot_head head,
                         std::function<void(bool)> done) {
   if (!changed) alarm(changed.error().code, changed.error().detail);
-  // A query may have cached the old rows while they were being replaced. A plant that still saw no
-  // endpoints, for example, would call a hold enforced without sending it to the ERP.
-  world_.clear();
-  if (const auto loaded = core().load(); !loaded)
-    fail_stop("its state cannot be loaded: " + loaded.error().detail);
-  generation_.store(core().generation(), std::memory_order_relaxed);
   const bool anew = changed.has_value();
   auto then = [self = shared_from_this(), anew,
                done = std::move(done)](const group_status& status) mutable {
     self->post([anew, status, done = std::move(done)](plant_shell& s) {
+      // A query may have cached the old rows while they were being replaced. A plant that still saw
+      // no endpoints, for example, would call a hold enforced without sending it to the ERP.
+      s.world_.clear();
+      // Loading replays the actors whose rows are behind. It must follow the change of the log,
+      // because the old log may have entries that were never committed.
+      if (const auto loaded = s.core().load(); !loaded)
+        s.fail_stop("its state cannot be loaded: " + loaded.error().detail);
+      s.generation_.store(s.core().generation(), std::memory_order_relaxed);
       s.replica_.resume(status, s.now());
       done(anew);
     });

@@ -17,6 +17,12 @@ constexpr std::size_t tail_footer_bytes = 16;
 
 journal_index row_reaches(table_id table, std::string_view key, bytes_view value) {
   if (table == state_table::window && key.size() == sizeof(journal_index)) return key_number(key);
+  if (table == state_table::behind) {
+    auto in = row_reader::open(value, "behind");
+    if (!in) return 0;
+    static_cast<void>(in->u64());  // the first entry to replay; the last one follows
+    return in->u64();
+  }
   if (table != state_table::actors || value.size() <= sizeof(std::uint32_t)) return 0;
   const bytes row(value.begin() + sizeof(std::uint32_t), value.end());  // aligned, without the CRC
   flatbuffers::Verifier verifier(row.data(), row.size());

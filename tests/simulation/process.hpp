@@ -619,17 +619,19 @@ class process : public std::enable_shared_from_this<process> {
 
   void go_on(const std::shared_ptr<sim_plant>& fresh, const std::string& plant, node_number from,
              const snapshot_head& head) {
-    if (const auto loaded = fresh->load(); !loaded)
-      return bug("the snapshot's state does not load: " + loaded.error().detail);
     loop_hop([this, fresh, plant, from, head] {
       const auto number = groups_.at(plant);
       if (!loop_.install(number, from, head, node_.world_.ms())) return fail("install failed");
       node_.journal_disk_->sync_now();
       turn_soon();
-      const auto status = *loop_.status(number);
-      fresh->hop("/host", [this, fresh, plant, status] {
-        fresh->go_on(status);
-        told(plant, true);
+      loop_hop([this, fresh, plant, number] {
+        const auto status = *loop_.status(number);
+        fresh->hop("/host", [this, fresh, plant, status] {
+          if (const auto loaded = fresh->load(); !loaded)
+            return bug("the snapshot's state does not load: " + loaded.error().detail);
+          fresh->go_on(status);
+          told(plant, true);
+        });
       });
     });
   }

@@ -13,6 +13,7 @@
 #include <latch>
 #include <set>
 
+#include "cluster/journal/journal_reader.hpp"
 #include "cluster/journal/journal_verify.hpp"
 #include "tests/support/loop_harness.hpp"
 
@@ -283,6 +284,24 @@ BOOST_AUTO_TEST_CASE(the_thread_keeps_the_order_of_each_proposing_thread) {
     const auto t = static_cast<std::size_t>(text[0] - '0');
     BOOST_REQUIRE_EQUAL(std::stoi(text.substr(2)), next[t]++);
   }
+}
+
+BOOST_AUTO_TEST_CASE(an_install_is_reported_only_when_the_old_entries_are_gone) {
+  memory_store s(std::make_shared<memory_disk>());
+  const node_clock time;
+  std::promise<group_number> opened;
+  std::promise<journal_index> oldest;
+  replication_loop loop(s, time, {});
+  BOOST_REQUIRE(loop.start());
+  const auto voters = membership::of_voters(std::array<node_number, 3>{1, 2, 3});
+  loop.open_group(
+      "hamburg", 0, std::make_shared<recorder>(),
+      [&](const result<group_number>& r) { opened.set_value(*r); }, voters);
+  const auto g = opened.get_future().get();
+  loop.install(g, 2, {{"hamburg", 1, 20, 2}, 1, voters.encode()},
+               [&](const group_status&) { oldest.set_value(*stored_journal(s, g).oldest()); });
+  BOOST_TEST(oldest.get_future().get() == 21u);
+  loop.stop();
 }
 
 BOOST_AUTO_TEST_CASE(stop_finishes_what_was_proposed_before) {

@@ -8,6 +8,7 @@
 
 #include <boost/test/unit_test.hpp>
 
+#include "cluster/base/row.hpp"
 #include "cluster/snapshot/snapshot_tail.hpp"
 #include "cluster/storage/lmdb_store.hpp"
 #include "tests/support/snapshot_harness.hpp"
@@ -211,4 +212,8 @@ BOOST_AUTO_TEST_CASE(files_are_appended_read_removed_and_lose_what_is_not_synced
   BOOST_REQUIRE((*disk)->remove("f"));
   BOOST_REQUIRE((*disk)->remove("f"));
   BOOST_TEST((*disk)->names()->empty());
+}
+
+BOOST_AUTO_TEST_CASE(the_tail_reaches_the_last_entry_of_an_actor_whose_row_is_behind) {
+  BOOST_TEST(row_reaches(state_table::behind, "batch/L", row_writer().u64(3).u64(9).seal()) == 9u);
 }
