@@ -345,6 +345,20 @@ class Making(Scopes):
         self.shop.output("O", "LATE", None, 1)
         self.assert_recalls("A", "B LATE", made=days(23, 23))
 
+    def test_any_work_without_a_time_may_be_as_old_as_an_output_that_precedes_the_release(self):
+        shop = self.shop
+        shop.deliver("F", dec(1))
+        shop.start("USED", "BUN", line("FLOUR"), quantity=20)
+        shop.start("CONFIRMED", quantity=20)
+        shop.start("UNREPORTED", quantity=20, op10="LINE-1")
+        for order in "USED", "CONFIRMED", "UNREPORTED":
+            shop.output(order, f"EARLY-{order}", dec(22), equipment="PACK")
+            shop.output(order, order, dec(25), equipment="PACK")
+        shop.use("USED", "F", "FLOUR", 20, equipment="LINE-1")
+        shop.confirm("C", 10, "CONFIRMED", equipment="LINE-1", output_batch="CONFIRMED")
+        self.assert_recalls("", "USED CONFIRMED", made=days(24, 24))
+        self.assert_recalls("", "USED CONFIRMED UNREPORTED", equipment="LINE-1", made=days(24, 24))
+
     def test_a_period_before_the_opening_stock_is_before_the_history(self):
         self.shop.deliver("OPENING", dec(24), opening_stock=True)
         self.shop.make("B", dec(25))

@@ -22,9 +22,9 @@ bool states_time(const Report& m) {
   return m.occurred_at.given() || !m.posting_date.empty();
 }
 
-/// The time of a report that states none is between the order's release and the report.
+/// The time of a report that states none is between `earliest` and the report.
 template <class Report>
-work work_of(const Report& report, timestamp released_at, timestamp received_at,
+work work_of(const Report& report, timestamp earliest, timestamp received_at,
              std::string_view zone) {
   work out;
   out.from = out.until = report.occurred_at;
@@ -42,7 +42,7 @@ work work_of(const Report& report, timestamp released_at, timestamp received_at,
   if (out.from.given()) return out;
   const auto when =
       day_of(report.posting_date, zone)
-          .value_or(span_of(released_at.given() ? std::min(released_at, received_at) : received_at,
+          .value_or(span_of(earliest.given() ? std::min(earliest, received_at) : received_at,
                             received_at));
   out.from = when.from;
   out.until = when.until;
@@ -54,6 +54,7 @@ class work_assignment {
   work_assignment(const scope& asked, const order_reports& order, const machine_reader& machines)
       : asked_(asked), order_(order), machines_(asked, order.state, machines) {
     note_machines();
+    find_start();
     for (const auto& one : order.productions)
       if (is_in_force(one) && !one.batch.empty()) outputs_.push_back({&one, time_of(one)});
     std::ranges::stable_sort(outputs_, {}, [](const output& one) { return one.done.until; });
@@ -69,13 +70,6 @@ class work_assignment {
             static_cast<std::size_t>(&one - outputs_.data()));
     }
     find_unordered_outputs();
-    start_ = order.state.released_at;
-    const auto note_start = [this](const work& done) {
-      start_ = start_.given() ? std::min(start_, done.from) : done.from;
-    };
-    for (const auto& one : outputs_) note_start(one.done);
-    for (const auto& one : order.confirmations) note_start(time_of(one));
-    for (const auto& one : order.consumptions) note_start(time_of(one));
   }
 
   void add_to(output_work& to) {
@@ -137,7 +131,19 @@ class work_assignment {
 
   template <class Report>
   [[nodiscard]] work time_of(const Report& report) const {
-    return work_of(report, order_.state.released_at, report.received_at, asked_.zone);
+    return work_of(report, start_, report.received_at, asked_.zone);
+  }
+
+  void find_start() {
+    start_ = order_.state.released_at;
+    const auto note = [this](const auto& report) {
+      const auto from = time_of(report).from;
+      start_ = start_.given() ? std::min(start_, from) : from;
+    };
+    for (const auto& one : order_.productions)
+      if (is_in_force(one) && !one.batch.empty()) note(one);
+    std::ranges::for_each(order_.confirmations, note);
+    std::ranges::for_each(order_.consumptions, note);
   }
 
   [[nodiscard]] std::string work_center_of(const std::string& operation) const {
@@ -514,7 +520,7 @@ class work_assignment {
   }
 
   /// Unless its first operation is confirmed, only its components show when work on a lot began. If
-  /// their report has no time, that may have been at any time since the order's release.
+  /// their report has no time, that may have been at any time since the order's start.
   void assign_untimed_starts() {
     const auto& routing = order_.state.operations;
     const auto is_confirmed = [&routing](const output_lot& lot) {
@@ -535,7 +541,6 @@ class work_assignment {
   void assign_production(const output& one) {
     const auto operation = operation_of_output(order_.state, *one.report);
     auto done = one.done;
-    if (!states_time(*one.report)) done.from = start_;
     const auto known = one.lot->equipment.find(operation);
     if (done.equipment.empty())
       done.equipment =
@@ -555,7 +560,7 @@ class work_assignment {
     for (const auto& one : order_.state.operations) {
       if (one.work_center.empty() || lot.equipment.contains(one.operation)) continue;
       work planned;
-      planned.from = std::min(order_.state.released_at, lot.first_certain);
+      planned.from = std::min({order_.state.released_at, start_, lot.first_certain});
       planned.until = lot.last_output;
       planned.equipment = one.work_center;
       planned.shows = WorkEvidence::equipment;
