@@ -8,6 +8,7 @@ import time
 from collections.abc import Callable
 
 import checks
+import outcomes
 from installation import Failure, Json
 from manual import REASON, Operator
 
@@ -44,7 +45,9 @@ class Advice:
             self.retire_removed_machines()
             code, findings = self.site.doctor()
             if code == 0:
-                return checks.unfinished(self.site)
+                outcomes.check_nothing_lost(self.operator.workload)
+                if not findings:
+                    return checks.unfinished(self.site)
             action = self.choose(findings)
             return None if action else "; ".join(finding["detail"] for finding in findings)
 
@@ -72,8 +75,8 @@ class Advice:
         if any(machine.paused_until for machine in self.site.machines.values()):
             self.first_seen = {}
             return None
-        lasting = (finding for finding in findings if now - self.first_seen[finding["command"]] > PERSISTENCE_S)
-        return next(filter(None, map(self.change, lasting)), None)
+        lasting = [finding for finding in findings if now - self.first_seen[finding["command"]] > PERSISTENCE_S]
+        return next(filter(None, map(self.change, lasting)), None) or next(filter(None, map(self.gap, lasting)), None)
 
     def repair(self, finding: Json) -> Action | None:
         """Advice that is safe to follow at once."""
@@ -83,6 +86,8 @@ class Advice:
             return f"start node {machine.number}", lambda: self.site.start(machine)
         if machine and machine.disk_full and command.startswith("df "):
             return f"free disk space on node {machine.number}", lambda: machine.set_free_space(0)
+        if machine and machine.clock_ahead_s and machine.available and finding.get("code") == "clock_differs":
+            return f"correct the clock of node {machine.number}", functools.partial(self.operator.correct_clock, machine)
         if command.startswith("millrace plant conflicts"):
             return command, lambda: self.resolve_conflicts(finding["plant"])
         return None
@@ -99,11 +104,28 @@ class Advice:
             return f"upgrade node {upgrade[1]}", functools.partial(self.operator.upgrade, upgrade[1])
         if finding.get("code") == "key_missing" and command not in self.typed:
             return command, self.operator.rotate_ca if "rotate-ca" in command else self.operator.rotate_secret
+        if "set-time-back" in command and self.site.ran_ahead and command not in self.typed:
+            return command, lambda: self.operator.set_time_back(finding["plant"])
         if command.removeprefix("millrace ").startswith(CHANGES) and command not in self.typed:
             return command, lambda: self.site.run(*shlex.split(command, comments=True)[1:])
         if re.search(r"add (or resume )?(one|a node)", detail):
             return "add a node", lambda: self.operator.join(self.site.reachable()[0].region)
         return None
+
+    def gap(self, finding: Json) -> Action | None:
+        """Gaps are closed last. If the lost nodes return, their conflicts alone must bring the lost commands back."""
+        workload = self.operator.workload
+        if not finding["command"].startswith("millrace plant gaps") or checks.unfinished(self.site):
+            return None
+        if workload.lost_nodes_return and workload.missing(workload.lost):
+            return None
+        return finding["command"], lambda: self.close_gaps(finding["plant"])
+
+    def close_gaps(self, plant: str) -> None:
+        outcomes.check_recalls(self.site, self.operator.workload, after_loss=True)
+        self.operator.workload.repeat_lost(plant)
+        for gap in json.loads(self.site.run("plant", "gaps", plant, "-o", "json"))["items"]:
+            self.site.run("plant", "gaps", plant, "--close", gap["generation"], *REASON)
 
     def lost_voters(self, plant: str) -> set[int]:
         return set(self.site.placements()[plant]["voters"]) - set(self.site.machines)

@@ -2,8 +2,10 @@
 
 import re
 
+import outcomes
+from commands import ENTERPRISE, new_command
 from installation import BACKUPS_KEPT, SYSTEM, Failure, Installation, Json, members
-from workload import ENTERPRISE, Workload, new_command
+from workload import Workload
 
 
 def wait_for_doctor(site: Installation) -> None:
@@ -19,6 +21,8 @@ def unfinished(site: Installation) -> str | None:
     for machine in site.machines.values():
         if not machine.available or machine.disk_full or machine.leaving:
             return f"node {machine.number} " + ("has a full disk" if machine.disk_full else "is leaving" if machine.leaving else "is down")
+        if machine.clock_ahead_s:
+            return f"the clock of node {machine.number} is wrong by {machine.clock_ahead_s} s"
     # Every node is asked, because a node may not have read the last change yet.
     return next(filter(None, (unfinished_in(site, site.get("/v1/cluster", machine)) for machine in site.machines.values())), None)
 
@@ -128,9 +132,12 @@ def check_secrets(site: Installation) -> None:
 def check_all(site: Installation, workload: Workload) -> None:
     check_serving(site, workload)
     workload.check_kept()
-    workload.check_holds()
+    outcomes.check_holds(site, workload)
+    outcomes.check_bookings(site, workload)
+    outcomes.check_times(site, workload)
     check_replicas(site, workload)
     if site.installed == site.program:  # the previous release is known to fail these
+        outcomes.check_recalls(site, workload)
         check_no_strays(site)
         check_failovers(site)
         check_secrets(site)

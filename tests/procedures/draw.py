@@ -8,13 +8,15 @@ from manual import Operator
 
 REGIONS = ("east", "west", "north")
 NODES_MAX = 6
+CLOCK_ERRORS_S = (2 * 3_600, 31 * 86_400, -2 * 3_600)
 # Procedures that return while the cluster is still changing, so that another step can overlap them.
 OVERLAPPING = {"move": 8, "move-system": 5, "add-standby": 4, "join": 4, "drain": 3, "remove": 3, "rebalance": 2, "backup": 3,
                "rotate-token": 1, "rotate-secret": 4}
 # Procedures that start from a healthy cluster.
 EXCLUSIVE = {"prepare-failover": 5, "failover": 10, "restore": 6, "replace": 4, "evacuate": 8, "lose": 2, "commission": 2,
              "restart": 1, "renew-certificate": 1, "rotate-ca": 3, "upgrade": 30, "roll-back": 8,
-             "empty-disk": 6, "remove-key": 5, "rotate-key": 3, "total-loss": 6}
+             "empty-disk": 6, "remove-key": 5, "rotate-key": 3, "total-loss": 6,
+             "lose-majority": 10, "wrong-clock": 6, "wrong-time-server": 3, "pause-erp": 1}
 FAULTS = {"kill": 4, "pause": 3, "fill-disk": 3, "power-cut": 1}
 # The previous release has faults of its own, so a cluster that still runs it gets only these steps.
 BEFORE_UPGRADE = {"move", "add-standby", "join", "drain", "backup", "rotate-token", "kill", "pause", "upgrade", "roll-back"}
@@ -152,6 +154,24 @@ class Draw:
         region = self.random.choice(regions)
         self.nodes = []  # too few may be left for another step
         return f"failover region={region} site={self.random.choice(['returns', 'returns', 'lost'])}"
+
+    def lose_majority(self) -> str | None:
+        """Most voters of some plant, while every plant has a replica elsewhere."""
+        voters = self.placements[self.plant()]["voters"]
+        lost = self.random.sample(voters, len(voters) // 2 + 1)
+        if not all(set(members(p)) - set(lost) for p in self.placements.values()):
+            return None
+        survivors = [node for node in voters if node not in lost]
+        behind = f" behind={self.random.choice(survivors)}" if survivors and self.random.random() < 0.7 else ""
+        self.nodes = []
+        return f"lose-majority nodes={listed(lost)} site={self.random.choice(['returns', 'lost'])}{behind}"
+
+    def wrong_clock(self) -> str:
+        when = self.random.choice(["boot", "boot", "running"])
+        return f"wrong-clock node={self.node()} seconds={self.random.choice(CLOCK_ERRORS_S)} when={when}"
+
+    def wrong_time_server(self) -> str:
+        return f"wrong-time-server seconds={self.random.choice(CLOCK_ERRORS_S)}"
 
     def drain(self) -> str:
         return f"drain node={self.node(takes_it_away=True)}"

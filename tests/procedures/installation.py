@@ -16,6 +16,7 @@ import struct
 import subprocess
 import tempfile
 import time
+import uuid
 from collections.abc import Callable
 from typing import Any
 
@@ -54,6 +55,7 @@ class Machine:
         self.process: subprocess.Popen[bytes] | None = None  # None: stopped on purpose
         self.paused_until = 0.0
         self.leaving = False
+        self.clock_ahead_s = 0
         directory.mkdir()
         self.set_free_space(0)
 
@@ -80,11 +82,19 @@ class Machine:
         return ssl.PEM_cert_to_DER_cert(ssl.get_server_certificate(("127.0.0.1", self.port)))
 
     def set_free_space(self, free_bytes: int) -> None:
-        """Write `struct control` of tests/chaos/faulty.c in place. 0 shows the real disk."""
-        self.disk_full = free_bytes != 0
+        """0 shows the real disk."""
+        self.free_bytes, self.disk_full = free_bytes, free_bytes != 0
+        self.write_control()
+
+    def set_clock(self, ahead_s: int) -> None:
+        self.clock_ahead_s = ahead_s
+        self.write_control()
+
+    def write_control(self) -> None:
+        """Write `struct control` of tests/chaos/faulty.c in place."""
         (control := self.directory / "control").touch()
         with control.open("r+b") as file:
-            file.write(struct.pack("<qqqq", 0, 0, 0, free_bytes))
+            file.write(struct.pack("<qqqq", self.clock_ahead_s, 0, 0, self.free_bytes))
 
 
 class Installation:
@@ -97,6 +107,7 @@ class Installation:
         self.machines_made = 0
         self.installed = program  # the binary that a new machine gets
         self.limits = ""
+        self.ran_ahead = False  # all clocks have been ahead together, which alone excuses a plant's time in the future
         self.schedule = ""  # the [backup] section of every node, once there is one
         self.scheduled = self.directory / "scheduled"
         self.owners: dict[pathlib.Path, str] = {}  # of the backups that were seen there
@@ -156,6 +167,14 @@ class Installation:
         self.wait("a read fails", obstacle)
         return responses[-1].json
 
+    def post(self, path: str, body: Json) -> None:
+        def obstacle() -> str | None:
+            got = self.request(random.choice(self.reachable()), path, body, {"Idempotency-Key": key})
+            return None if got.status == 200 else f"POST {path}: {got.status} {got.body.decode()}"
+
+        key = str(uuid.uuid4())
+        self.wait("a command of the manual fails", obstacle)
+
     def placements(self) -> dict[str, Json]:
         return {plant["plant"]: plant for plant in self.get("/v1/cluster")["plants"]}
 
@@ -199,8 +218,10 @@ class Installation:
         return results[-1].stdout + results[-1].stderr
 
     def doctor(self) -> tuple[int, list[Json]]:
+        """The exit code, and the faults. Of the warnings, the operator acts only on a plant's wrong time."""
         done = self.attempt("cluster", "doctor", "-o", "json")
-        return done.returncode, json.loads(done.stdout)["findings"] if done.stdout else [{"detail": done.stderr, "command": ""}]
+        report = json.loads(done.stdout) if done.stdout else {"findings": [{"detail": done.stderr, "command": ""}]}
+        return done.returncode, report["findings"] + [one for one in report.get("warnings", []) if one.get("code") == "plant_time_ahead"]
 
     def add_machine(self, region: str, port: int | None = None, backup: pathlib.Path | None = None) -> Machine:
         """Run `init` on the first machine and `join` on the others. The node is not started."""

@@ -2,6 +2,8 @@
 
 import contextlib
 import dataclasses
+import datetime
+import json
 import pathlib
 import re
 import secrets
@@ -11,8 +13,10 @@ import time
 from collections.abc import Iterator
 
 import checks
-from installation import BACKUPS_KEPT, SHORT_JOURNAL, Failure, Installation, Machine, members
-from workload import ENTERPRISE, Workload
+import outcomes
+from commands import ENTERPRISE
+from installation import BACKUPS_KEPT, SHORT_JOURNAL, Failure, Installation, Json, Machine, members
+from workload import Workload
 
 REASON = ("--reason", "procedure test")
 FREE_BYTES_WHEN_FULL = 100 * 2**20  # below the node's reserve
@@ -55,6 +59,7 @@ class Operator:
         self.healthy = False  # nothing has happened since the doctor exited with 0
         self.secret_in_files = True
         self.key_changes = 0
+        self.before_upgrade = 0  # this many commands may have been posted at the previous feature level
 
     def machine(self, node: str | int) -> Machine:
         return self.site.machines[int(node)]
@@ -66,11 +71,12 @@ class Operator:
             assert self.site.previous, "this script needs --previous"
             self.site.installed = self.site.previous
         self.site.limits = SHORT_JOURNAL if journal == "short" else ""
-        self.workload.erp_secrets = [secrets.token_hex(16)]
+        self.workload.erp.secrets = [secrets.token_hex(16)]
         for region in regions.split(","):
             self.join(region)
         checks.wait_for_doctor(self.site)
         self.workload.token = self.site.run("client", "add", "works", "--systems", "erp,qms").split()[0]
+        self.workload.warehouse_token = self.site.run("client", "add", "warehouse", "--systems", "wms").split()[0]
         self.commission("hamburg", self.machine(1).region)
         if version == "current" and self.site.offers("secret"):  # release 0.2 lacks both this command and an automatic `enterprise`
             for machine in self.site.machines.values():
@@ -82,9 +88,15 @@ class Operator:
     def commission(self, plant: str, region: str) -> None:
         self.site.run("kind", "plant", "commission", f"{plant}/{plant}", f"region={region}", "time_zone=Europe/Berlin")
         if plant != ENTERPRISE:
-            settings = [f"--set={setting}" for setting in (f"url={self.workload.erp.url}", "token=erp-token", "allowed=127.0.0.1/32")]
-            self.site.run("endpoint", "add", "erp", "--plant", plant, "--system", "erp", "--connector", "rest", *settings, *REASON)
+            warehouse = self.workload.warehouse
+            (mapping := self.site.directory / "warehouse.json").write_text(json.dumps(warehouse.MAPPING))
+            self.connect(plant, "erp", f"url={self.workload.erp.server.url}", "token=erp-token")
+            self.connect(plant, "wms", f"url={warehouse.server.url}/{plant}", f"mapping={mapping}", "poll_interval_ms=500")
         self.workload.add_plant(plant)
+
+    def connect(self, plant: str, system: str, *settings: str) -> None:
+        options = [f"--set={setting}" for setting in (*settings, "allowed=127.0.0.1/32")]
+        self.site.run("endpoint", "add", system, "--plant", plant, "--system", system, "--connector", "rest", *options, *REASON)
 
     def join(self, region: str, port: int | None = None, backup: pathlib.Path | None = None) -> None:
         machine = self.site.add_machine(region, port, backup)
@@ -96,7 +108,7 @@ class Operator:
         if not self.secret_in_files:
             return
         (folder := machine.data / "secrets").mkdir(mode=0o700, exist_ok=True)
-        (new := folder / "erp-token.new").write_text(self.workload.erp_secrets[-1])
+        (new := folder / "erp-token.new").write_text(self.workload.erp.secrets[-1])
         new.replace(folder / "erp-token")
 
     def move(self, plant: str, to: str, standby: str = "") -> None:
@@ -179,7 +191,7 @@ class Operator:
 
     def surroundings(self) -> object:
         """The operator takes a new backup after one of these changes, because a restore would undo it."""
-        credentials = self.workload.erp_secrets[-1], self.site.trusted.read_text(), self.key_changes
+        credentials = self.workload.erp.secrets[-1], self.site.trusted.read_text(), self.key_changes
         return set(self.site.machines), self.workload.plants[:], credentials
 
     def current_backup(self) -> Backup:
@@ -187,24 +199,42 @@ class Operator:
             self.backup()
         return self.backups[-1]
 
+    def work_beyond(self, count: int) -> None:
+        """Work a shift that builds on the first `count` commands, and wait until the ERP has it."""
+        self.workload.shift(count)
+        outcomes.check_holds(self.site, self.workload)
+        outcomes.check_bookings(self.site, self.workload)
+
+    def resume_from(self, backup: Backup) -> None:
+        self.workload.token = backup.client_token
+        self.workload.rekeyed |= {c.document for c in self.workload.acknowledged[backup.acknowledged:self.before_upgrade]}
+        self.resume_after_loss(backup.acknowledged)
+
+    def resume_after_loss(self, count: int, nodes_return: bool = False) -> None:
+        """Nobody repeats a lost command until the doctor reports the loss."""
+        self.workload.note_loss(count, nodes_return)
+        outcomes.check_recalls(self.site, self.workload, after_loss=True)
+        self.workload.work_unaware()
+
     def total_loss(self) -> None:
         """Only a backup and its key are left. The doctor's advice then brings the cluster's secrets back."""
         self.schedule()
         backup, lost = self.current_backup(), list(self.site.machines.values())
+        self.work_beyond(backup.acknowledged)
         with self.workload.paused():
             for machine in lost:
                 self.site.destroy(machine)
             self.join(lost[0].region, backup=backup.file)
             for machine in lost[1:]:
                 self.join(machine.region)
-            self.workload.token = backup.client_token
-            self.workload.repeat_after(backup.acknowledged)
+            self.resume_from(backup)
 
     def restore(self, disks: str = "kept") -> None:
         """Restore the last backup with `--replace`, or onto empty disks with the files that the guide says to keep."""
         backup, machines = self.current_backup(), list(self.site.machines.values())
         options = [backup.file, "--key", "backup.key"]
         options += ["--generation", self.choose_generation(self.site.run("cluster", "restore", *options, "--check"))]
+        self.work_beyond(backup.acknowledged)
         with self.workload.paused():
             for machine in machines:
                 self.site.stop(machine)
@@ -217,8 +247,7 @@ class Operator:
                 with empty_disk(machine, ["peers.json", "secrets"] + ["secret-store.key"] * (machine is machines[-1])):
                     self.site.run(*command, on=machine)
             self.site.start(*machines)
-            self.workload.token = backup.client_token
-            self.workload.repeat_after(backup.acknowledged)
+            self.resume_from(backup)
 
     def choose_generation(self, check_output: str) -> int:
         if proposed := re.search(r"--generation (\d+)", check_output):
@@ -231,18 +260,63 @@ class Operator:
     def failover(self, region: str, site: str = "returns") -> None:
         """Lose a region and fail over. The doctor's advice then brings its nodes back, or replaces them if the site is `lost`."""
         checks.check_replicas(self.site, self.workload)
-        lost = [machine for machine in self.site.machines.values() if machine.region == region]
-        for machine in lost:
+        self.work_beyond(self.workload.replicated)
+        for machine in [machine for machine in self.site.machines.values() if machine.region == region]:
             self.site.destroy(machine) if site == "lost" else machine.kill()
-        command = ["region", "failover", region, *self.urls(), *REASON]
+        self.take_over(["region", "failover", region], site)
+
+    def lose_majority(self, nodes: str, site: str = "returns", behind: str = "") -> None:
+        """Lose these nodes, and take over with the others. The survivor `behind` was down during the last shift."""
+        def unnamed() -> str | None:
+            findings = self.site.doctor()[1]
+            named = any(finding["command"].startswith(f"millrace cluster failover --lost {nodes} ") for finding in findings)
+            return None if named else "; ".join(f"{finding['detail']} ({finding['command']})" for finding in findings)
+
+        checks.check_replicas(self.site, self.workload)
+        late = [self.machine(node) for node in numbers(behind)]
+        for machine in late:
+            machine.kill()
+        self.work_beyond(self.workload.replicated)
+        for machine in map(self.machine, numbers(nodes)):
+            self.site.destroy(machine) if site == "lost" else machine.kill()
+        self.site.start(*late)
+        self.site.wait("the doctor names no way to take over", unnamed)
+        self.take_over(["cluster", "failover", "--lost", nodes], site)
+
+    def take_over(self, command: list[str], site: str) -> None:
+        command = [*command, *self.urls(), *REASON]
         if "--site-stopped" in self.site.run(*command, "--dry-run"):
             command += ["--site-stopped", "shift lead, by telephone"]
         self.site.run(*command)
         checks.check_serving(self.site, self.workload, "a plant does not serve after a failover")
-        if site == "lost":
-            self.workload.repeat_after(self.workload.replicated)
-        else:
-            self.workload.check_kept(self.workload.replicated)
+        self.resume_after_loss(self.workload.replicated, nodes_return=site != "lost")
+
+    # deliveries.md
+
+    def pause_erp(self) -> None:
+        """Holds wait during a maintenance window, which ends when the doctor reports a fault."""
+        def set_pause(body: Json) -> None:
+            for path in (f"/v1/endpoints/{plant}/erp/pause" for plant in self.workload.factories):
+                self.site.post(path, body)
+
+        def unnoticed() -> str | None:
+            outcomes.check_waiting_holds(self.site, self.workload)
+            return None if any(finding.get("check") == "hold" for finding in self.site.doctor()[1]) else "the ERP's endpoint is paused"
+
+        set_pause({"until": (datetime.datetime.now(datetime.UTC) + datetime.timedelta(hours=1)).isoformat(), "reason": "maintenance"})
+        self.workload.shift(self.workload.replicated)
+        self.site.wait("the doctor overlooks a waiting hold", unnoticed)
+        set_pause({})
+
+    # clocks.md
+
+    def set_time_back(self, plant: str) -> None:
+        now = datetime.datetime.now(datetime.UTC).isoformat()
+        self.site.run("kind", "plant", "set-time-back", f"{plant}/{plant}", f"now={now}", "reason=procedure test")
+
+    def correct_clock(self, machine: Machine) -> None:
+        machine.set_clock(0)
+        self.restart(str(machine.number))
 
     # upgrade.md
 
@@ -279,13 +353,13 @@ class Operator:
         self.workload.token = self.site.run("client", "rotate", "works", "--overlap", "1h").split()[0]
 
     def rotate_secret(self, store: str = "cluster") -> None:
-        self.workload.erp_secrets.append(secrets.token_hex(16))
+        self.workload.erp.secrets.append(secrets.token_hex(16))
         self.secret_in_files = store == "files"
         if store == "cluster":
-            self.site.run("secret", "set", "erp-token", stdin=self.workload.erp_secrets[-1])
+            self.site.run("secret", "set", "erp-token", stdin=self.workload.erp.secrets[-1])
         for machine in self.site.machines.values():
             self.write_secret(machine) if store == "files" else shutil.rmtree(machine.data / "secrets", ignore_errors=True)
-        del self.workload.erp_secrets[:-1]
+        del self.workload.erp.secrets[:-1]
 
     def rotate_key(self) -> None:
         self.key_changes += 1
@@ -340,6 +414,34 @@ class Operator:
     def fill_disk(self, node: str) -> None:
         self.machine(node).set_free_space(FREE_BYTES_WHEN_FULL)
         self.check_survived("one full disk stops a plant")
+
+    def wrong_clock(self, node: str, seconds: str, when: str = "boot") -> None:
+        """One machine boots with a wrong clock, or its clock steps while the node is `running`. The plants must not be affected."""
+        machine = self.machine(node)
+        if when == "boot":
+            machine.kill()
+        machine.set_clock(int(seconds))
+        if when == "boot":
+            self.site.start(machine)
+        others = [other for other in self.site.machines if other != machine.number]
+        for other in others:  # so that only its clock speaks against this node as a leader
+            self.drain(str(other))
+        self.wait("5")
+        self.workload.shift(self.workload.replicated)
+        outcomes.check_times(self.site, self.workload)
+        outcomes.check_holds(self.site, self.workload)
+        for other in others:
+            self.site.run("cluster", "resume", other)
+
+    def wrong_time_server(self, seconds: str) -> None:
+        """All nodes work one shift with the same wrong clock, which none of them can notice, and one more after its correction."""
+        self.site.ran_ahead |= int(seconds) > 0
+        for ahead_s in int(seconds), 0:
+            for machine in self.site.machines.values():
+                machine.kill()
+                machine.set_clock(ahead_s)
+            self.site.start(*self.site.machines.values())
+            self.work_beyond(self.workload.replicated)
 
     def power_cut(self) -> None:
         for machine in self.site.machines.values():

@@ -5,10 +5,13 @@ import unittest
 from unittest import mock
 
 import checks
+import commands
+import outcomes
 from draw import Draw
 from installation import Failure, Installation
 from millrace_cluster import PATIENCE_S, PROGRAM
 from run import Sequence
+from systems import LIFT
 
 
 class Procedures(unittest.TestCase):
@@ -37,6 +40,16 @@ class Procedures(unittest.TestCase):
         with self.fails("a good backup is deleted early"):
             checks.check_backups(self.sequence.site)
 
+    def test_wrong_clocks(self):
+        self.sequence.play("install regions=east,east,east")
+        self.sequence.play("wrong-clock node=3 seconds=2678400")
+        self.sequence.play("wrong-time-server seconds=7200")
+
+    def test_a_survivor_that_lacks_the_last_shift(self):
+        self.sequence.play("install regions=east,east,east")
+        self.sequence.play("lose-majority nodes=1,2 behind=3 site=returns")
+        self.sequence.play("lose-majority nodes=2,3 behind=1 site=lost")
+
     def test_a_drawn_sequence(self):
         for line in Draw(self.sequence.operator, seed=4, without=set()).lines(2):
             self.sequence.play(line)
@@ -46,9 +59,13 @@ class Procedures(unittest.TestCase):
         self.sequence.play("install regions=east,east,east")
         operator.backup()
         checks.check_serving(site, workload)
-        workload.repeat_after = lambda _: None  # the senders do not repeat what the restore undid
         operator.restore(disks="lost")
+        with self.fails("the doctor overlooks a loss", doctor=(0, [])):
+            self.sequence.advice.settle()
+        workload.lost = []  # the operator closes the gaps, and the senders repeat nothing
         self.sequence.advice.settle()
+        with self.fails("a complete recall is wrong"):
+            outcomes.check_recalls(site, workload)
         with self.fails("acknowledged commands are lost"):
             workload.check_kept()
 
@@ -61,6 +78,29 @@ class Procedures(unittest.TestCase):
         operator.machine(2).kill()
         with self.fails("a plant does not serve"):
             checks.check_serving(site, workload)
+
+    def test_the_checks_notice_what_is_wrong_in_the_erp(self):
+        site, workload, erp = self.sequence.site, self.sequence.workload, self.sequence.workload.erp
+        self.sequence.play("install regions=east,east,east")
+        self.enterContext(workload.paused())
+        with erp.lock:
+            booking = erp.bookings.pop(next(c.document for c in workload.acknowledged if c.document))[0]
+        with self.fails("a fact is not booked"):
+            outcomes.check_bookings(site, workload)
+        for kind, keys, change in (("a fact is booked twice", "ab", {}), ("the ERP books what has not happened", "c", {"quantity": "7"}),
+                                   ("two facts share a key", "a", {"document": "other"})):
+            for key in keys:
+                erp.book(key, "movement", booking | change)
+            with self.fails(kind):
+                outcomes.check_bookings(site, workload)
+
+        erp.releases.add("other")
+        erp.book("d", LIFT, {"hold": "other", "batch": next(iter(workload.holds_since)).actor, "last": True})
+        with self.fails("a block is lifted without a release", doctor=(1, [])):
+            outcomes.check_holds(site, workload)
+        workload.holds_since[commands.hold("hamburg", "L", "never sent")] = float("-inf")
+        with self.fails("the doctor overlooks a waiting hold", doctor=(0, [])):
+            outcomes.check_holds(site, workload)
 
     @contextlib.contextmanager
     def fails(self, kind, doctor=None):

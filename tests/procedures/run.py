@@ -51,12 +51,15 @@ class Sequence:
     def play(self, line: str) -> None:
         """Take the steps of a line without waiting in between, let the cluster settle, and check it."""
         self.note(line)
+        old = self.site.installed != self.site.program
         for step in line.split("&"):
             name, *words = step.split()
             method: Callable[..., None] = getattr(self.operator, name.replace("-", "_"))
             method(**dict(word.split("=", 1) for word in words))
             self.operator.healthy = False
         self.advice.settle()
+        if old:
+            self.operator.before_upgrade = len(self.workload.begun)
         checks.check_all(self.site, self.workload)
         self.operator.healthy = True
 

@@ -1,48 +1,20 @@
-"""A light load, the record of what was acknowledged, and the ERP that has to receive the holds."""
+"""A light load, and the record of what has happened in the plants."""
 
 import contextlib
-import dataclasses
 import random
 import threading
+import time
 import urllib.parse
-import uuid
 from collections.abc import Iterator
 
+from commands import BULK, ENTERPRISE, Command, bulk_receipt, definition, departure, hold, new_command, new_id, receipt, release, scrap
 from installation import Failure, Installation, Json
-from millrace_cluster import Request, Response, Stub
+from millrace_cluster import Response
+from systems import Erp, Warehouse
 
-ENTERPRISE = "enterprise"
 PAUSE_S = 0.3
-QUANTITY = 5
-
-
-@dataclasses.dataclass
-class Command:
-    plant: str
-    collection: str
-    actor: str
-    verb: str
-    body: Json
-    key: str = dataclasses.field(default_factory=lambda: str(uuid.uuid4()))
-
-    def __str__(self) -> str:
-        return f"{self.verb} {self.plant}/{self.actor}"
-
-    def took_effect(self, state: Json | None) -> bool:
-        """Whether the actor's state shows the command exactly once."""
-        if state is None:
-            return False
-        if self.verb == "receive":
-            return sum(float(line["quantity"]) for line in state["stock"]) == QUANTITY
-        return self.verb != "place-hold" or len(state.get("holds", [])) == 1
-
-
-def new_command(plant: str) -> Command:
-    """A command that depends on no earlier one."""
-    name = uuid.uuid4().hex[:12]
-    if plant == ENTERPRISE:
-        return Command(plant, "materials", f"M-{name}", "define", {"revision": "A", "base_unit": "EA"})
-    return Command(plant, "batches", f"L-{name}", "receive", {"material": "M", "quantity": str(QUANTITY), "unit": "EA"})
+# The reasons of holds. The background load and the script's shifts each release only their own.
+LOAD, SHIFT = "load", "shift"
 
 
 def is_final(response: Response) -> bool:
@@ -56,13 +28,16 @@ class Workload:
     def __init__(self, installation: Installation) -> None:
         self.installation = installation
         self.plants: list[str] = []
-        self.token = ""
-        self.acknowledged: list[Command] = []
+        self.token = self.warehouse_token = ""
+        self.begun: set[Command] = set()
+        self.acknowledged: list[Command] = []  # or listed by the warehouse
         self.replicated = 0  # this many of them are known to be on every replica
+        self.holds_since: dict[Command, float] = {}
+        self.lost: list[Command] = []  # by the last restore or failover
+        self.lost_nodes_return = False
+        self.rekeyed: set[str] = set()  # documents that were posted before an upgrade, and lost by a restore after it
         self.rejections: list[str] = []
-        self.erp_secrets: list[str] = []  # that the ERP accepts; the newest is last
-        self.holds_at_erp: set[str] = set()
-        self.erp = Stub(self.respond_as_erp)
+        self.erp, self.warehouse = Erp(), Warehouse()
         self.stopping = threading.Event()
         self.clients: list[tuple[threading.Thread, threading.Lock]] = []
 
@@ -70,53 +45,94 @@ class Workload:
         self.stopping.set()
         for thread, _ in self.clients:
             thread.join()
-        self.erp.close()
+        self.erp.server.close()
+        self.warehouse.server.close()
 
-    def respond_as_erp(self, request: Request) -> tuple[int, Json]:
-        if request.headers.get("authorization", "").removeprefix("Bearer ") not in self.erp_secrets:
-            return 401, {}
-        if request.method == "POST" and request.body:
-            self.holds_at_erp.add(request.json["data"].get("hold"))
-        return 200, {"document": "D"}
+    @property
+    def factories(self) -> list[str]:
+        return [plant for plant in self.plants if plant != ENTERPRISE]
 
     def add_plant(self, plant: str) -> None:
         self.plants.append(plant)
         if plant != ENTERPRISE:
-            self.carry_out(Command(plant, "materials", "M", "define", {"revision": "A", "base_unit": "EA"}))
+            self.carry_out(definition(plant, "M"))
+            self.carry_out(bulk_receipt(plant))
+            self.hold_new_lots(plant)
         busy = threading.Lock()
         self.clients.append((thread := threading.Thread(target=self.work, args=(plant, busy)), busy))
         thread.start()
 
     def work(self, plant: str, busy: threading.Lock) -> None:
-        held: set[str] = set()
         while not self.stopping.wait(PAUSE_S * (5 if plant == ENTERPRISE else 1)):
             if not busy.acquire(blocking=False):
                 continue
-            # A failover may set a recent receipt aside, and a hold on that lot would be rejected.
-            lots = (c.actor for c in self.acknowledged[:self.replicated] if (c.plant, c.verb) == (plant, "receive") and c.actor not in held)
-            if random.random() < 0.25 and (lot := next(lots, None)):
-                held.add(lot)
-                command = Command(plant, "batches", lot, "place-hold", {"hold": f"H-{lot}", "type": "quality", "reason": "load"})
-            else:
-                command = new_command(plant)
+            command = self.draw(plant)
             while self.send(command) and not self.stopping.wait(PAUSE_S):
                 pass
             busy.release()
 
+    def draw(self, plant: str) -> Command:
+        """Holds and releases depend only on replicated commands, because a failover may set the others aside."""
+        if plant == ENTERPRISE:
+            return new_command(plant)
+        kind = random.choices(["hold", "release", "movement", "receipt"], [4, 1, 5, 6])[0]
+        lots = [c.actor for c in self.acknowledged[:self.replicated]
+                if (c.plant, c.verb) == (plant, "receive") and "supplier_lot" not in c.body]
+        held = {c.actor for c in list(self.holds_since)}
+        if kind == "hold" and (lot := next((lot for lot in lots if lot not in held), None)):
+            return hold(plant, lot, LOAD)
+        if kind == "release" and (holds := self.open_holds(plant, LOAD, self.replicated)):
+            return release(random.choice(holds))
+        return random.choice([scrap, departure])(plant, random.random() < 0.5) if kind == "movement" else new_command(plant)
+
+    def open_holds(self, plant: str, reason: str, count: int) -> list[Command]:
+        placed = (c for c in self.acknowledged[:count] if (c.plant, c.verb, c.body.get("reason")) == (plant, "place-hold", reason))
+        return [c for c in placed if c.body["hold"] not in self.erp.releases]
+
+    def hold_new_lots(self, plant: str) -> None:
+        for lot in (new_id("L") for _ in range(3)):
+            self.carry_out(receipt(plant, lot, recalled=True))
+            self.carry_out(hold(plant, lot, SHIFT))
+
+    def shift(self, count: int) -> None:
+        """Do each kind of work. Of three holds among the first `count` commands, one gets a second, one ends, and one is replaced."""
+        for plant in self.factories:
+            self.carry_out(receipt(plant, BULK, recalled=True))
+            for polled in (True, False):
+                self.carry_out(scrap(plant, polled))
+                self.carry_out(departure(plant, polled))
+            for placed, change in zip(reversed(self.open_holds(plant, SHIFT, count)), ("second", "end", "replace")):
+                if change != "second":
+                    self.carry_out(release(placed))
+                if change != "end":
+                    self.carry_out(hold(plant, placed.actor, SHIFT))
+            self.hold_new_lots(plant)
+
     def send(self, command: Command, again: bool = False) -> str | None:
         """One attempt. Returns why the outcome is still unknown."""
+        self.begun.add(command)
+        if command.verb == "release-hold":
+            self.erp.releases.add(command.body["hold"])
+        if command.polled:
+            if not again:
+                self.warehouse.lists[command.plant].append(command)
+                self.acknowledged.append(command)
+            return None
         if not (machines := self.installation.reachable()):
             return "no node is running"
         machine = random.choice(machines)
         path = f"/v1/plants/{command.plant}/{command.collection}/{command.actor}/{command.verb}"
-        headers = {"Authorization": f"Bearer {self.token}", "Idempotency-Key": command.key}
+        headers = {"Authorization": f"Bearer {self.warehouse_token if command.document else self.token}", "Idempotency-Key": command.key}
         got = self.installation.request(machine, path, command.body, headers)
         outcome = f"{command} at node {machine.number}: {got.status} {got.body.decode()}"
         if not is_final(got):
             return outcome
         if got.status != 200:
             self.rejections.append(outcome)
-        elif not again:
+            return None
+        if command.verb == "place-hold":
+            self.holds_since[command] = time.monotonic()
+        if not again:
             self.acknowledged.append(command)
         return None
 
@@ -134,17 +150,19 @@ class Workload:
             yield
 
     def states(self, plant: str, collection: str) -> dict[str, Json]:
-        found, cursor = {}, ""
+        found: dict[str, Json] = {}
+        cursor = ""
         while True:
             page = self.installation.get(f"/v1/plants/{plant}/{collection}?limit=1000{cursor}")
-            found |= {item["address"].rpartition("/")[2]: item["state"] for item in page["items"]}
+            for item in page["items"]:
+                found |= {item["key"]: item["row"]} if "row" in item else {item["address"].rpartition("/")[2]: item["state"]}
             if not page.get("next"):
                 return found
             cursor = "&cursor=" + urllib.parse.quote(page["next"], safe="")
 
     def missing(self, commands: list[Command]) -> list[Command]:
-        states = {where: self.states(*where) for where in {(c.plant, c.collection) for c in commands}}
-        return [c for c in commands if not c.took_effect(states[c.plant, c.collection].get(c.actor))]
+        states = {where: self.states(*where) for where in {(c.plant, c.evidence[0]) for c in commands}}
+        return [c for c in commands if not c.took_effect(states[c.plant, c.evidence[0]].get(c.evidence[1]))]
 
     def check_kept(self, count: int | None = None) -> None:
         """All acknowledged commands, or the first `count`, are in effect."""
@@ -156,22 +174,21 @@ class Workload:
 
         self.installation.wait("acknowledged commands are lost", obstacle)
 
-    def repeat_after(self, count: int) -> None:
-        """After a restore or the loss of a site: the first `count` commands have survived, and the senders repeat the others."""
+    def note_loss(self, count: int, nodes_return: bool = False) -> None:
+        """After a restore or a failover, the first `count` commands must have survived. The plant has to poll its list again by itself."""
         self.check_kept(count)
-        for command in self.missing(self.acknowledged[count:]):
+        self.replicated, self.lost_nodes_return = min(self.replicated, count), nodes_return
+        self.lost = self.missing([c for c in self.acknowledged[count:] if not c.polled])
+
+    def work_unaware(self) -> None:
+        """Before anything is repeated, a receipt takes a lost one's number, and quality releases what seems to be a lot's last hold."""
+        also_held = {c.actor for c in self.lost if c.verb == "place-hold"}
+        for plant in self.factories:
+            self.carry_out(receipt(plant, BULK, recalled=True))
+            for placed in self.open_holds(plant, SHIFT, self.replicated):
+                if placed.actor in also_held:
+                    self.carry_out(release(placed))
+
+    def repeat_lost(self, plant: str) -> None:
+        for command in self.missing([c for c in self.lost if c.plant == plant]):
             self.carry_out(command, again=True)
-
-    def check_holds(self) -> None:
-        holds = [(c.plant, c.body["hold"]) for c in self.acknowledged[:] if c.verb == "place-hold"]
-
-        def obstacle() -> str | None:
-            states = {plant: self.states(plant, "holds") for plant in {plant for plant, _ in holds}}
-            for plant, hold in holds:
-                if (status := states[plant].get(hold, {}).get("status")) != "enforced":
-                    return f"{plant}/{hold} is {status}"
-                if hold not in self.holds_at_erp:
-                    raise Failure("a hold is enforced without the ERP", f"{plant}/{hold}")
-            return None
-
-        self.installation.wait("a hold is not enforced", obstacle)
