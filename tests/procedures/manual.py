@@ -425,7 +425,7 @@ class Operator:
             self.site.start(machine)
         others = [other for other in self.site.machines if other != machine.number]
         for other in others:  # so that only its clock speaks against this node as a leader
-            self.drain(str(other))
+            self.site.run("cluster", "drain", other, *REASON, unless="stays drained")
         self.wait("5")
         self.workload.shift(self.workload.replicated)
         outcomes.check_times(self.site, self.workload)
