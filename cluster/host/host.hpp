@@ -175,6 +175,7 @@ class plant_host : private plant_tables::listener {
   }
   [[nodiscard]] journal_index applied() const { return tables_.applied(); }
   [[nodiscard]] const generations& founded() const { return tables_.founded(); }
+  [[nodiscard]] std::vector<lost_time> lost_times() { return tables_.lost_times(); }
   /// As the applied log says.
   [[nodiscard]] std::uint32_t generation() const { return tables_.founded().last().generation; }
   /// Never before what has been decided: the clock may stand back after a restart.
@@ -244,6 +245,16 @@ class plant_host : private plant_tables::listener {
     timestamp since;
   };
 
+  struct time_request {  // a `set-time-back` in progress
+    enum class phase : std::uint8_t { draining, proposed, noting };
+    request asked;
+    std::shared_ptr<reply_sink> sink;
+    hash128 id;
+    std::uint64_t fingerprint = 0;
+    timestamp deadline;
+    phase state = phase::draining;
+  };
+
   // host.cpp: slots and replies
   void passivate_some(timestamp now);
   std::uint64_t add_waiter(waiter&& w);
@@ -267,6 +278,7 @@ class plant_host : private plant_tables::listener {
   void refuse_request(const request& r, const std::shared_ptr<reply_sink>& sink, std::string code,
                       std::string detail);
   void offer_touched(timestamp now);
+  void offer_pending(slot_number slot, timestamp now);
   void build_entries(timestamp now);
   void verdict_out(verdict& v, journal_index index, bool reading, timestamp now);
   void reject(slot_number slot, proposal& p, const error& why, timestamp now);
@@ -317,6 +329,17 @@ class plant_host : private plant_tables::listener {
   // host_broken.cpp: actors that cannot be loaded or stored
   void break_actor(slot_number slot, error why, timestamp now);
   void keep_inputs(slot_number slot, const error& why, timestamp now);
+
+  // host_time.cpp: jumps of the plant's time
+  [[nodiscard]] static bool sets_time_back(const request& r);
+  [[nodiscard]] result<void> check_set_back(const request& r, timestamp now) const;
+  void begin_set_back(time_request wish, timestamp now);
+  void continue_set_back(timestamp now);
+  void propose_set_back(timestamp now);
+  void abandon_set_back(const error& why);
+  [[nodiscard]] result<timestamp> first_stamp_after(timestamp time) const;
+  void note_time_jump(timestamp now);
+  void time_went_back() override;
 
   // host_streams.cpp: what other plants say
   void begin_stream(const stream_table::in_key& key, std::uint64_t common);
@@ -380,6 +403,8 @@ class plant_host : private plant_tables::listener {
   entry_pipeline pipeline_;
   deferred_inputs deferred_;
   backlog_policy backlog_;
+  std::unique_ptr<time_request> setting_back_;
+  bool noting_jump_ = false;
   timestamp swept_at_, resent_at_;
   std::map<std::uint64_t, done<void>> discards_;         // operators awaiting a discard or retry
   std::map<stream_table::out_key, std::uint64_t> acks_;  // watermarks of other plants, proposed

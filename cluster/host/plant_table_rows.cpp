@@ -10,7 +10,7 @@ namespace millrace {
 namespace {
 
 // plants: version:u8=3 cut:u64 stamp outbox_next:u64 horizon
-// pauses:u32 (system:u8 until reason drain_per_s:u32)* journal_size generations
+// pauses:u32 (system:u8 until reason drain_per_s:u32)* journal_size generations generation_losses
 // Version 2 has pauses without a rate and no generations, version 1 ends before journal_size.
 constexpr std::uint8_t meta_version = 3;
 
@@ -51,9 +51,12 @@ void plant_tables::save(const std::function<write_batch&()>& slice, write_batch&
     return key;
   };
   const auto first = window_.first_index();
+  // The previous checkpoint needs its rows unchanged until this one is complete.
+  const auto stored = window_written_;
+  if (std::exchange(window_restamped_, false)) window_written_ = 0;
   for (auto i = std::max(window_written_ + 1, first); first > 0 && i <= applied_; ++i) {
     if (const auto row = window_.entry_row(i); !row.empty())
-      put(slice(), state_table::window, numbered(i), row);
+      put(i <= stored ? last : slice(), state_table::window, numbered(i), row);
   }
   window_written_ = applied_;
   if (first > window_erased_) {
@@ -98,6 +101,8 @@ void plant_tables::save(const std::function<write_batch&()>& slice, write_batch&
     meta.u8(static_cast<std::uint8_t>(system)).time(p.until).text(p.reason).u32(p.drain_per_s);
   journal_size_.save(meta);
   generations_.save(meta);
+  losses_.update(generations_, *journal_, applied_);
+  losses_.save(meta);
   put(last, state_table::plants, plant, meta.seal());
 }
 
@@ -140,6 +145,7 @@ result<void> plant_tables::load_meta(store_snapshot& from) {
   if (version > 1) journal_size_.load(*in);
   if (version > 2) generations_.load(*in);
   outbox_.name_by(generations_);
+  losses_.load(*in);
   if (!in->ok()) return error{"state.damaged", "plant: the row is short"};
   return {};
 }

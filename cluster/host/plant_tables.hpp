@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "cluster/base/set_hash.hpp"
+#include "cluster/host/generation_losses.hpp"
 #include "cluster/host/host_port.hpp"
 #include "cluster/journal/entry.hpp"
 #include "cluster/journal/generations.hpp"
@@ -21,6 +22,11 @@ namespace millrace {
 
 /// Code of the record that continues a stream in its sender's new generation.
 inline constexpr std::string_view stream_begins_code = "stream.begins";
+/// Code of the record whose entry is stamped before its predecessor. The wrong stamps end at
+/// `consumed.due`, and span `consumed.number` microseconds.
+inline constexpr std::string_view time_set_back_code = "plant.time_set_back";
+/// Code of the record that keeps `consumed.number` microseconds from ageing the idempotency keys.
+inline constexpr std::string_view time_jumped_code = "plant.time_jumped";
 
 /// Visits a plant's rows in one table, with the plant's prefix removed from their keys.
 [[nodiscard]] result<void> load_plant_rows(
@@ -35,6 +41,7 @@ class plant_tables {
     virtual ~listener() = default;
     virtual void command_settled(const engine::Record&, const engine::Settle&, journal_index) {}
     virtual void delivery_ended(std::uint64_t /*number*/) {}
+    virtual void time_went_back() {}
     virtual void message_consumed(const stream_table::in_key&) {}
     virtual void stream_acknowledged(const stream_table::out_key&) {}
     virtual void stream_continued(const stream_table::in_key&, std::uint64_t /*common*/,
@@ -73,6 +80,9 @@ class plant_tables {
   [[nodiscard]] stream_table& streams() { return streams_; }
   [[nodiscard]] outbox& deliveries() { return outbox_; }
   [[nodiscard]] journal_size& journal_bytes() { return journal_size_; }
+  [[nodiscard]] std::vector<lost_time> lost_times() {
+    return losses_.update(generations_, *journal_, applied_);
+  }
   /// Of messages within the plant. It goes through all generations.
   [[nodiscard]] in_stream& own_stream(Lane lane) {
     return streams_.in(options_.plant, chain_generation, lane);
@@ -125,6 +135,7 @@ class plant_tables {
   void apply_settles(const engine::Record& r, const position& at);
   void apply_exception(const engine::Record& r, const position& at);
   void apply_operator(const engine::Record& r, const position& at);
+  void apply_time_change(const engine::Record& r, const position& at);
   void apply_founding(std::uint32_t generation, const position& at);
   void apply_begin(const stream_table::in_key& key, std::uint64_t common);
   void file_message(std::shared_ptr<engine::MessageT> m, journal_index index);
@@ -151,6 +162,7 @@ class plant_tables {
   set_hash open_hash_;  // of asks_ and exceptions_
   std::map<System, maintenance_window> pauses_;
   generations generations_;
+  generation_losses losses_;
   journal_index applied_ = 0;
   timestamp stamp_;
   journal_index filing_index_ = 0;  // the entry that is being applied,
@@ -163,6 +175,7 @@ class plant_tables {
   std::uint64_t outbox_stored_ = 0;   // deliveries below have rows
   journal_index window_written_ = 0;  // rows of the window up to here are stored
   journal_index window_erased_ = 0;
+  bool window_restamped_ = false;
 };
 
 }  // namespace millrace

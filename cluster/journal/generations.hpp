@@ -15,6 +15,11 @@ namespace millrace {
 
 /// Code of the host's record that begins a generation.
 inline constexpr std::string_view founded_code = "plant.founded";
+/// The principal of that record, and the start of its detail, when a sole voter gets further
+/// voters. Only such a generation is known to have every earlier entry. Stored journals have these
+/// texts.
+inline constexpr const char* growth_principal = "millrace";
+inline constexpr const char* growth_statement = "its only voter has got ";
 
 class generations {
  public:
@@ -29,6 +34,7 @@ class generations {
     if (f.generation > all_.back().generation) all_.push_back(f);
   }
   [[nodiscard]] const founding& last() const { return all_.back(); }
+  [[nodiscard]] const std::vector<founding>& all() const { return all_; }
   /// In which that entry was written.
   [[nodiscard]] std::uint32_t at(journal_index index) const {
     return latest([&](const founding& f) { return f.index <= index; });

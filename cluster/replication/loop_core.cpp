@@ -8,6 +8,7 @@
 #include "cluster/api/placement.hpp"
 #include "cluster/base/check.hpp"
 #include "cluster/journal/founding.hpp"
+#include "cluster/journal/generations.hpp"
 #include "cluster/journal/journal_rows.hpp"
 #include "cluster/replication/loop_member.hpp"
 
@@ -239,9 +240,9 @@ result<void> loop_core::tick_all(std::uint64_t now_ms, bool stalled) {
   adapt_timeouts();
   if (const auto group = full_grown(members_, journal_, now_ms); group != 0 && !installing(group)) {
     const auto& m = *members_.at(group);
-    const founding how{m.generation + 1, m.growing->to, "millrace",
-                       "its only voter has got " + std::to_string(m.growing->to.voters() - 1) +
-                           " others beside it"};
+    const founding how{
+        m.generation + 1, m.growing->to, growth_principal,
+        growth_statement + std::to_string(m.growing->to.voters() - 1) + " others beside it"};
     if (const auto begun = found_anew(group, how, {}, now_ms); !begun) return begun.error();
   }
   for (auto& [number, m] : members_) {

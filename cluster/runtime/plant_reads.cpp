@@ -10,6 +10,19 @@
 #include "cluster/runtime/plant_shell.hpp"
 
 namespace millrace {
+namespace {
+
+std::vector<row_view> lost_time_rows(const std::vector<lost_time>& all) {
+  std::vector<row_view> out;
+  for (const auto& one : all) {
+    row_writer row;
+    one.save(row);
+    out.push_back({std::to_string(one.generation), row.seal()});
+  }
+  return out;
+}
+
+}  // namespace
 
 void plant_shell::read(std::string local, done<actor_view> cb) {
   post([local = std::move(local), cb = once(std::move(cb))](plant_shell& s) mutable {
@@ -78,6 +91,7 @@ void plant_shell::rows(std::string local, std::string table, std::string after, 
   post([local = std::move(local), table = std::move(table), after = std::move(after), limit,
         cb = once(std::move(cb))](plant_shell& s) mutable {
     if (!s.available()) return (*cb)(s.refusal());
+    if (table == lost_time_table) return (*cb)(lost_time_rows(s.core().lost_times()));
     if (s.core().leaving(local))
       return s.rows(std::move(local), std::move(table), std::move(after), limit,
                     [cb = std::move(cb)](result<std::vector<row_view>> r) { (*cb)(std::move(r)); });

@@ -81,6 +81,9 @@ class plant_reader {
                                                    const std::string& /*record_key*/) {
     return false;
   }
+  /// True while a gap of a restore or a failover is open. A block that the plant's holds do not
+  /// explain may then be that of a lost hold, and must stay.
+  [[nodiscard]] virtual result<bool> may_lack_holds() { return false; }
 };
 
 struct input_command;

@@ -10,6 +10,7 @@
 
 #include "cluster/base/sha256.hpp"
 #include "nodes/cli/conflicts_command.hpp"
+#include "nodes/cli/everyday/gaps_command.hpp"
 #include "nodes/cli/fallback_command.hpp"
 #include "nodes/cli/members_command.hpp"
 #include "nodes/cli/plant_parts.hpp"
@@ -206,6 +207,7 @@ void add_plant_command(CLI::App& app, int& exit_code) {
   add_fallback_commands(*plant, exit_code);
   add_plant_move(*plant, exit_code);
   add_conflicts_command(*plant, exit_code);
+  add_gaps_command(*plant, exit_code);
   auto o = std::make_shared<options>();
   auto* bring = add(*plant, "onboard",
                     "Create a plant in shadow mode and import its data; safe to repeat", o);

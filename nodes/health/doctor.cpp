@@ -16,6 +16,7 @@ namespace {
 // leader as long to show that its waiting deliveries arrive.
 constexpr std::size_t looks_max = 13;
 constexpr std::chrono::milliseconds look_pause{250};
+constexpr std::int64_t hold_wait_s_max = 60;
 constexpr std::string_view health_path = "/v1/cluster/health";
 
 std::string hold_id_in(const std::string& plant, const json_value& item) {
@@ -124,9 +125,13 @@ void examination::read_cluster(const std::string&, const json_value& response) {
           {path + "/stock?ambiguous=true&limit=20", name, &examination::read_guessed_places});
     probes_.push_back(
         {path + "/holds?status=partially_enforced&limit=10", name, &examination::read_holds});
+    for (const auto* status : {"requested", "placing"})
+      probes_.push_back({path + "/holds?status=" + status + "&limit=100", name,
+                         &examination::read_spreading_holds});
     probes_.push_back(
         {path + "/holds?status=releasing&limit=100", name, &examination::read_releases});
     probes_.push_back({path + "/branches?life=open&limit=1000", name, &examination::read_branches});
+    probes_.push_back({path + "/gaps", name, &examination::read_gaps});
   }
 }
 
@@ -175,6 +180,11 @@ void examination::read_queues(const std::string&, const json_value& response) {
           "deliveries_paused", name,
           where + ": deliveries are paused, so the system lacks " + q.text("waiting") + " of them",
           "millrace endpoint list --plant " + name));
+    if (integer(q, "hold_wait_s") >= hold_wait_s_max)
+      found_.push_back(diagnose(
+          "hold_waiting", name,
+          where + ": a hold has had no delivery attempt for " + q.text("hold_wait_s") + " seconds",
+          "millrace hold list --plant " + name));
     if (outputs_.contains({name, q.text("system")})) continue;
     if (integer(q, "waiting") > 0 && q.text("breaker") != "closed")
       found_.push_back(failing_queue(q));
@@ -243,6 +253,27 @@ void examination::read_holds(const std::string& name, const json_value& response
                               "millrace hold list --plant " + name + " status=partially_enforced"));
 }
 
+/// No queue shows a delivery that a stalled hold has yet to enqueue.
+void examination::read_spreading_holds(const std::string& name, const json_value& response) {
+  const auto now = timestamp::parse(report_.text("now"));
+  for (const auto& item : items(response, "items")) {
+    const auto changed = timestamp::parse(item.text("changed_at"));
+    if (!now || !changed ||
+        std::abs(now->micros() - changed->micros()) < hold_wait_s_max * 1'000'000)
+      continue;
+    const auto id = hold_id_in(name, item);
+    found_.push_back(diagnose("hold_waiting", name,
+                              name + ": hold " + id +
+                                  " has not reached all its lots, and has made no progress since " +
+                                  item.text("changed_at"),
+                              "millrace hold get " + shell_word(name + '/' + id)));
+  }
+  if (!response.text("next").empty())
+    found_.push_back(diagnose("unchecked", name,
+                              name + ": more holds are being placed than were checked",
+                              "millrace hold list --plant " + name));
+}
+
 /// A release that is only on its way is no finding.
 void examination::read_releases(const std::string& name, const json_value& response) {
   for (const auto& item : items(response, "items")) {
@@ -281,6 +312,20 @@ void examination::read_open_holds(const std::string&, const json_value& response
   if (!response.text("next").empty())
     found_.push_back(diagnose("hold_in_doubt", {}, "more holds may not reach everything",
                               "millrace hold list problem=in_doubt"));
+}
+
+void examination::read_gaps(const std::string& name, const json_value& response) {
+  const auto blocks = items(response, "blocks").size();
+  for (const auto& item : items(response, "items")) {
+    auto detail = name + ": a restore or a failover has left gap " + item.text("generation");
+    for (const std::string end : {"from", "until"})
+      if (item.has(end)) detail += ' ' + end + ' ' + item.text(end);
+    detail +=
+        ". Holds of that time may be lost and must be placed again. Recalls are incomplete and "
+        "releases wait until you close the gap";
+    if (blocks > 0) detail += ". Blocks that only external systems have: " + std::to_string(blocks);
+    found_.push_back(diagnose("gap_open", name, detail, "millrace plant gaps " + name));
+  }
 }
 
 void examination::read_branches(const std::string& name, const json_value& response) {

@@ -82,8 +82,10 @@ class examination {
   void read_time_zone(const std::string& name, const json_value& response);
   void read_guessed_places(const std::string& name, const json_value& response);
   void read_holds(const std::string& name, const json_value& response);
+  void read_spreading_holds(const std::string& name, const json_value& response);
   void read_releases(const std::string& name, const json_value& response);
   void read_open_holds(const std::string&, const json_value& response);
+  void read_gaps(const std::string& name, const json_value& response);
   void read_branches(const std::string& name, const json_value& response);
   void read_lost_access_changes(const std::string& name, const json_value& response);
 

@@ -19,6 +19,7 @@ WHY = {"reason": "test"}
 # These need a particular cluster history. The named test runs under api_conformance.py (tests/CMakeLists.txt).
 ELSEWHERE = {
     "POST /v1/cluster/found": "cluster_failover_test",
+    "POST /v1/plants/{plant}/gaps/{id}/close": "lost_time_test",
     "POST /v1/plants/{plant}/conflicts/{id}/discard": "cluster_failover_test",
     "POST /v1/plants/{plant}/conflicts/{id}/resend": "cluster_failover_test",
     "POST /v1/cluster/join": "cluster_members_test",

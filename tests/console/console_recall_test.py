@@ -4,6 +4,7 @@ import subprocess
 import unittest
 
 from console_world import TOKENS, CountingSystems, Plant, browse, each
+from gaps import back_up, restore
 from millrace_cluster import Cluster, eventually
 
 
@@ -46,6 +47,9 @@ class Recall(unittest.TestCase):
             shown = subprocess.run(words, capture_output=True, text=True, check=False)
             self.assertRegex(shown.stdout, r"Corner Market +hamburg +BUN +EA +40 +\S+ +phone +\S+ +40 +30 +10 +0\n", shown.stderr)
             self.assertIn("Still open when hamburg closed the recall: Harbour Hotel, Park Kiosk", shown.stdout)
+            back_up(cluster, "backup")
+            restore(cluster, "backup", 2)
+            browse("gap.mjs", cluster)
 
 
 if __name__ == "__main__":

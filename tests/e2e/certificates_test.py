@@ -7,6 +7,7 @@ import threading
 import time
 import unittest
 
+from gaps import close_machine_gaps
 from machines import Machines
 from millrace_cluster import PATIENCE_S, eventually
 
@@ -93,6 +94,7 @@ class Certificates(Machines):
         node.stop()
         node.type("millrace cluster restore by-hand --config etc/node.toml --replace --generation 5")
         node.start()
+        close_machine_gaps(node)
         eventually("all is well", lambda: doctor() == "all is well\n")
         rotate()
         eventually("the doctor warns", lambda: "warning: the CA was rotated since the last backup" in doctor())

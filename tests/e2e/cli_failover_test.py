@@ -68,6 +68,7 @@ STEPS = [
     ("plant catch-up hamburg {dir}/paper.csv", 0, "paper.csv"),
     ("plant fallback-list hamburg", 0, "cracks"),
     ("plant conflicts hamburg", 0, "knows all"),
+    ("plant gaps hamburg", 0, "no open gap"),
     ("plant move hamburg --to 1,2,9 --reason test", 1, "9"),
     ("plant onboard {root}/config/onboarding/gdansk.toml", (0, 1), "accepted"),
     ("plant compare {root}/config/onboarding/gdansk.toml", (0, 1), "the same|theirs"),

@@ -7,6 +7,7 @@ import shutil
 import unittest
 import urllib.parse
 
+from gaps import close_machine_gaps
 from machines import Machines
 from millrace_cluster import LEVEL_3, PROGRAM, Cluster, Stub, eventually, run
 
@@ -120,6 +121,7 @@ class Deployed(Machines):
         shutil.rmtree(node.data)
         node.type("millrace cluster restore backup --config /etc/millrace/node.toml --generation 9")
         node.start()
+        close_machine_gaps(node)
 
         def missing():
             return [one["name"] for one in node.json("millrace secret list").get("items", [{"name": "?", "key_missing_on": [1]}])

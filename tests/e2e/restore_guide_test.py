@@ -4,6 +4,7 @@ import os
 import re
 import unittest
 
+from gaps import close_machine_gaps
 from machines import Machines, until_done
 from millrace_cluster import ROOT, Stub, eventually
 
@@ -54,6 +55,10 @@ class RestoreGuide(Machines):
                     machine.stop()
                 elif line == "systemctl start millrace":
                     machine.start()
+                elif line == "millrace cluster doctor":
+                    eventually("only gaps are left", lambda: {one["code"] for one in first.json(line).get("findings", [])} == {"gap_open"})
+                    close_machine_gaps(first)
+                    first.type(line)
                 elif line.endswith("--check"):
                     generation = re.search(r"--generation (\d+)\n$", machine.shell(localized(line)).stderr)[1]
                 else:

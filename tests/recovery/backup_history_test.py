@@ -7,6 +7,7 @@ import subprocess
 import unittest
 
 from damage import ENTRIES, damage
+from gaps import close_cluster_gaps
 from millrace_cluster import Cluster, eventually, run
 from stocked_plant import LOT, SHORT_JOURNAL, answers, history, replicas, stock, wait_truncated
 
@@ -63,6 +64,7 @@ class BackupHistory(unittest.TestCase):
             self.assertRegex(self.printed, "lyon .* history from entry 1\n")
             with self.restored(last, "--key", key, nodes=3) as copy:
                 for plant in ("hamburg", "lyon"):
+                    close_cluster_gaps(copy)
                     self.assertEqual(answers(copy.live, plant), answers(cluster.live, plant))
                     self.assertEqual(history(copy.live, plant), history(cluster.live, plant))
             for spoil, why in ((lambda: idle.write_bytes(full.read_bytes()), "another backup"), (idle.unlink, "No such file")):
@@ -85,6 +87,7 @@ class BackupHistory(unittest.TestCase):
             eventually("the damage is found", lambda: "damage" in replicas(cluster.live)["hamburg"])
             self.assertIn("damaged", run("cluster", "backup", cluster.directory / "full", "--url", cluster.url).stderr)
             with self.restored(self.back_up(cluster, "short", "--without-history"), nodes=3) as copy:
+                close_cluster_gaps(copy)
                 self.assertEqual(answers(copy.live, "hamburg"), answers(cluster.live, "hamburg"))
 
     def test_ranges_before_the_retained_history_say_so(self):
@@ -111,6 +114,7 @@ class BackupHistory(unittest.TestCase):
                 self.assertIn("truncated", run("audit", "verify", "--key", public, file).stdout)
             with self.restored(self.back_up(cluster, "late", "--base", early)) as copy:  # retention has passed the base
                 self.assertRegex(self.printed, r"warning: plant hamburg .* Entries \d+ to \d+ are in neither backup")
+                close_cluster_gaps(copy)
                 self.assertEqual(answers(copy.live, "hamburg"), answers(cluster.live, "hamburg"))
 
 

@@ -5,6 +5,7 @@ import shlex
 import threading
 import unittest
 
+from gaps import close_cluster_gaps
 from millrace_cluster import Cluster, Stub, eventually, run
 from stocked_plant import LOT, replicas, stock
 
@@ -94,6 +95,7 @@ class Doctor(unittest.TestCase):
             standby.start()
             self.assertEqual(fail_over(cluster).returncode, 0)
             cluster.must("erp", "hamburg", "batches/LATER/receive", LOT)
+            close_cluster_gaps(cluster, "hamburg")
             east.start()
             self.assertIn("place-hold", self.finding(cluster, "conflict"))
 

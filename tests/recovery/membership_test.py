@@ -5,6 +5,7 @@ import shutil
 import threading
 import unittest
 
+from gaps import close_cluster_gaps
 from millrace_cluster import Cluster, Stub, eventually, run
 from stocked_plant import LOT, answers, history, stock
 
@@ -45,7 +46,8 @@ class AfterRestore(unittest.TestCase):
             node.kill()
             shutil.rmtree(node.data)
             run("cluster", "restore", file, "--config", node.config, "--generation", 2).check_returncode()
-        return cluster.start()
+        close_cluster_gaps(cluster.start())
+        return cluster
 
     def test_a_dead_node_is_replaced(self):
         cluster = self.restored()

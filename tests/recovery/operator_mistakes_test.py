@@ -6,6 +6,7 @@ import subprocess
 import unittest
 
 from access_tools import token_entry
+from gaps import close_cluster_gaps
 from millrace_cluster import Cluster, eventually, run
 from stocked_plant import LOT, stock
 
@@ -68,6 +69,7 @@ class Restores(unittest.TestCase):
         third.kill()
         self.cluster.join()
         run("cluster", "remove-node", 3, "--reason", "test", "--url", self.cluster.url).check_returncode()
+        close_cluster_gaps(self.cluster)
         eventually("the cluster is healthy", lambda: self.cluster.get("/v1/cluster/doctor")["healthy"])
 
     def test_a_node_with_another_backup_is_refused(self):
@@ -117,6 +119,7 @@ class Restores(unittest.TestCase):
             node.kill()
         self.restore("old", *others.nodes)
         others.start().must("erp", "hamburg", "batches/AFTER/receive", LOT)
+        close_cluster_gaps(others)
         eventually("the cluster is healthy", lambda: others.get("/v1/cluster/doctor")["healthy"])
 
 

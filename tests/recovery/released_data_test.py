@@ -8,6 +8,7 @@ import unittest
 
 import busy_plant
 from damage import INDEXES, damage
+from gaps import close_cluster_gaps
 from millrace_cluster import Cluster, Stub, eventually, run
 from stocked_plant import LOT, answers, history, without_doubts
 
@@ -56,6 +57,9 @@ class ReleasedData:
     def assert_answers(self, source):
         expected = self.expected[source]
         self.cluster.start()
+        if source == "backup":
+            self.assertIn("lost_time", [one["cause"] for one in self.cluster.get("/v1/views/recall?plant=hamburg&batch=X")["doubts"]])
+            close_cluster_gaps(self.cluster)
         self.assertEqual(without_additions(answers(self.node, "hamburg") | history(self.node, "hamburg"), expected), expected)
         self.assertNotIn("truncated", self.cluster.get("/v1/audit?plant=hamburg"))
         self.cluster.must("erp", "hamburg", "batches/NEW/receive", LOT)

@@ -10,6 +10,7 @@ import tempfile
 import unittest
 from typing import Any
 
+from gaps import close_cluster_gaps
 from millrace_cluster import Cluster, eventually, free_port, run, tied
 from stocked_plant import answers, stock
 
@@ -72,7 +73,8 @@ class S3Backups(unittest.TestCase):
             without_variables = {"PATH": os.environ["PATH"]}
             done = run("cluster", "restore", "s3://backups/works/eu", "--config", node.config, "--generation", 2, env=without_variables)
             self.assertEqual(done.returncode, 0, done.stderr)
-            self.assertEqual(answers(cluster.start().live, "hamburg"), expected)
+            close_cluster_gaps(cluster.start())
+            self.assertEqual(answers(cluster.live, "hamburg"), expected)
 
     def test_a_backup_of_several_parts_in_a_bucket_of_several_pages(self) -> None:
         for day in range(1001):  # a page has 1,000 keys

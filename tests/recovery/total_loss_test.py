@@ -7,6 +7,7 @@ import subprocess
 import sys
 import unittest
 
+from gaps import close_machine_gaps
 from millrace_cluster import LEVEL_4, ROOT, Cluster, Stub, eventually, run
 from stocked_plant import LOT, stock
 
@@ -64,6 +65,8 @@ class TotalLoss(Machines):
                     invitations.append(eventually("an invitation", lambda: first.shell(line).stdout.strip()))
                 else:
                     machines[int(number)].type(line.replace("INVITATION", invitations.pop()) if "INVITATION" in line else line)
+        self.assertIn("may have lost movements and holds", first.shell("millrace recall --plant hamburg --batch B -o json").stdout)
+        close_machine_gaps(first)
         first.type("millrace cluster doctor")
         self.assertEqual(voters(first), {"_system": 3, "enterprise": 3, "hamburg": 3})
 
@@ -87,6 +90,7 @@ class TotalLoss(Machines):
         new.type(f"millrace init --from-backup backup --address {new.ip}")
         new.start()
         new.type(". /etc/millrace/operator.env")
+        close_machine_gaps(new)
         new.type("millrace cluster doctor")
         self.assertEqual([(one["name"], one["key_missing_on"]) for one in new.json("millrace secret list")["items"]], [("erp-token", [])])
 

@@ -70,6 +70,10 @@ inline constexpr auto rows = std::to_array<cause_row>({
      "plant {plant} has had no {direction} {system}[ (endpoint {subject})] since {time}",
      "connect it again, or declare that it is gone with `millrace kind endpoint_set abandon "
      "{plant}/all system={system} reason=TEXT`"},
+    {"lost_time", unread, action,
+     "a restore or a failover of plant {plant} may have lost movements and holds[ from {from}]"
+     "[ until {until}]",
+     "repeat them, then run `millrace plant gaps {plant} --close {subject} --reason TEXT`"},
     {"blocks_unread", unread, action,
      "endpoint {plant}/{subject} has not read the blocks of holds back since {time}",
      "restore its connection"},
@@ -89,6 +93,11 @@ inline constexpr auto rows = std::to_array<cause_row>({
      "lot {lot} may be older than the history of plant {site}[, which starts at {time}], so its "
      "earlier uses and shipments there are unknown[ and it may be in {lots}]",
      "trace it in the earlier records, then sign explain-difference with doubt {id} at that lot"},
+    {"wrong_clock", unread, doubt,
+     "the time of plant {plant} was set back at {subject}, so records dated {first} to {last} were "
+     "made before then",
+     "check the work, returns and counts with those dates[, then sign explain-difference with "
+     "doubt {id} at lot {plant}/{batch}]"},
     {"history_changing", unread, waiting, "an import of the history of plant {plant} is under way",
      "repeat the recall after it"},
     {"history_unread", unread, doubt,

@@ -18,6 +18,16 @@ bool concerns(System system, question asked) {
 
 reasons uncovered(const plant_systems& seen, question asked) {
   reasons out;
+  // A gap does not concern the blocks of known holds, because a new generation sends them again.
+  if (asked != question::blocks)
+    for (const auto& [generation, when] : seen.open_gaps) {
+      out.push_back({.why = "lost_time",
+                     .plant = seen.plant,
+                     .subject = std::to_string(generation),
+                     .when = when});
+      if (when.from.given()) out.back().words["from"] = when.from.to_string();
+      if (when.to.given()) out.back().words["until"] = when.to.to_string();
+    }
   for (const auto& one : seen.connections) {
     if (!concerns(one.system, asked)) continue;
     const auto add = [&](cause why, timestamp since = {}) -> reason& {

@@ -34,6 +34,7 @@ struct plant_systems {
   std::vector<System> declared = {};  // empty if the plant has not said which systems it has
   std::vector<connection> connections = {};
   history_start history = {};
+  std::map<std::uint32_t, period> open_gaps = {};  // by the generation that started after each
 
   /// False only if the plant has declared its systems without this one, and has no trace of it.
   [[nodiscard]] bool may_have(System system) const;

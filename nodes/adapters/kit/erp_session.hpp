@@ -61,6 +61,8 @@ class erp_session {
     fail(fault::not_yet, read.error().detail);
     return {};
   }
+  /// Ask before reducing a block: see `plant_reader::may_lack_holds`.
+  [[nodiscard]] bool may_unblock() { return !need(endpoint_.reader->may_lack_holds()) && ok(); }
   /// A quantity field of a record. Fails if it does not fit a decimal.
   [[nodiscard]] decimal quantity(const json_value& row, std::string_view name = "quantity");
 

@@ -109,7 +109,10 @@ decimal align_locations(session& s, const linked_lot& lot) {
   for (std::string last_version; s.ok();) {
     auto stock = read_lot_stock(s, lot);
     auto next = overdraft_of(stock);
-    if (!next) next = next_transfer(lot.ours, target, stock.places, stock.blocked);
+    if (!next) {
+      next = next_transfer(lot.ours, target, stock.places, stock.blocked);
+      if (next && next->to != stock.places.hold && !s.may_unblock()) next.reset();
+    }
     if (!next) return stock.places.on_hand[{lot.id, s.site().hold}];
     if (std::exchange(last_version, stock.version) == stock.version)
       s.fail(fault::rejected, "Odoo has booked a transfer of lot " + lot.ours.number +
@@ -161,7 +164,8 @@ alignment align_lot(session& s, linked_lot& lot) {
                           : mark_of(part.ours);
     if (!covers(mark, part.ours)) write_mark(s, part);
     blocked += align_locations(s, part);
-    if (covers(mark, part.ours) && mark != mark_of(part.ours)) write_mark(s, part);
+    if (covers(mark, part.ours) && mark != mark_of(part.ours) && s.may_unblock())
+      write_mark(s, part);
   }
   return {blocked, lot.ours.any_blocked() ? rules.gap : ""};
 }

@@ -187,6 +187,7 @@ decimal stock_block::to_free(const place& at) const {
 }
 
 void stock_block::release() {
+  if (session_.need(session_.endpoint().reader->may_lack_holds())) return;
   for (const auto& entry : positions_)
     if (const auto amount = to_free(entry.first); amount.is_positive())
       transfer(entry.first, -amount);
@@ -233,7 +234,12 @@ void stock_block::make_available(const std::string& location, const std::string&
                                  decimal amount) {
   const auto here = positions_[{location, type}];
   const auto missing = amount - here.in_sap;
-  if (missing.is_positive() && missing <= here.blocked_by_us) transfer({location, type}, -missing);
+  if (!missing.is_positive() || missing > here.blocked_by_us) return;
+  if (session_.need(session_.endpoint().reader->may_lack_holds()))
+    session_.fail(attempt_deferred(
+        "SAP blocks lot " + lot_.id +
+        ", perhaps for a lost hold. The posting waits until the plant's gaps are closed."));
+  transfer({location, type}, -missing);
 }
 
 std::string stock_block::likely_location() const {

@@ -49,7 +49,7 @@ void set_expired(session& s, const json_value& record, bool expired) {
                                 {"message", s.note_prefix() + std::string(saved_date_label) +
                                                 (real.empty() ? "empty" : real)}}));
     if (!was_expired) write(hold_date);
-  } else if (!own.empty()) {
+  } else if (!own.empty() && s.may_unblock()) {
     if (was_expired && own.size() == notes.size()) write(real);
     s.call("ir.note.delete", list(ids_of(own)));
   }
@@ -120,8 +120,9 @@ bool transfer_once(session& s, const linked_lot& lot, decimal share, const lot_l
         s.quantity(move, "internal_quantity");
   const auto target = rounded_up(share, field(lot.product, "default_uom."));
   const auto next = next_transfer(lot.ours, target, stock, blocked);
-  if (next) relocate(s, lot, ledger, next->from, next->to, next->quantity);
-  return next.has_value();
+  if (!next || (next->to != stock.hold && !s.may_unblock())) return false;
+  relocate(s, lot, ledger, next->from, next->to, next->quantity);
+  return true;
 }
 
 /// Puts documents back to waiting whose assigned stock has gone to the hold location. Returns one

@@ -115,6 +115,10 @@ void input_freshness::read_ledgers(const std::shared_ptr<round>& r) {
     systems = {.plant = site, .history = systems.history};
     asked = question_of(r->what);
     read_systems(*reads, systems);
+    reads->gaps(site, [&open = entry->second.first.open_gaps](const endpoints::plant_gaps& all) {
+      for (const auto& one : all)
+        if (one.is_open()) open[one.lost.generation] = {one.lost.from, one.lost.until};
+    });
     if (is_new && set.revision != 0) read_history_start(*reads, systems);
   }
   reads->run([self = shared_from_this(), r] {

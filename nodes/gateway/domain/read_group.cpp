@@ -57,6 +57,13 @@ void read_group::actor(const address& where, visitor<actor_view> visit) {
       std::move(visit));
 }
 
+void read_group::gaps(const std::string& plant, visitor<millrace::endpoints::plant_gaps> visit) {
+  enqueue<millrace::endpoints::plant_gaps>(
+      plant,
+      [this, plant](auto cb) { millrace::endpoints::read_gaps(g_.engine, plant, std::move(cb)); },
+      std::move(visit));
+}
+
 void read_group::list(list_query query, visitor<actor_view> visit, std::function<bool()> enough) {
   query.limit = query.kind == "order" ? group_page_orders : group_page_items;
   one_page(query, [this, query, visit, enough](const list_page& got) {

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "nodes/gateway/core.hpp"
+#include "nodes/services/gaps/plant_gaps.hpp"
 
 namespace millrace::gateway {
 
@@ -38,6 +39,7 @@ class read_group : public std::enable_shared_from_this<read_group> {
   void row(const address& where, const std::string& table, const std::string& key,
            visitor<row_view> visit);
   void endpoints(visitor<std::vector<endpoint_view>> visit);
+  void gaps(const std::string& plant, visitor<millrace::endpoints::plant_gaps> visit);
 
   // These read one page. The caller has to report what it leaves out.
   void one_page(const list_query& query, visitor<list_page> visit);

@@ -176,6 +176,20 @@ void add_origin(pure::question& to, const recall_origin& from) {
   if (!from.supplier.empty()) added.given.supplier.push_back(from.supplier);
 }
 
+/// A lot that the plant does not know may have been received during a gap.
+void fail_for_unread_lot(core& g, const call_ptr& c, const std::string& site, const error& why) {
+  if (why.code != "actor.unknown") return c->fail(why);
+  const auto explain = [c, site, why](const result<bool>& has_gap) {
+    if (!has_gap) return c->fail(has_gap.error());
+    if (!*has_gap) return c->fail(why);
+    c->fail({why.code,
+             why.detail +
+                 ". A restore or a failover may have lost this lot. Run `millrace plant gaps " +
+                 site + "`."});
+  };
+  endpoints::find_open_gap(g.engine, site, on_thread_of<bool>(c, explain));
+}
+
 }  // namespace
 
 actors::recall_tolerances tolerances_of(const core& g, const plant::StateT& site) {
@@ -196,8 +210,9 @@ void with_known_lot(core& g, const call_ptr& c, const actors::lot_id& lot,
   if (unknown_plant(g, c, lot.plant)) return;
   if (lot.batch.empty() || !c->who.may_access(lot.plant)) return then();
   g.engine.read({lot.plant, "batch", lot.batch}, consistency::leader,
-                on_thread_of<actor_view>(
-                    c, [c, then](const auto& view) { view ? then() : c->fail(view.error()); }));
+                on_thread_of<actor_view>(c, [&g, c, site = lot.plant, then](const auto& view) {
+                  view ? then() : fail_for_unread_lot(g, c, site, view.error());
+                }));
 }
 
 void trace_compact_recall(core& g, const call_ptr& c, const recall_origin& from,

@@ -31,6 +31,7 @@ route_table all_routes(const schema_model& model, const settings& options) {
   add_hold_list_route(routes);
   add_hold_view_routes(routes);
   add_recall_drill_route(routes);
+  add_gap_routes(routes);
   add_trace_records_route(routes);
   add_history_routes(routes);
   add_order_timeline_route(routes);

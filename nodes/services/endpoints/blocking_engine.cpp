@@ -11,6 +11,7 @@
 #include "nodes/services/endpoints/bulk_reader.hpp"
 #include "nodes/services/endpoints/further_sources.hpp"
 #include "nodes/services/endpoints/input_ledger.hpp"
+#include "nodes/services/gaps/plant_gaps.hpp"
 #include "schemas/json.hpp"
 
 namespace millrace::endpoints {
@@ -167,6 +168,10 @@ class engine_plant_reader final : public bulk_reader {
     const auto found = row(bindings::input_kind, endpoint, "records", id_of_record_key(record_key));
     if (!found) return found.error();
     return found->text("status") == "committed";
+  }
+
+  result<bool> may_lack_holds() override {
+    return engine_.call<bool>([&](engine_api& api, auto cb) { find_open_gap(api, plant_, cb); });
   }
 
  private:

@@ -76,6 +76,7 @@ class tracking_reader final : public connectors::remembering_reader {
   result<json_value> row(const std::string& kind, const std::string& id, const std::string& table,
                          const std::string& key) override;
   result<bool> has_committed(const std::string& endpoint, const std::string& record_key) override;
+  result<bool> may_lack_holds() override { return plant_->may_lack_holds(); }
 
  private:
   [[nodiscard]] bool is_tracking() const { return owner_.load() == std::this_thread::get_id(); }

@@ -87,6 +87,22 @@ using list = std::vector<std::uint64_t>;
 
 }  // namespace
 
+BOOST_FIXTURE_TEST_CASE(a_withheld_delivery_neither_backs_off_nor_dies, fixture) {
+  file("batch/1", System::erp, Lane::hold);
+  for (int round = 0; round < 40; ++round) {
+    const auto offered = poll();
+    BOOST_REQUIRE(offered.size() == 1u);
+    BOOST_TEST(offered[0].attempt == 1u);
+    attempt_result r;
+    r.withheld = true;
+    r.retry_after_ms = 500;
+    box->verdict(offered[0].number, offered[0].attempt, r, now, lost);
+    BOOST_TEST(poll().empty());
+    pass(round == 20 ? 2 * limits.outage_us_max : second);
+  }
+  BOOST_TEST(lost.empty());
+}
+
 BOOST_FIXTURE_TEST_CASE(one_delivery_of_a_key_is_under_way_at_a_time, fixture) {
   file("A"), file("A"), file("B");
   auto first = poll();

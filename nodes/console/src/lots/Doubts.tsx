@@ -65,6 +65,26 @@ function signForm(doubt: Doubt, { plant, batch }: NonNullable<Doubt["sign_at"]>)
   };
 }
 
+function closeGapForm(doubt: Doubt, plant: string, id: string): Form {
+  return {
+    title: "Close this gap",
+    verb: "Close the gap",
+    danger: true,
+    intro: (
+      <>
+        <Findings doubt={doubt} />
+        <p>
+          You state that the holds of that time are placed again, and its movements are repeated. This ends the doubt in
+          every recall, and sends the releases that have waited.
+        </p>
+      </>
+    ),
+    schema: object({ reason: { ...TEXT, description: "Which records did you check, and what did you repeat?" } }),
+    submit: ({ reason }) =>
+      post("/v1/plants/{plant}/gaps/{id}/close", { plant, id }, { reason }).then(() => "The gap is closed."),
+  };
+}
+
 async function holdLotsForm(doubt: Doubt, placed?: HoldName): Promise<Form> {
   const { schema, initial, fixed } = await holdFields(placed);
   const place = forEach(
@@ -108,7 +128,7 @@ function pageFor({ cause, reasons, plant, subject, sign_at }: Doubt, scopeHref: 
 }
 
 function Remedies({ doubt, scopeHref, hold }: Context & { doubt: Doubt }) {
-  const { sign_at, lots, cause } = doubt;
+  const { sign_at, lots, cause, plant, subject } = doubt;
   const [name, page] = pageFor(doubt, scopeHref) ?? [];
   const canHold = lots.length > 0 && !(hold && cause === "lot_undecided");
   return (
@@ -116,6 +136,11 @@ function Remedies({ doubt, scopeHref, hold }: Context & { doubt: Doubt }) {
       {sign_at && (
         <Action owners={["qms"]} form={() => signForm(doubt, sign_at)}>
           Sign…
+        </Action>
+      )}
+      {cause === "lost_time" && plant && subject && (
+        <Action owners={["ops"]} form={() => closeGapForm(doubt, plant, subject)}>
+          Close the gap…
         </Action>
       )}
       {canHold && <Action form={() => holdLotsForm(doubt, hold)}>Hold its lots…</Action>}

@@ -1,0 +1,58 @@
+// A plant that has lost nothing answers with one read from memory.
+#include "nodes/services/gaps/plant_gaps.hpp"
+
+#include <algorithm>
+
+#include "cluster/api/bindings.hpp"
+#include "schemas/platform/endpoint_input_generated.h"
+
+namespace millrace::endpoints {
+namespace {
+
+void read_gap_closings(engine_api& from, const std::string& plant, plant_gaps all, std::size_t next,
+                       const done<plant_gaps>& cb) {
+  if (next == all.size()) return cb(std::move(all));
+  const auto where = gap_ledger(plant, all[next].lost.generation);
+  auto take = [&from, plant, gaps = std::move(all), next,
+               cb](const result<actor_view>& view) mutable {
+    if (!view && view.error().code != "actor.unknown") return cb(view.error());
+    if (view) {
+      const auto* ledger =
+          flatbuffers::GetRoot<millrace::endpoint_input::State>(view->state.data());
+      if (auto note = json_value::parse(flatbuffers::GetString(ledger->cursor())))
+        gaps[next].closed = note->set("at", view->stamp.to_string());
+    }
+    read_gap_closings(from, plant, std::move(gaps), next + 1, cb);
+  };
+  from.read(where, consistency::leader, std::move(take));
+}
+
+}  // namespace
+
+address gap_ledger(const std::string& plant, std::uint32_t generation) {
+  return {plant, bindings::input_kind, "(gap " + std::to_string(generation) + ')'};
+}
+
+void read_gaps(engine_api& from, const std::string& plant, done<plant_gaps> cb) {
+  auto take = [&from, plant, then = std::move(cb)](const result<std::vector<row_view>>& rows) {
+    if (!rows)
+      return rows.error().code == "actor.unknown" ? then(plant_gaps()) : then(rows.error());
+    plant_gaps all;
+    for (const auto& one : *rows) {
+      auto in = row_reader::open(one.row, "lost time");
+      if (!in) return then(in.error());
+      all.push_back({lost_time::load(*in)});
+    }
+    read_gap_closings(from, plant, std::move(all), 0, then);
+  };
+  from.rows({plant, "plant", plant}, lost_time_table, {}, 1, std::move(take));
+}
+
+void find_open_gap(engine_api& from, const std::string& plant, done<bool> cb) {
+  read_gaps(from, plant, [then = std::move(cb)](const result<plant_gaps>& all) {
+    if (!all) return then(all.error());
+    then(std::ranges::any_of(*all, &plant_gap::is_open));
+  });
+}
+
+}  // namespace millrace::endpoints

@@ -1,0 +1,67 @@
+"""An ERP keeps the block of a hold that a restore of Millrace has lost. Outcomes are read from the ERP."""
+
+import sys
+import unittest
+
+from gaps import back_up, close_cluster_gaps, restore
+from millrace_cluster import ROOT, eventually
+from sap_connector_test import Connected
+from s4_erp import BLOCKED
+
+sys.path.insert(0, str(ROOT / "tests/counterparts/tryton"))
+from connected_plant import PLANT, connected_plant  # noqa: E402
+from tryton_server import Refused, installed  # noqa: E402
+
+
+def lose_a_hold(test, cluster, blocked, while_open=lambda: None):
+    """Lot L has 10 pieces. The backup has holds on 2 and on 3 of them, and lacks a hold on all."""
+    def status(hold):
+        return cluster.state(PLANT, f"holds/{hold}").get("status")
+
+    def place(hold, **scope):
+        cluster.must("qms", PLANT, "batches/L/place-hold", {"hold": hold, "reason": "test"} | scope)
+        eventually(f"{hold} is enforced", lambda: status(hold) == "enforced")
+
+    def release(hold):
+        cluster.must("qms", PLANT, "batches/L/release-hold", {"hold": hold, "reason": "test"})
+        # A verification that finds the kept block reopens the release.
+        eventually(f"the ERP has the release of {hold}", lambda: (
+            status(hold) == "released" or "blocks more" in str(cluster.state(PLANT, f"holds/{hold}"))))
+
+    eventually("the lot is read", lambda: cluster.state(PLANT, "batches/L").get("arrived") == "10")
+    place("TWO", quantity="2", unit="EA")
+    place("THREE", quantity="3", unit="EA")
+    back_up(cluster, "backup")
+    place("ALL")
+    restore(cluster, "backup", 2)
+    release("TWO")
+    test.assertEqual(blocked(), 10)
+    while_open()
+    cluster.must("ops", PLANT, "stock-reconciliations/gap/run")
+    listed = eventually("the block is listed", lambda: cluster.get(f"/v1/plants/{PLANT}/gaps")["blocks"])
+    test.assertEqual([(one["batch"], one["quantity"]) for one in listed], [("L", "7")])
+    place("ALL")
+    close_cluster_gaps(cluster)
+    release("ALL")
+    test.assertEqual(blocked(), 3)
+
+
+class Sap(Connected, unittest.TestCase):
+    def test_another_hold_does_not_reduce_the_block(self):
+        self.sap.clerk("101", "1010", "M", "L", 10)
+        lose_a_hold(self, self.cluster, lambda: self.sap.stock("L")[BLOCKED])
+
+
+@unittest.skipUnless(installed(), "Tryton is not installed (./mill setup test)")
+class Tryton(unittest.TestCase):
+    def test_another_hold_does_not_reduce_the_block(self):
+        plant = self.enterContext(connected_plant(1))
+        erp = plant.erp
+        lot = erp.clerk.create("stock.lot", number="L", product=erp.products["PUMP"]["product"])
+        erp.move("PUMP", lot, 10, "SUP", "STO")
+        lose_a_hold(self, plant.cluster, lambda: erp.stock(lot, "HOLD"),
+                    lambda: self.assertRaises(Refused, erp.move, "PUMP", lot, 1, "HOLD", "CUS"))
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,204 @@
+"""The time that a restore or a failover has lost is missing evidence until a person closes it."""
+
+import datetime
+import shutil
+import unittest
+
+from gaps import back_up, close_cluster_gaps, restore
+from millrace_cluster import Cluster, Stub, eventually, run
+from stocked_plant import LOT, SHORT_JOURNAL, prefer, stock, wait_truncated
+
+PLANT = "hamburg"
+
+
+def now():
+    return datetime.datetime.now(datetime.timezone.utc)
+
+
+class Steps(unittest.TestCase):
+    def start(self, *arguments, **options):
+        self.cluster = self.enterContext(Cluster(*arguments, **options))
+        stock(self.cluster, PLANT, 2)
+
+    def cli(self, *words):
+        return run(*words, "--url", self.cluster.url)
+
+    def gaps(self, query=""):
+        return self.cluster.get(f"/v1/plants/{PLANT}/gaps{query}")
+
+    def doubts(self, view=f"recall?plant={PLANT}&batch=X"):
+        found = self.cluster.get(f"/v1/views/{view}")
+        self.assertEqual(found["complete"], not found["doubts"])
+        return sorted((one["plant"], int(one["subject"])) for one in found["doubts"] if one["cause"] == "lost_time")
+
+
+class Evidence(Steps):
+    def test_recalls_holds_and_the_doctor_show_the_gap_until_it_is_closed(self):
+        self.start()
+        self.cluster.commission("lyon")
+        self.cluster.must("erp", "lyon", "materials/M/define", {"revision": "A", "base_unit": "EA"})
+        before = now()
+        transfer = {"posting": "T", "plant": "lyon", "batch": "T", "quantity": "1", "unit": "EA"}
+        self.cluster.must("wms", PLANT, "batches/B-1/transfer-plant", transfer)
+        eventually("it has arrived", lambda: self.cluster.state("lyon", "batches/T"))
+        back_up(self.cluster, "backup")
+        self.cluster.must("erp", PLANT, "batches/LATE/receive", LOT | {"supplier": "ACME", "supplier_lot": "LATE"})
+        lost = now()
+        restore(self.cluster, "backup", 7)
+
+        crossing = f"recall?plant={PLANT}&batch=B-1"
+        self.assertEqual(self.doubts(crossing), [(PLANT, 7), ("lyon", 7)])
+        for view in ("recall?supplier_lot=LOT-0", "recall?supplier_lot=LATE", "recall?batch=LATE", "holds/H"):
+            self.assertIn((PLANT, 7), self.doubts(view), view)
+        self.assertIn("may have lost this lot", self.cli("recall", "--plant", PLANT, "--batch", "LATE").stderr)
+        self.cluster.must("erp", PLANT, "batches/AFTER/receive", LOT)
+        (gap,) = self.gaps()["items"]
+        times = [before, datetime.datetime.fromisoformat(gap["from"]), lost, datetime.datetime.fromisoformat(gap["until"]), now()]
+        self.assertEqual(times, sorted(times))
+        eventually("the list of holds has it", lambda: self.cluster.get("/v1/views/holds?problem=in_doubt")["items"])
+        doctor = self.cli("cluster", "doctor")
+        self.assertEqual(doctor.returncode, 1)
+        self.assertRegex(doctor.stdout, "(?s)may be lost and must be placed again.*millrace plant gaps hamburg")
+
+        for system, number, reason, status in (("erp", 7, "x", 403), ("ops", 7, " ", 422), ("ops", 7, "x" * 1001, 422)):
+            self.assertEqual(self.cluster.command(system, PLANT, f"gaps/{number}/close", {"reason": reason}).status, status)
+        self.assertEqual(self.cluster.command("ops", PLANT, "gaps/8/close", {"reason": "early"}).json["code"], "gap.unknown")
+        for reason in ("first", "second"):
+            self.assertRegex(self.cli("plant", "gaps", PLANT, "--close", 7, "--reason", reason).stdout, "closed by .*ops at .*: first")
+        self.assertEqual((self.doubts(crossing), self.doubts("holds/H")), ([("lyon", 7)], []))
+        close_cluster_gaps(self.cluster)
+        self.assertTrue(self.cluster.get("/v1/views/recall?supplier_lot=LOT-1")["complete"])
+        eventually("all is well", lambda: self.cli("cluster", "doctor").stdout == "all is well\n")
+
+    def test_several_gaps_survive_restarts_replays_and_backups(self):
+        self.start()
+        for generation in (2, 3, 4):
+            back_up(self.cluster, str(generation))
+            restore(self.cluster, str(generation), generation)
+        self.cluster.must("ops", PLANT, "gaps/3/close", {"reason": "checked"})
+        wanted = self.gaps("?all=true")["items"]
+        self.cluster.live.kill()
+        shutil.rmtree(self.cluster.nodes[0].data / "state")
+        self.cluster.start().live.stop()
+        back_up(self.cluster.start(), "short", "--without-history")
+        restore(self.cluster, "short", 5)
+        self.assertEqual(self.gaps("?all=true")["items"][:3], wanted)
+        self.assertEqual(self.doubts(), [(PLANT, 2), (PLANT, 4), (PLANT, 5)])
+
+    def test_a_gap_outlasts_retention_and_reaches_a_new_node_in_a_snapshot(self):
+        self.start(3, SHORT_JOURNAL)
+        self.cluster.commission("enterprise")  # a message that waits for it would stop retention
+        back_up(self.cluster, "backup")
+        restore(self.cluster, "backup", 2)
+        start = int(self.cluster.head(PLANT).split(".")[1])
+        for lot in range(200):
+            self.cluster.must("erp", PLANT, f"batches/N-{lot}/receive", LOT)
+        for node in self.cluster.nodes:
+            path = f"/v1/events?plant={PLANT}&after=2.{start + 5}.0"
+            eventually("retention passes the restore", lambda: (
+                wait_truncated(node, PLANT) and node.request("GET", path).json.get("code") == "cursor.expired"))
+        wanted, new = self.gaps()["items"], self.cluster.join()
+        self.cli("plant", "move", PLANT, "--to", "2,3,4", "--reason", "test").check_returncode()
+        prefer(self.cluster, new)
+        eventually("the new node leads", lambda: self.cluster.leader(PLANT) is new)
+        self.assertEqual((self.gaps()["items"], self.doubts()), (wanted, [(PLANT, 2)]))
+
+    def test_a_failover_leaves_a_gap_and_growth_from_one_voter_does_not(self):
+        self.start(3)
+
+        def move(voters, standbys=()):
+            def is_done():
+                (one,) = (one for one in self.cluster.get("/v1/cluster")["plants"] if one["plant"] == PLANT)
+                return "move" not in one and {r["node"]: r["lag"] for r in one["replicas"]} == dict.fromkeys([*voters, *standbys], 0)
+
+            self.cluster.request("POST", f"/v1/cluster/plants/{PLANT}/move", {"voters": voters, "standbys": standbys, "reason": "test"})
+            eventually("the move ends", is_done)
+
+        east = self.cluster.join("east")
+        move([4], [1])
+        east.kill()
+        urls = [word for node in self.cluster.nodes[:3] for word in ("--url", node.url)]
+        failover = ["region", "failover", "east", *urls, "--reason", "fire", "--site-stopped", "tester"]
+        eventually("the failover succeeds", lambda: run(*failover).returncode == 0)
+        (gap,) = self.gaps()["items"]
+        self.assertIn("fire", gap["statement"])
+        move([1, 2, 3])
+        self.assertGreater(int(self.cluster.head(PLANT).split(".")[0]), gap["generation"])
+        self.assertEqual(self.doubts(), [(PLANT, gap["generation"])])
+
+
+class Blocks(Steps):
+    """The ERP has one flag for each lot. X has the hold H in the backup, and X and B-0 each get a hold that is lost."""
+
+    def respond(self, request):
+        kind, data = request.json["type"], request.json["data"]
+        if kind == "quality.hold.place.v1":
+            self.blocked.add(data["batch"])
+        if kind == "quality.hold.lift.v1" and data.get("last"):
+            self.blocked.discard(data["batch"])
+            self.freed.append(data["batch"])
+        return 200, {"document": "D"}
+
+    def place(self, lot):
+        self.cluster.must("qms", PLANT, f"batches/{lot}/place-hold", {"hold": f"LOST-{lot}", "type": "quality", "reason": "cracks"})
+
+    def wait_for(self, hold, status):
+        eventually(f"{hold} is {status}", lambda: self.cluster.state(PLANT, f"holds/{hold}").get("status") == status)
+
+    def setUp(self):
+        self.blocked, self.freed = set(), []
+        erp = self.enterContext(Stub(self.respond))
+        self.start(1, f'[[endpoints]]\nplant = "{PLANT}"\nsystem = "erp"\nurl = "{erp.url}"')
+        back_up(self.cluster, "backup")
+        for lot in ("X", "B-0"):
+            self.place(lot)
+            self.wait_for(f"LOST-{lot}", "enforced")
+        restore(self.cluster, "backup", 2)
+
+    def release(self):
+        self.cluster.must("qms", PLANT, "batches/X/release-hold", {"hold": "H", "reason": "fine"})
+        path = f"/v1/deliveries?plant={PLANT}&key=batch/X"
+        eventually("the release is decided", lambda: self.freed or "millrace plant gaps" in str(self.cluster.get(path)))
+        self.assertEqual(self.freed, [])
+
+    def test_a_release_waits_until_the_gap_is_closed(self):
+        self.release()
+        close_cluster_gaps(self.cluster)
+        self.wait_for("H", "released")
+        self.assertEqual(self.blocked, {"B-0"})
+
+    def test_a_hold_that_is_placed_again_does_not_wait_behind_the_release(self):
+        self.release()
+        self.place("X")
+        self.wait_for("LOST-X", "enforced")
+        self.wait_for("H", "released")
+        self.assertEqual(self.freed, [])
+
+    def test_the_release_keeps_the_block_of_a_hold_that_was_placed_just_before_the_closing(self):
+        self.release()
+        self.place("X")
+        self.cluster.must("ops", PLANT, "gaps/2/close", {"reason": "checked"})
+        self.wait_for("H", "released")
+        self.assertEqual(self.freed, [])
+
+    def test_blocks_that_only_the_erp_has_are_listed(self):
+        advice = f"kind stock_reconciliation run {PLANT}/gap"
+
+        def listed(number):
+            self.cli(*advice.split()).check_returncode()
+            lines = [LOT | {"batch": lot, "type": "blocked"} for lot in (*self.blocked, "UNKNOWN")] + [LOT | {"batch": "B-1"}]
+            report = {"run": number, "part": 1, "system": "erp", "last": True, "lines": lines}
+            self.cluster.must("erp", PLANT, "stock-reconciliations/gap/report-stock", report)
+            eventually("the run ends", lambda: self.gaps()["compared"])
+            return sorted(one["batch"] for one in self.gaps()["blocks"])
+
+        self.assertIn(advice, self.cli("plant", "gaps", PLANT).stdout)
+        self.assertEqual(listed(1), ["B-0", "UNKNOWN"])
+        self.assertIn("erp blocks 1 EA of lot B-0 that Millrace does not", self.cli("plant", "gaps", PLANT).stdout)
+        self.place("B-0")
+        self.wait_for("LOST-B-0", "enforced")
+        self.assertEqual((listed(2), self.freed), (["UNKNOWN"], []))
+
+
+if __name__ == "__main__":
+    unittest.main()
