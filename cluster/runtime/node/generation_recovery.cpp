@@ -87,15 +87,21 @@ void generation_recovery::seal_superseded() {
 result<void> generation_recovery::seal(const std::string& plant, log_position common) {
   const auto group = around_.group_of(plant);
   if (group == 0) return {};
-  auto frozen = std::make_shared<std::promise<std::optional<journal_group>>>();
+  using open_log = std::optional<journal_group>;
+  auto frozen = std::make_shared<std::promise<result<open_log>>>();
   auto log = frozen->get_future();
   loop_.call([frozen, group](loop_core& core) {
     const auto* g = core.log().find(group);
-    if (g == nullptr || g->closed) return frozen->set_value(std::nullopt);
+    if (g == nullptr || g->closed) return frozen->set_value(open_log());
+    // A frozen group gets no more turns, so its log would never follow the new state.
+    if (core.installing(group))
+      return frozen->set_value(error{"node.not_ready", "a snapshot is being installed"});
     core.freeze(group);
-    frozen->set_value(*g);
+    frozen->set_value(open_log(*g));
   });
-  const auto old = log.get();
+  const auto found = log.get();
+  if (!found) return found.error();
+  const auto& old = *found;
   if (!old) return {};
   if (auto sealed = branches_->seal(journal_, *old, common.index); !sealed) return sealed;
   spdlog::warn(

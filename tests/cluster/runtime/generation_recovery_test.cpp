@@ -74,3 +74,24 @@ BOOST_FIXTURE_TEST_CASE(a_suffix_is_sealed_once_and_removal_is_retried, recovery
   BOOST_REQUIRE_EQUAL(sealed.size(), 1u);
   BOOST_TEST(sealed[0].last == commits->last_command.load());
 }
+
+BOOST_FIXTURE_TEST_CASE(sealing_waits_for_a_snapshot_install, recovery_fixture) {
+  const auto on_loop = [&](const std::function<bool(loop_core&)>& probe) {
+    return response_of<bool>(
+        [&](auto cb) { loop.call([cb, probe](loop_core& core) { cb(probe(core)); }); });
+  };
+  const auto installing = [&] {
+    return on_loop([&](loop_core& core) { return core.installing(number); });
+  };
+  snapshot_head head;
+  head.of.generation = 1;
+  BOOST_REQUIRE(on_loop([&](loop_core& core) { return core.begin_install(number, head); }));
+  recovery->on_superseded("hamburg", {1, 1});
+  recovery->seal_superseded();
+  BOOST_TEST(installing());
+  BOOST_TEST(recovery->branches().of("hamburg").empty());
+  loop.call([&](loop_core& core) { core.end_install(number); });
+  BOOST_REQUIRE(becomes([&] { return !installing(); }));
+  recovery->seal_superseded();
+  BOOST_TEST(recovery->branches().of("hamburg").size() == 1u);
+}
