@@ -15,18 +15,20 @@
 namespace millrace {
 
 enum class bulk_tag : std::uint8_t {
-  streams = 1,       // messages between plants (plant_mail)
-  requests = 2,      // what a router hands to the node that leads a plant
-  replies = 3,       // and what comes back
-  placement = 4,     // who hosts which plant
-  snapshots = 5,     // files of plants' states (snapshot_wire)
-  history = 6,       // entries before a snapshot (history_wire)
-  foundings = 7,     // which generation a plant is in, and what that began with (generation_talk)
-  marks = 8,         // what replicas have at the same places (state_marks)
-  repair = 9,        // copies of damaged journal entries (journal_scrub)
-  keys = 13,         // the keys of the cluster's secrets (key_exchange)
-  quarantines = 14,  // replicas that should not be given leadership (leader_fitness)
-  peer_calls = 15    // health reports and scheduled backups (peer_calls)
+  streams = 1,         // messages between plants (plant_mail)
+  requests = 2,        // what a router hands to the node that leads a plant
+  replies = 3,         // and what comes back
+  placement = 4,       // who hosts which plant
+  snapshots = 5,       // files of plants' states (snapshot_wire)
+  history = 6,         // entries before a snapshot (history_wire)
+  foundings = 7,       // which generation a plant is in, and what that began with (generation_talk)
+  marks = 8,           // what replicas have at the same places (state_marks)
+  repair = 9,          // copies of damaged journal entries (journal_scrub)
+  older_copies = 10,   // a start of a node that has forgotten what it acknowledged (loop_core)
+  introductions = 11,  // the cluster's nodes (peer_introductions)
+  keys = 13,           // the keys of the cluster's secrets (key_exchange)
+  quarantines = 14,    // replicas that should not be given leadership (leader_fitness)
+  peer_calls = 15      // health reports and scheduled backups (peer_calls)
 };
 inline constexpr std::size_t bulk_tags_max = 16;
 inline constexpr std::size_t bulk_head_bytes = 8;
