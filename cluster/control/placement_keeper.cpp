@@ -53,6 +53,9 @@ void placement_keeper::stop() {
 
 void placement_keeper::run() {
   enter_system();
+  local_.bulk().take(bulk_tag::introductions, [this](node_number from, bytes_view frame) {
+    introductions_.receive(from, frame);
+  });
   watch_ = local_.watch(std::string(system_plant), [this] {
     const std::scoped_lock lock(mutex_);
     wanted_ = true;
@@ -65,7 +68,7 @@ void placement_keeper::run() {
     wanted_ = false;
     lock.unlock();
     if (looks) {
-      look();
+      share_nodes(look());
       next_look =
           std::chrono::steady_clock::now() + (afar_ ? look_afar : placement_controller::view_every);
     }
@@ -76,6 +79,7 @@ void placement_keeper::run() {
   }
   lock.unlock();
   watch_.reset();
+  local_.bulk().take(bulk_tag::introductions, {});
 }
 
 template <class State>
@@ -128,7 +132,7 @@ bool placement_keeper::reads_afar() {
   return member_for_ < member_for_least && !local_.leads(system_plant);
 }
 
-void placement_keeper::look() {
+bool placement_keeper::look() {
   mind_exclusion();
   const auto list_placements = [this](placed_plants& to) {
     return list<placement::State>("placement",
@@ -140,7 +144,7 @@ void placement_keeper::look() {
   placed_plants plants;
   bool has_placements = false;
   if (!afar_ && !local_.leads(system_plant)) {
-    if (!list_placements(plants)) return;
+    if (!list_placements(plants)) return false;
     afar_ = is_catching_up(self_, founders_, plants, this->plants());
     has_placements = !afar_;
     if (afar_) plants.clear();
@@ -169,9 +173,11 @@ void placement_keeper::look() {
                                         n.leaving = s.life() == node::Life::leaving;
                                       }) &&
                     (has_placements || list_placements(plants)) && list_programs(programs, kinds);
-  if (!seen || !local_.levels().learn(programs.level)) return;
-  if (const auto missing = missing_kinds(kinds.enabled, custom_kind_names()); !missing.empty())
-    return local_.levels().refuse(missing_kinds_message("the cluster", missing));
+  if (!seen || !local_.levels().learn(programs.level)) return false;
+  if (const auto missing = missing_kinds(kinds.enabled, custom_kind_names()); !missing.empty()) {
+    local_.levels().refuse(missing_kinds_message("the cluster", missing));
+    return false;
+  }
   {
     const std::scoped_lock lock(mutex_);
     known_ = std::move(nodes);
@@ -190,18 +196,25 @@ void placement_keeper::look() {
   finish_upgrade();
   const std::scoped_lock lock(mutex_);
   settled_ = true;
+  return true;
 }
 
-void placement_keeper::know_nodes() {
+/// On the keeper's thread, which is the only writer of known_ and removed_.
+std::vector<peer_entry> placement_keeper::known_peers() const {
   std::vector<peer_entry> all;
-  std::set<node_number> gone;
-  {
-    const std::scoped_lock lock(mutex_);
-    gone = removed_;
-    for (const auto& [number, n] : known_)
-      all.push_back({number, {n.public_key}, n.consensus, n.bulk});
-  }
-  local_.know_peers(all, gone);
+  all.reserve(known_.size());
+  for (const auto& [number, n] : known_)
+    all.push_back({number, {n.public_key}, n.consensus, n.bulk});
+  return all;
+}
+
+void placement_keeper::know_nodes() { local_.know_peers(known_peers(), removed_); }
+
+void placement_keeper::share_nodes(bool has_read) {
+  if (has_read && (afar_ || local_.leadership(system_plant).first != 0))
+    introductions_.offer(known_peers());
+  else
+    introductions_.ask(removed_);
 }
 
 /// Tells the group who this node is, unless it says so already.

@@ -14,6 +14,7 @@
 
 #include "cluster/api/cluster_api.hpp"
 #include "cluster/api/placement.hpp"
+#include "cluster/control/peer_introductions.hpp"
 #include "cluster/control/placement_controller.hpp"
 #include "cluster/runtime/local_node.hpp"
 
@@ -72,7 +73,10 @@ class placement_keeper {
 
  private:
   void run();
-  void look();
+  /// False if the system group could not be read.
+  bool look();
+  void share_nodes(bool has_read);
+  [[nodiscard]] std::vector<peer_entry> known_peers() const;
   /// The system group is read from whoever leads it: there is no copy here, or the group has left
   /// this node, which hears nothing of that from the group itself.
   [[nodiscard]] bool reads_afar();
@@ -130,6 +134,7 @@ class placement_keeper {
   /// moves.
   int member_for_ = 1 << 20;  // a start knows no better
   bool afar_ = false;         // the thread's own: as of this look
+  peer_introductions introductions_{local_};
   std::shared_ptr<void> watch_;
   std::thread thread_;
 };

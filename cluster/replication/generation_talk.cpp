@@ -172,13 +172,15 @@ void generation_talk::speak(loop_core& core, std::uint64_t now_ms, std::string_v
     const auto* open = core.find(g->number);
     if (open == nullptr) continue;
     const auto status = open->status();
-    if (status.leader != 0 && status.role != group_role::leader) continue;
+    const bool follows = status.leader != 0 && status.role != group_role::leader;
     auto& said = said_ms_[g->name];
     if (g->name != plant && now_ms < said + say_every_ms) continue;
     said = now_ms;
     // A member with an empty log does not know yet which history is missing.
     if (log_position{g->last_term, g->last} < g->left) continue;
     for (const auto peer : around_.peers()) {
+      // A former member may not know the leader, and would then continue in its old generation.
+      if (follows && open->members().role_of(peer)) continue;
       if (const auto incarnation = core.announced_incarnation(); incarnation != 0) {
         row_writer sender;
         sender.u8(sender_kind).u64(incarnation);
