@@ -15,6 +15,8 @@ struct cluster_node_view {
   bool self = false;
   std::vector<plant_status> replicas;
   std::string failure;  // why there are no replicas
+  /// Where it listens, if `node` has other addresses and the change has not taken effect.
+  std::string new_consensus = {}, new_bulk = {};
 };
 struct cluster_view {
   std::vector<cluster_node_view> nodes;

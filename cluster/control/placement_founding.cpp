@@ -132,10 +132,23 @@ placement_keeper::exclusion placement_keeper::find_exclusion(bool silent, bool r
             "this node (" + number +
                 ") was removed from the cluster: stop it; it comes back with "
                 "`millrace cluster invite` and an empty data directory"};
+  if (const auto own = configured_.find(self_);
+      silent && reached && mine != known_.end() && own != configured_.end() &&
+      (own->second.consensus != mine->second.consensus || own->second.bulk != mine->second.bulk))
+    return {
+        exclusion::kind::unheard,
+        "this node's address has changed from " + mine->second.consensus + " and " +
+            mine->second.bulk + " to " + own->second.consensus + " and " + own->second.bulk +
+            ", and the other nodes do not connect to it. Allow those connections. If their "
+            "node.toml lists this node in [[cluster.peers]], correct it there and restart them. If "
+            "they run an older version, upgrade them first. If another process runs as node " +
+            number + " at the old address, stop one of the two"};
   if (silent && reached)
     return {exclusion::kind::unheard,
             "the other nodes are up but ignore this one: another process runs as node " + number +
-                ", from a copy of this directory. Stop one of the two"};
+                ", from a copy of this directory. Stop one of the two. If there is no such "
+                "process, they cannot connect to this node's address: run `millrace cluster "
+                "doctor` at one of them"};
   if (silent)
     return {exclusion::kind::unheard,
             "this node (" + number +

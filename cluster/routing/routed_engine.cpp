@@ -218,9 +218,20 @@ void routed_engine::look(done<cluster_view> cb) {
   auto view = std::make_shared<cluster_view>();
   view->plants = keeper_->plants();
   view->programs = keeper_->programs();
+  const auto links = local_.peers();
+  const auto own = std::ranges::find(options_.nodes, self_, &placed_node::node);
   for (auto& n : keeper_->nodes()) {
     auto& one = view->nodes.emplace_back();
     one.self = n.node == self_;
+    if (const auto link = std::ranges::find(links, n.node, &peer_status::node);
+        link != links.end()) {
+      one.new_consensus = link->new_consensus;
+      one.new_bulk = link->new_bulk;
+    } else if (one.self && own != options_.nodes.end() &&
+               (own->consensus != n.consensus || own->bulk != n.bulk)) {
+      one.new_consensus = own->consensus;
+      one.new_bulk = own->bulk;
+    }
     one.node = std::move(n);
   }
   struct joining {

@@ -110,7 +110,7 @@ void node_engine::know_peers(const std::vector<peer_entry>& more,
   for (const auto* list : {&more, &std::as_const(known_peers_)})
     for (const auto& p : *list)
       if (p.node != self() && std::ranges::find(all, p.node, &peer_entry::node) == all.end())
-        all.push_back(p);
+        all.emplace_back(p).may_move = true;  // a configured address may be that of a proxy
   std::erase_if(all, [&](const auto& p) { return gone.contains(p.node); });
   if (known_peers_.empty()) known_peers_ = options_.peers->peers;
   if (std::ranges::is_permutation(all, known_peers_)) return;

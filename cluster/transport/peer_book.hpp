@@ -21,6 +21,7 @@ struct peer_entry {
   node_number node = 0;
   std::vector<std::string> keys;  // public, Z85; more than one while they are being changed
   std::string consensus, bulk;    // "tcp://host:port", where it listens
+  bool may_move = false;          // the link follows the addresses that the peer announces
   bool operator==(const peer_entry&) const = default;
 };
 

@@ -7,7 +7,9 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <atomic>
+#include <cctype>
 #include <cstring>
 #include <future>
 #include <shared_mutex>
@@ -27,6 +29,7 @@ constexpr const char* zap_domain = "millrace-peers";
 constexpr std::size_t consensus_frames_per_turn = 256;
 constexpr std::size_t bulk_frames_per_turn = 16;  // consensus waits for no more than these
 constexpr std::int64_t refusal_log_us = 10'000'000;
+constexpr std::int64_t announce_addresses_us = 1'000'000;
 constexpr int io_threads = 2;  // one for each class, so that encrypting bulk delays no heartbeat
 
 /// The ways to one peer.
@@ -36,7 +39,23 @@ struct remote {
         bulk(context, limits, {head.kind, true, head.cluster, head.session}) {}
   peer_outlet consensus, bulk;
   peer_address consensus_at, bulk_at;
+  std::string new_consensus, new_bulk;  // as announced; empty if the book has the same
+  [[nodiscard]] bool reached() const { return consensus.connected() && bulk.connected(); }
 };
+
+/// A node may listen on a wildcard, but its peers cannot connect to one.
+bool is_connectable(std::string_view at) {
+  constexpr std::string_view scheme = "tcp://";
+  if (!at.starts_with(scheme)) return false;
+  at.remove_prefix(scheme.size());
+  const auto colon = at.find(':');
+  const auto in_host = [](unsigned char c) { return std::isalnum(c) != 0 || c == '.' || c == '-'; };
+  if (colon == std::string_view::npos || std::isalnum(static_cast<unsigned char>(at.front())) == 0)
+    return false;
+  const auto host = at.substr(0, colon), port = at.substr(colon + 1);
+  return host != "0.0.0.0" && std::ranges::all_of(host, in_host) && !port.empty() && port != "0" &&
+         port.find_first_not_of("0123456789") == std::string_view::npos;
+}
 
 void aim_when_resolved(peer_outlet& outlet, const peer_address& at, const curve_key& own,
                        const peer_entry& peer) {
@@ -91,7 +110,11 @@ class zmq_link final : public peer_link {
     const std::lock_guard heard(presence_mutex_);
     for (const auto& [node, way] : remotes_) {
       auto s = presence_.status(node);
-      s.reached = way->consensus.connected() && way->bulk.connected();
+      s.reached = way->reached();
+      if (s.up && !s.reached) {
+        s.new_consensus = way->new_consensus;
+        s.new_bulk = way->new_bulk;
+      }
       s.sent = way->consensus.sent() + way->bulk.sent();
       s.dropped = way->consensus.dropped() + way->bulk.dropped();
       out.push_back(s);
@@ -230,9 +253,52 @@ class zmq_link final : public peer_link {
     }
     if (head->kind == frame_kind::farewell) return changed(from, false);
     if (verdict == peer_presence::verdict::came) changed(from, true);
+    if (head->kind == frame_kind::addresses)
+      on_addresses(from, std::string(frame.begin() + frame_head_bytes, frame.end()));
     if (head->kind != frame_kind::envelope) return;
     const auto& take = bulk ? listener_.bulk : listener_.consensus;
     if (take) take(from, frame.subspan(frame_head_bytes));
+  }
+
+  /// A node with a new address still reaches its peers, but gets no response, so it cannot register
+  /// that address in the system group. Connections that work are never given up for this.
+  void on_addresses(node_number from, std::string_view both) {
+    auto& way = *remotes_.at(from);
+    const auto space = both.find(' ');
+    if (way.reached() || space == std::string_view::npos) return;
+    auto consensus = both.substr(0, space), bulk = both.substr(space + 1);
+    if (!is_connectable(consensus) || !is_connectable(bulk)) return;
+    const auto& peer = book_.peers().at(from);
+    if (consensus == peer.consensus && bulk == peer.bulk) consensus = bulk = std::string_view();
+    if (consensus == way.new_consensus && bulk == way.new_bulk) return;
+    if (!consensus.empty())
+      spdlog::warn("node {} listens on {} and {}, not on {} and {}. {}", from, consensus, bulk,
+                   peer.consensus, peer.bulk,
+                   peer.may_move ? "Connecting to its new address"
+                                 : "If it stays unreachable, correct [[cluster.peers]] in this "
+                                   "node's configuration and restart this node");
+    const std::unique_lock lock(remotes_mutex_);
+    way.new_consensus = consensus;
+    way.new_bulk = bulk;
+    if (peer.may_move) aim(way, peer);
+  }
+
+  void announce_addresses(std::int64_t now) {
+    if (now < next_addresses_us_) return;
+    next_addresses_us_ = now + announce_addresses_us;
+    if (!is_connectable(options_.consensus) || !is_connectable(options_.bulk)) return;
+    const auto both = options_.consensus + ' ' + options_.bulk;
+    const bytes body(both.begin(), both.end());
+    for (auto& [node, way] : remotes_) (void)way->consensus.send(frame_kind::addresses, body);
+  }
+
+  void aim(remote& way, const peer_entry& peer) {
+    const bool moved = peer.may_move && !way.new_consensus.empty();
+    way.consensus_at.assign(moved ? way.new_consensus : peer.consensus);
+    way.bulk_at.assign(moved ? way.new_bulk : peer.bulk);
+    aim_when_resolved(way.consensus, way.consensus_at, options_.key, peer);
+    aim_when_resolved(way.bulk, way.bulk_at, options_.key, peer);
+    look_at_all_ = true;
   }
 
   void changed(node_number peer, bool up) {
@@ -252,6 +318,7 @@ class zmq_link final : public peer_link {
   void beacon(std::int64_t now) {
     next_beacon_us_ = now + options_.limits.beacon_us;
     look_at_all_ = true;  // what is done to a socket here may take its news
+    announce_addresses(now);
     for (auto& [node, way] : remotes_) {
       const auto& peer = book_.peers().at(node);
       if (!way->consensus.connected() && way->consensus_at.refresh())
@@ -299,10 +366,12 @@ class zmq_link final : public peer_link {
     for (const auto& [node, peer] : book.peers()) {
       auto& way = remotes_[node];
       if (!way) way = std::make_shared<remote>(context_, options_.limits, head_);
-      way->consensus_at.assign(peer.consensus);
-      way->bulk_at.assign(peer.bulk);
-      aim_when_resolved(way->consensus, way->consensus_at, options_.key, peer);
-      aim_when_resolved(way->bulk, way->bulk_at, options_.key, peer);
+      if (const auto old = book_.peers().find(node);
+          old != book_.peers().end() && old->second != peer) {
+        way->new_consensus.clear();
+        way->new_bulk.clear();
+      }
+      aim(*way, peer);
     }
     {
       const std::lock_guard heard(presence_mutex_);
@@ -342,6 +411,7 @@ class zmq_link final : public peer_link {
   std::vector<pollfd> items_;
   bool look_at_all_ = true;  // sockets, whatever their descriptors say
   std::int64_t next_beacon_us_ = 0;
+  std::int64_t next_addresses_us_ = 0;
   std::int64_t next_refusal_log_us_ = 0;
   std::atomic<std::uint64_t> handshakes_refused_{0}, frames_refused_{0};
   mutable std::shared_mutex remotes_mutex_;  // written by the thread only

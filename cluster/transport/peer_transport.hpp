@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <string>
 #include <vector>
 
 #include "cluster/raft/log_entry.hpp"
@@ -26,6 +27,8 @@ struct peer_status {
   std::uint64_t refused = 0;  // from it: malformed, another cluster's, a revoked key
   std::uint64_t doubled = 0;  // from a second process under its number, all refused
   bool twice = false;         // both were heard in the last seconds
+  /// Where it says that it listens, if that is not where it is listed and it is not reached.
+  std::string new_consensus = {}, new_bulk = {};
 };
 
 /// Where envelopes arrive. Called on the transport's thread: must not block, and copies what it

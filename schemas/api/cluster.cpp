@@ -9,6 +9,7 @@ void declare_cluster_status(description& out) {
   out.types["ClusterNode"] = R"({node: integer, region?, up: boolean, self: boolean,
       drained: boolean, leaving: boolean, reason?, failure?, refused?, has_vote?: boolean,
       leads: integer, replicas: integer, consensus?, bulk?, public_key?, version?,
+      new_consensus? "Where it listens, while a change of address has not taken effect", new_bulk?,
       lowest_level?: integer, highest_level?: integer, started_at?: Time})";
   out.types["Supervision"] = R"({state: `running`|`restarting`|`quarantined`, cause?, since?: Time,
       actor_restarts: integer, plant_restarts: integer, recent: {at: Time, actor?, cause}[]})";

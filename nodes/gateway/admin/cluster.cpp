@@ -7,6 +7,7 @@
 #include "cluster/api/refused_member.hpp"
 #include "cluster/base/sha256.hpp"
 #include "cluster/feature_level.hpp"
+#include "nodes/gateway/admin/released_backups.hpp"
 #include "nodes/gateway/admin/supervision.hpp"
 #include "nodes/gateway/answers.hpp"
 #include "nodes/gateway/core.hpp"
@@ -166,6 +167,7 @@ void append_node(const cluster_node_view& n, const std::vector<cluster_plant>& p
                                       [&](const auto& p) { return p.leader == n.node.node; })));
   o.number("replicas", n.replicas.size());
   o.some("consensus", n.node.consensus).some("bulk", n.node.bulk);
+  o.some("new_consensus", n.new_consensus).some("new_bulk", n.new_bulk);
   o.some("public_key", n.node.public_key);
   const auto program = programs.nodes.find(n.node.node);
   if (program == programs.nodes.end()) return;
@@ -251,7 +253,8 @@ void answer_cluster(const core& g, const call_ptr& c, const cluster_view& view) 
     o.some("upgraded", upgraded.given() ? upgraded.to_string() : context.upgraded);
     if (const auto generation = generation_of(view, g.cluster != nullptr); generation != 0)
       o.number("generation", generation);
-    o.number("level", view.programs.level).some("authority", authority_version(g));
+    o.number("level", level_shown_to(*c->exchange, view.programs.level))
+        .some("authority", authority_version(g));
     {
       json_array nodes(o.key("nodes"));
       const auto refused = refused_nodes(view);
