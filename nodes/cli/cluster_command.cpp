@@ -19,6 +19,7 @@
 #include "nodes/cli/drain_progress.hpp"
 #include "nodes/cli/members_command.hpp"
 #include "nodes/cli/plant_parts.hpp"
+#include "nodes/cli/region_command.hpp"
 #include "nodes/common/exit_codes.hpp"
 #include "nodes/demo/dev_cluster.hpp"
 #include "nodes/health/cluster_json.hpp"
@@ -177,6 +178,7 @@ void add_cluster_command(CLI::App& app, int& exit_code) {
   }
 
   add_member_commands(*cluster, exit_code);
+  add_cluster_failover_command(*cluster, exit_code);
   add_backup_commands(*cluster, exit_code);
 
   struct dev {

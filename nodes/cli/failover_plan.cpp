@@ -59,6 +59,30 @@ void use_placed_voters(std::vector<surviving_log>& logs, const json_value& clust
   }
 }
 
+result<void> check_lost_nodes(const json_value& cluster, const std::set<std::uint64_t>& lost,
+                              const std::set<std::uint64_t>& asked) {
+  const auto invalid = [](std::uint64_t node, const char* why) {
+    return error{"config.invalid", "node " + std::to_string(node) + why};
+  };
+  const auto& nodes = health::items(cluster, "nodes");
+  for (const auto node : lost) {
+    const auto* n = health::item_with(nodes, "node", std::to_string(node));
+    if (n == nullptr)
+      return invalid(node, " is not in this cluster: see `millrace cluster status`");
+    if (health::truth(*n, "up") || n->has("new_consensus") || asked.contains(node))
+      return invalid(node, " is up: stop it, or leave it out of --lost");
+  }
+  for (const auto& n : nodes) {
+    const auto node = number(n, "node");
+    if (lost.contains(node)) continue;
+    if (!health::truth(n, "up"))
+      return invalid(node, " is down too: start or reconnect it, or add it to --lost");
+    if (!asked.contains(node))
+      return invalid(node, " survives and may have the longest journal: add its --url");
+  }
+  return {};
+}
+
 std::vector<takeover> plan_failover(const std::vector<surviving_log>& logs,
                                     const std::set<std::uint64_t>& lost, bool accept_partial) {
   std::map<std::string, std::vector<surviving_log>> by_plant;

@@ -28,6 +28,12 @@ struct surviving_log {
 /// GET /v1/cluster.
 void use_placed_voters(std::vector<surviving_log>& logs, const json_value& cluster);
 
+/// Each node of `cluster` must be either down and in `lost`, or up and in `asked`, because a node
+/// that is left out may have the longest log. Error: config.invalid.
+[[nodiscard]] result<void> check_lost_nodes(const json_value& cluster,
+                                            const std::set<std::uint64_t>& lost,
+                                            const std::set<std::uint64_t>& asked);
+
 struct takeover {
   surviving_log by;                   // who has most: a later term counts before a longer log
   std::vector<surviving_log> others;  // who else has some of it

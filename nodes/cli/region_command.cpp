@@ -1,4 +1,4 @@
-// Takes the plants over whose majority was in a region that is lost for good. Whoever has most of a
+// Takes the plants over whose majority was in a lost region or on lost nodes. Whoever has most of a
 // log goes on with it, alone at first; the others that survive follow it.
 #include "nodes/cli/region_command.hpp"
 
@@ -13,6 +13,7 @@
 #include "nodes/cli/plant_parts.hpp"
 #include "nodes/client/environment.hpp"
 #include "nodes/common/exit_codes.hpp"
+#include "nodes/health/cluster_json.hpp"
 
 namespace millrace::cli {
 namespace {
@@ -23,11 +24,12 @@ constexpr auto look_again = std::chrono::milliseconds(100);
 struct wish {
   std::string region, reason, site_stopped;
   std::vector<std::string> urls, tokens;
+  std::vector<std::uint64_t> lost;  // instead of a region
   bool dry_run = false, accept_partial = false;
 };
 
 int say(int code, const std::string& what) {
-  std::fprintf(stderr, "region: %s\n", what.c_str());
+  std::fprintf(stderr, "failover: %s\n", what.c_str());
   return code;
 }
 
@@ -57,6 +59,17 @@ result<std::set<std::uint64_t>> lost_nodes(const wish& w, const json_value& clus
   }
   if (out.empty()) return error{"config.invalid", "there is no node in region " + w.region};
   return out;
+}
+
+result<std::set<std::uint64_t>> named_lost_nodes(const wish& w, const json_value& cluster) {
+  std::set<std::uint64_t> lost(w.lost.begin(), w.lost.end()), asked;
+  for (const auto& url : w.urls) {
+    const auto answer = ask(w, url, "GET", "/v1/cluster/logs");
+    if (!answer) return answer.error();
+    asked.insert(static_cast<std::uint64_t>(health::integer(*answer, "node")));
+  }
+  if (const auto valid = check_lost_nodes(cluster, lost, asked); !valid) return valid.error();
+  return lost;
 }
 
 result<std::vector<surviving_log>> logs(const wish& w) {
@@ -153,7 +166,7 @@ int failover(const wish& w) {
       left && lacks_system_group(*left, cluster ? *cluster : json_value()))
     return say(exit_failed, describe_stranded(std::string(system_plant), *left));
   if (!cluster) return say(exit_failed, cluster.error().detail);
-  const auto lost = lost_nodes(w, *cluster);
+  const auto lost = w.lost.empty() ? lost_nodes(w, *cluster) : named_lost_nodes(w, *cluster);
   if (!lost) return say(exit_failed, lost.error().detail);
   auto plan = plan_of(w, *cluster, *lost);
   if (!plan) return say(exit_unavailable, plan.error().detail);
@@ -163,6 +176,8 @@ int failover(const wish& w) {
     if (code == exit_fine) std::printf("every plant that these nodes have has a majority\n");
     return code;
   }
+  std::puts(
+      "may be lost: any command after these entries, including holds, shipments and revocations");
   std::string open;
   for (const auto& plant : without_leases(*plan, *cluster)) open += ' ' + plant;
   if (!open.empty() && w.site_stopped.empty())
@@ -171,15 +186,43 @@ int failover(const wish& w) {
         open.c_str());
   if (w.dry_run) return report_stranded(w, *lost, *plan);
   if (!open.empty() && w.site_stopped.empty())
-    return say(exit_failed, "stop the site first, and confirm that with --site-stopped");
+    return say(exit_failed,
+               std::string(w.lost.empty() ? "stop the site first"
+                                          : "make sure that the lost nodes stay stopped") +
+                   ", and confirm that with --site-stopped");
   for (auto& t : *plan)  // the time of all leases runs at once
     if (t.by.plant != system_plant && w.site_stopped.empty())
       if (const auto begun = begin(w, t, *lost); !begun)
         return say(exit_failed, begun.error().detail);
   for (auto& t : *plan)
     if (const auto done = take_over(w, t, *lost); !done)
-      return say(exit_failed, done.error().code + ": " + done.error().detail);
+      return say(exit_failed, done.error().code + ": " + done.error().detail +
+                                  ". Repeat the command to continue");
+  std::puts(
+      "These plants were taken over. Next:\n"
+      "  1. Review the lost time with `millrace plant gaps PLANT`, and place lost holds again.\n"
+      "  2. Start or replace the lost nodes, as `millrace cluster doctor` says.\n"
+      "     Erase a lost node's data before you remove it: a removed node is not fenced.");
   return report_stranded(w, *lost);
+}
+
+void add_failover_options(CLI::App& command, const std::shared_ptr<wish>& w, int& exit_code) {
+  command.add_option("--url", w->urls, "HTTP API of a node that survives; name all of them")
+      ->required()
+      ->check(check_url_list)
+      ->take_all();
+  add_token_option(command, w->tokens);
+  command.add_option("--reason", w->reason, "the reason, recorded in the journals")->required();
+  command.add_option("--site-stopped", w->site_stopped,
+                     "the person who made sure that the lost nodes stay stopped; needed for "
+                     "plants without leases, and recorded");
+  command.add_flag("--accept-partial-copy", w->accept_partial,
+                   "take a plant over even from a first copy that was interrupted");
+  command.add_flag("--dry-run", w->dry_run, "only show which node would take over each plant");
+  command.callback([w, &exit_code] {
+    w->urls = resolve_urls(w->urls);
+    exit_code = failover(*w);
+  });
 }
 
 }  // namespace
@@ -191,22 +234,18 @@ void add_region_command(CLI::App& app, int& exit_code) {
   auto* command = group->add_subcommand(
       "failover", "Take over the plants whose majority was in a region that is lost for good");
   command->add_option("region", w->region, "the region that is lost")->required();
-  command->add_option("--url", w->urls, "HTTP API of a node that survives; name all of them")
+  add_failover_options(*command, w, exit_code);
+}
+
+void add_cluster_failover_command(CLI::App& cluster, int& exit_code) {
+  auto w = std::make_shared<wish>();
+  auto* command = cluster.add_subcommand(
+      "failover", "Take over the plants whose majority was on nodes that are lost for good");
+  command->add_option("--lost", w->lost, "the numbers of the lost nodes, such as 1,2")
       ->required()
-      ->check(check_url_list)
+      ->delimiter(',')
       ->take_all();
-  add_token_option(*command, w->tokens);
-  command->add_option("--reason", w->reason, "the reason, recorded in the journals")->required();
-  command->add_option("--site-stopped", w->site_stopped,
-                      "the person who made sure that the region's nodes stay stopped; needed for "
-                      "plants without leases, and recorded");
-  command->add_flag("--accept-partial-copy", w->accept_partial,
-                    "take a plant over even from a first copy that was interrupted");
-  command->add_flag("--dry-run", w->dry_run, "only show which node would take over each plant");
-  command->callback([w, &exit_code] {
-    w->urls = resolve_urls(w->urls);
-    exit_code = failover(*w);
-  });
+  add_failover_options(*command, w, exit_code);
 }
 
 }  // namespace millrace::cli

@@ -1,4 +1,4 @@
-// `millrace region failover`.
+// `millrace region failover` and `millrace cluster failover`.
 #pragma once
 
 #include <CLI/CLI.hpp>
@@ -6,5 +6,6 @@
 namespace millrace::cli {
 
 void add_region_command(CLI::App& app, int& exit_code);
+void add_cluster_failover_command(CLI::App& cluster, int& exit_code);
 
 }  // namespace millrace::cli

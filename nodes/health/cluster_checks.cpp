@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <map>
+#include <set>
 
 #include "cluster/api/placement.hpp"
 #include "cluster/feature_level.hpp"
@@ -241,6 +242,12 @@ void find_in_node(const json_value& n, const json_value& cluster, std::vector<st
                   (why.empty() ? ", or remove it with `millrace cluster remove-node " + number +
                                      " --reason 'node lost'`"
                                : "; it cannot be given up yet: " + why));
+    const auto is_down = [](const auto& other) { return !truth(other, "up"); };
+    if (why.empty() && integer(cluster, "generation") > 1 &&
+        std::ranges::count_if(items(cluster, "nodes"), is_down) > 1)
+      out.back() +=
+          ". After a failover, erase its data first: removed nodes that start again can form a "
+          "second cluster";
   }
   if (const auto why = n.text("refused"); !why.empty())
     out.push_back("node " + number + " is refused: " + why);
@@ -259,7 +266,7 @@ void find_in_node(const json_value& n, const json_value& cluster, std::vector<st
 void find_alone(const json_value& cluster, std::vector<std::string>& out) {
   const auto& nodes = items(cluster, "nodes");
   const auto asked = std::ranges::find_if(nodes, [](const auto& n) { return truth(n, "self"); });
-  if (asked == nodes.end() || nodes.size() < 2 ||
+  if (asked == nodes.end() || nodes.size() < 2 || asked->has("new_consensus") ||
       std::ranges::any_of(nodes, [](const auto& n) { return truth(n, "up") && !truth(n, "self"); }))
     return;
   out.push_back("node " + asked->text("node") +
@@ -269,7 +276,9 @@ void find_alone(const json_value& cluster, std::vector<std::string>& out) {
 }
 
 /// A region of which no node is left, with the majority of plants that others have copies of.
-void find_in_regions(const json_value& cluster, std::vector<std::string>& out) {
+/// Returns those plants.
+std::set<std::string> find_in_regions(const json_value& cluster, std::vector<std::string>& out) {
+  std::set<std::string> covered;
   std::map<std::string, std::vector<std::string>> down;
   std::vector<std::string> up;
   for (const auto& n : items(cluster, "nodes")) {
@@ -291,6 +300,7 @@ void find_in_regions(const json_value& cluster, std::vector<std::string>& out) {
         plants.push_back(p.text("plant"));
     }
     if (plants.empty()) continue;
+    covered.insert(plants.begin(), plants.end());
     std::string urls;
     for (const auto& n : up) urls += " --url URL_OF_NODE_" + n;
     out.push_back("region " + region + " is down, and with it the majority of " + listed(plants) +
@@ -300,6 +310,42 @@ void find_in_regions(const json_value& cluster, std::vector<std::string>& out) {
                   " --reason 'region lost' --dry-run` shows what the surviving nodes have; without "
                   "--dry-run they take over");
   }
+  return covered;
+}
+
+/// Plants that have lost their majority and still have a copy, apart from those in `covered`.
+void find_lost_majority(const json_value& cluster, const std::set<std::string>& covered,
+                        std::vector<std::string>& out) {
+  std::vector<std::string> down, plants;
+  std::string urls;
+  for (const auto& n : items(cluster, "nodes")) {
+    if (n.has("new_consensus")) return;  // the nodes may only be unable to connect
+    if (truth(n, "up"))
+      urls += " --url URL_OF_NODE_" + n.text("node");
+    else
+      down.push_back(n.text("node"));
+  }
+  for (const auto& p : items(cluster, "plants")) {
+    const auto& voters = carriers(p);
+    const auto lost =
+        std::ranges::count_if(down, [&](const auto& n) { return has_node(voters, n); });
+    if (p.text("leader").empty() && has_copy(p) && !covered.contains(p.text("plant")) && lost > 0 &&
+        static_cast<std::size_t>(lost) * 2 >= voters.size())
+      plants.push_back(p.text("plant"));
+  }
+  if (plants.empty()) return;
+  out.push_back(
+      "the majority of " + listed(plants) + " is down: start " + nodes_named(listed(down)) +
+      " again. If that is impossible, `millrace cluster failover --lost " + listed(down) + urls +
+      " --reason 'nodes lost' --dry-run` shows how the surviving nodes can take over, and what may "
+      "be lost");
+}
+
+std::string describe_new_address(const json_value& n) {
+  return "node " + n.text("node") + " has changed its address to " + n.text("new_consensus") +
+         " and " + n.text("new_bulk") +
+         ", and is not reached there yet. Allow connections from the other nodes to both ports. If "
+         "their node.toml lists it in [[cluster.peers]], correct it there and restart them";
 }
 
 void find_in_replicas(const json_value& p, std::vector<diagnosis>& out) {
@@ -381,9 +427,14 @@ std::vector<diagnosis> check_cluster(const json_value& cluster) {
   collect("upgrade_unfinished", {});
   find_alone(cluster, lines);
   collect("redundancy", {}, "millrace cluster doctor --url URL_OF_ANOTHER_NODE");
-  find_in_regions(cluster, lines);
+  find_lost_majority(cluster, find_in_regions(cluster, lines), lines);
   collect("redundancy", {});
   for (const auto& n : items(cluster, "nodes")) {
+    if (n.has("new_consensus")) {
+      out.push_back(diagnose("nodes_partitioned", {}, describe_new_address(n),
+                             "millrace cluster doctor", n.text("node")));
+      continue;
+    }
     find_in_node(n, cluster, lines);
     collect("redundancy", {},
             truth(n, "up") || truth(n, "leaving")
