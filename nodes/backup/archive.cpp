@@ -105,7 +105,7 @@ result<archive_reader> archive_reader::open(const std::string& path,
   const auto head = in.line();
   if (!head) return head.error();
   const auto format = number(*head, "backup"), level = number(*head, "level");
-  if ((format != 1 && format != 2) || level > this_program().highest)
+  if (format != 1 && format != 2)
     return damaged(path + " has an unknown format. Restore it with the version that wrote it");
   if (format == 2)
     in.origin_ = {static_cast<level_number>(level), head->text("base"), head->text("base_taken")};

@@ -6,9 +6,30 @@
 #include "cluster/snapshot/backup_part.hpp"
 #include "cluster/state/state_tables.hpp"
 #include "schemas/system/node_kind.hpp"
+#include "schemas/system/upgrade_kind.hpp"
 
 namespace millrace::backup {
 namespace {
+
+constexpr std::string_view upgrade_actor = "upgrade/cluster";
+
+template <class Table>
+level_number level_in(const flatbuffers::Vector<std::uint8_t>* packed) {
+  return packed == nullptr || packed->size() == 0
+             ? 0
+             : flatbuffers::GetRoot<Table>(packed->data())->level();
+}
+
+level_number level_after(const engine::Record& record, level_number level) {
+  for (const auto* event : *record.events()) {
+    const auto type = static_cast<upgrade::Event>(event->type());
+    if (type == upgrade::Event::Reported)
+      level = std::max(level, level_in<upgrade::Reported>(event->body()));
+    if (type == upgrade::Event::Raised)
+      level = std::max(level, level_in<upgrade::Raised>(event->body()));
+  }
+  return level;
+}
 
 template <class Table>
 std::optional<node_link> link_in(const flatbuffers::Vector<std::uint8_t>* packed) {
@@ -34,6 +55,13 @@ result<recorded_cluster> read_recorded_cluster(file_area& files, const std::stri
     if (row.table != state_table::actors) return;
     const auto local = as_text(row.key).substr(prefix_bytes);
     note_actor(local);
+    if (local == upgrade_actor)
+      if (const auto body = checked_body(row.head, local)) {
+        const bytes aligned(body->begin(), body->end());
+        out.level = std::max(out.level,
+                             level_in<upgrade::State>(
+                                 flatbuffers::GetRoot<engine::ActorRow>(aligned.data())->state()));
+      }
     if (local != actor) return;
     if (const auto body = checked_body(row.head, actor)) {
       const bytes aligned(body->begin(), body->end());
@@ -47,6 +75,7 @@ result<recorded_cluster> read_recorded_cluster(file_area& files, const std::stri
       if (record->events() == nullptr || record->events()->size() == 0) continue;
       const auto changed = flatbuffers::GetString(record->actor());
       note_actor(changed);
+      if (changed == upgrade_actor) out.level = level_after(*record, out.level);
       if (changed != actor) continue;
       for (const auto* event : *record->events())
         if (event->type() == static_cast<std::uint8_t>(node::Event::Joined))

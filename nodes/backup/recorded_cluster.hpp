@@ -7,6 +7,7 @@
 #include <string>
 
 #include "cluster/base/file_area.hpp"
+#include "cluster/feature_level.hpp"
 #include "cluster/raft/membership.hpp"
 
 namespace millrace::backup {
@@ -20,6 +21,7 @@ struct recorded_cluster {
   membership system_members;
   std::set<std::string> plants;
   bool has_secrets = false;  // or a rotated CA
+  level_number level = 0;    // an older command line writes a lower one into the file's header
 };
 
 /// `name` is the system group's part in `files`. Errors: as read_part.

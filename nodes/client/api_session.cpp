@@ -103,6 +103,7 @@ result<http_request> api_session::request_for(const api_call& call) const {
   const auto is_type = [](const auto& one) { return one.first == "Content-Type"; };
   if (call.method != "GET" && std::ranges::none_of(call.headers, is_type))
     request.headers.emplace_back("Content-Type", "application/json");
+  request.headers.emplace_back("User-Agent", "millrace");  // see gateway/admin/released_backups.hpp
   request.headers.emplace_back("Authorization", "Bearer " + token_for(call.owners));
   std::erase_if(request.headers, [](const auto& one) { return one.second.empty(); });
   for (const auto& [name, value] : request.headers)

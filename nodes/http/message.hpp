@@ -82,6 +82,8 @@ class exchange {
   [[nodiscard]] virtual std::size_t thread() const = 0;
   /// The client has closed its side, or has had a timeout as its response. Thread-safe.
   [[nodiscard]] virtual bool abandoned() const { return false; }
+  /// Whether an earlier request has used the same connection.
+  [[nodiscard]] virtual bool reuses_connection() const { return false; }
 
  private:
   http::request request_;

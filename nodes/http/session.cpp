@@ -129,6 +129,7 @@ class session::live_exchange final : public exchange {
   void post(std::function<void()> call) override { session_->home().enqueue(std::move(call)); }
   [[nodiscard]] std::size_t thread() const override { return session_->home().index; }
   [[nodiscard]] bool abandoned() const override { return session_->abandoned_ >= number_; }
+  [[nodiscard]] bool reuses_connection() const override { return number_ > 1; }
 
  private:
   void deliver(response r) {
