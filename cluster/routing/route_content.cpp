@@ -70,7 +70,7 @@ void fields(T& t, V& v, IO io) {
     io(t.acknowledged, v.acknowledged), io(t.attempts, v.attempts), io(t.failures, v.failures);
     io(t.oldest, v.oldest), io(t.last_success, v.last_success);
     io(t.last_failure, v.last_failure), io(t.last_error, v.last_error);
-    io(t.drain_per_s, v.drain_per_s);
+    io(t.drain_per_s, v.drain_per_s), io(t.hold_wait_s, v.hold_wait_s);
   } else if constexpr (std::is_same_v<view, plant_member>) {
     io(t.node, v.node), io(t.role, v.role), io(t.match, v.match), io(t.up, v.up);
     io(t.differs, v.differs);

@@ -8,6 +8,7 @@ namespace {
 void declare_queues(description& out) {
   out.types["DeliveryQueue"] = R"({id, plant, system, breaker: `closed`|`open`|`half_open`,
       paused: boolean, paused_until?: Time, pause_reason?, drain_per_s?: integer,
+      hold_wait_s?: integer "The longest time that a hold has gone without a delivery attempt",
       waiting: integer, dead: integer, acknowledged: integer, attempts: integer,
       failures: integer, oldest?: Time, last_success?: Time, last_failure?: Time, last_error?})";
   out.add({.route = "GET /v1/endpoints",

@@ -50,6 +50,7 @@ void append_endpoint(const endpoint_view& e, std::string& out) {
       .when("paused_until", e.paused_until);
   o.some("pause_reason", e.pause_reason);
   if (e.drain_per_s != 0) o.number("drain_per_s", e.drain_per_s);
+  if (e.hold_wait_s != 0) o.number("hold_wait_s", e.hold_wait_s);
   o.number("waiting", e.waiting).number("dead", e.dead);
   o.number("acknowledged", e.acknowledged)
       .number("attempts", e.attempts)
