@@ -12,6 +12,7 @@
 #include "actors/inventory/held/used_holds.hpp"
 #include "actors/inventory/portions/decisions.hpp"
 #include "actors/inventory/records/movement_keys.hpp"
+#include "actors/policy/wrong_times.hpp"
 #include "cluster/base/sha256.hpp"
 
 namespace millrace::actors::batches {
@@ -43,7 +44,9 @@ bool has_undecided_outputs(step& s, const lot::HoldEntryT& hold) {
   if (goes_downstream(hold) && has_been_used(s, hold)) return true;
   for (std::uint32_t n = 1; n <= s.next.outputs; ++n) {
     const auto row = s.ctx.row<lot::GenealogyDownRowT>("genealogy_down", number_key(n));
-    if (!row || (row->removed_at.given() && row->removed_at < hold.placed_at)) continue;
+    if (!row ||
+        (row->removed_at.given() && certainly_before(s.ctx, row->removed_at, hold.placed_at)))
+      continue;
     const auto moved = movement_of(s, *row->link);
     const bool regraded = moved && moved->movement == "309" && moved->hold == hold.hold;
     const bool decided = (regraded && hold.source.starts_with("nonconformance/")) ||
@@ -125,7 +128,7 @@ bool is_rework_of(step& s, const lot::HoldEntryT& hold, const lot::LinkT& link) 
   const auto rework = s.ctx.row<lot::HoldRowT>("holds", rework_hold_id(s, link.order));
   if (!rework || !rework->entry ||
       (rework->entry->source != "hold/" + hold.hold &&
-       !(is_rejection(hold) && hold.placed_at < rework->entry->placed_at)))
+       !(is_rejection(hold) && certainly_before(s.ctx, hold.placed_at, rework->entry->placed_at))))
     return false;
   if (const auto used = s.ctx.row<lot::MovementRowT>(
           "movements", movement_key::consumption(link.order, link.report)))

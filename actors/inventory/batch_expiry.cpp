@@ -139,7 +139,8 @@ made set_expiry(step& s, const lot::SetExpiryT& c) {
   notice.expires = c.expires;
   notice.expired_before = s.next.expires;
   notice.reason = c.reason;
-  if (c.expires != s.next.expires || !s.next.fresher.empty())
+  const bool expired_early = s.next.expired && c.expires > s.ctx.now();  // under a wrong clock
+  if (c.expires != s.next.expires || !s.next.fresher.empty() || expired_early)
     change_expiry(s, c.expires, {}, c.reason);
   if (is_batch_managed(s)) tell_parts(s, std::move(notice));
   return s.done();

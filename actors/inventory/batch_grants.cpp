@@ -13,6 +13,7 @@
 #include "actors/inventory/stock_rules.hpp"
 #include "actors/inventory/unit_places.hpp"
 #include "actors/inventory/units.hpp"
+#include "actors/policy/wrong_times.hpp"
 
 namespace millrace::actors::batches {
 
@@ -65,10 +66,11 @@ std::optional<made> too_many_units(const step& s, const std::vector<std::string>
 }
 
 /// Goods that left before every hold was placed broke no rule.
-bool predates_holds(const lot::StateT& state, timestamp left) {
+bool predates_holds(step& s, timestamp left) {
+  const auto& state = s.next;
   return left.given() && !state.more_holds &&
          std::ranges::all_of(state.holds, [&](const auto& hold) {
-           return !is_active(hold) || left < hold.placed_at;
+           return !is_active(hold) || certainly_before(s.ctx, left, hold.placed_at);
          });
 }
 
@@ -254,7 +256,7 @@ made ship(step& s, const lot::ShipT& c) {
                                    .serials = found->serials,
                                    .customer = c.customer,
                                    .at = found->at})) {
-    const bool fact = accounted && picked && is_hold(*why) && predates_holds(s.next, c.occurred_at);
+    const bool fact = accounted && picked && is_hold(*why) && predates_holds(s, c.occurred_at);
     return fact ? ship_before_hold(s, c, *found) : refusal(*why);
   }
   if (!picked) return made::refuse(lot::Refusal::not_picked, "Nothing has been picked.");

@@ -10,6 +10,7 @@
 #include "actors/inventory/held/held_stock.hpp"
 #include "actors/inventory/held/used_holds.hpp"
 #include "actors/inventory/portions/same_goods.hpp"
+#include "actors/policy/wrong_times.hpp"
 
 namespace millrace::actors::batches {
 
@@ -24,13 +25,16 @@ std::optional<serials> crossing(step& s, const lot::HoldEntryT& entry, const lot
   // Other stock that left by a movement was free of the partial holds of that time. A later hold
   // may be on it, and a held unit always takes its hold along.
   const bool of_units = !entry.serials.empty() && !link.serials.empty();
-  if (moved && !of_units && entry.placed_at < moved->at) return std::nullopt;
+  if (moved && !of_units && certainly_before(s.ctx, entry.placed_at, moved->at))
+    return std::nullopt;
   // An order reports its output long after it took the stock, perhaps after the hold's disposition.
   const auto used_at =
       is_part(entry) && !link.order.empty() ? time_of_use(s, link.order, link.report) : timestamp();
-  if (!used_at.given() || link.at <= used_at) return reached_by(entry, link);
+  auto at = used_at.given() ? std::min<timestamp>(used_at, link.at) : timestamp(link.at);
+  if (is_part(entry) || entry.cleared_at.given()) at = earliest_time(s.ctx, at);
+  if (at == link.at) return reached_by(entry, link);
   auto dated = link;
-  dated.at = used_at;
+  dated.at = at;
   return reached_by(entry, dated);
 }
 

@@ -18,6 +18,7 @@
 #include "actors/inventory/scoped/scope_holds.hpp"
 #include "actors/inventory/stock_rules.hpp"
 #include "actors/inventory/units.hpp"
+#include "actors/policy/wrong_times.hpp"
 #include "cluster/feature_level.hpp"
 #include "schemas/production/order_kind.hpp"
 
@@ -436,8 +437,8 @@ made produce(step& s, const lot::ProduceT& c) {
 
   // A sample is for the laboratory, whatever the material's plan says.
   const bool sample = c.use == lot::MaterialUse::sample;
-  const auto where =
-      placing_of(*known, sample ? lot::Into::quality_inspection : c.stock, s.ctx.now());
+  const auto where = placing_of(*known, sample ? lot::Into::quality_inspection : c.stock,
+                                time_for_plans(s.ctx, *known));
   lot::ProducedT event;
   event.order = c.order;
   event.operation = c.operation;

@@ -15,6 +15,7 @@
 #include "actors/inventory/portions/same_goods.hpp"
 #include "actors/inventory/records/movement_keys.hpp"
 #include "actors/policy/plant_time.hpp"
+#include "actors/policy/wrong_times.hpp"
 #include "cluster/base/sha256.hpp"
 #include "schemas/text.hpp"
 #include "schemas/time_zone.hpp"
@@ -243,7 +244,7 @@ std::optional<made> take_receipt(step& s, lot::ReceiveT c, bool is_output) {
   const bool swapped = wrong == lot::Refusal::serial_exists && returned.may_be_swapped;
   if (wrong && !swapped) return serials_refusal(*wrong);
 
-  const auto where = placing_of(*known, c.stock, s.ctx.now());
+  const auto where = placing_of(*known, c.stock, time_for_plans(s.ctx, *known));
   lot::ReceivedT event;
   event.material = c.material;
   event.quantity = *quantity;

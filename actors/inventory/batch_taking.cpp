@@ -8,6 +8,7 @@
 #include "actors/inventory/portions/decisions.hpp"
 #include "actors/inventory/portions/transfers.hpp"
 #include "actors/inventory/records/movement_keys.hpp"
+#include "actors/policy/wrong_times.hpp"
 
 namespace millrace::actors::batches {
 
@@ -40,6 +41,7 @@ bool comes_back(step& s, const lot::TakeInT& c) {
 /// too long to read in one decision counts as such.
 bool has_passed_stock_on(step& s, timestamp since) {
   if (has_unposted_use(s)) return true;
+  since = earliest_time(s.ctx, since);
   constexpr std::size_t rows_max = 5'000;
   for (const std::string_view prefix : {movement_key::consumptions, movement_key::postings}) {
     const auto rows = s.ctx.rows<lot::MovementRowT>("movements", prefix, {}, rows_max);

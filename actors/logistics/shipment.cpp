@@ -7,6 +7,7 @@
 
 #include "actors/common/custom_fields.hpp"
 #include "actors/logistics/shipment_parts.hpp"
+#include "actors/policy/wrong_times.hpp"
 #include "cluster/approval.hpp"
 
 namespace millrace::actors {
@@ -182,7 +183,12 @@ made pick(step& s, const goods::PickT& c) {
 made ship(step& s, const goods::ShipT& c) {
   const bool facts = in_force(s.ctx, feature::stock_facts);
   if (c.fact && !facts) return needs_upgrade("The field fact");
-  if (c.fact || left_before_hold(s.next, c.occurred_at)) return ship_as_fact(s, c);
+  const auto has_wrong_time = [&s](const auto& one) {
+    return earliest_time(s.ctx, one.at) != one.at;
+  };
+  if (c.fact || (left_before_hold(s.next, c.occurred_at) &&
+                 std::ranges::none_of(s.next.revoked, has_wrong_time)))
+    return ship_as_fact(s, c);
   if (auto no = ended(s.next)) return std::move(*no);
   if (is_busy(s.next)) return made::refuse(Refusal::busy, "An operation waits for its batches.");
   if (!all_reached(s.next, AllocationStatus::picked))
@@ -256,7 +262,7 @@ made revoke(step& s, const goods::RevokeAllocationT& c) {
   const bool in_operation = s.next.operation && part.status == s.next.operation->what;
   const bool had_left = in_operation && part.status == AllocationStatus::shipping &&
                         !c.hold.empty() && s.next.operation->occurred_at.given() &&
-                        s.next.operation->occurred_at < event.held_at;
+                        certainly_before(s.ctx, s.next.operation->occurred_at, event.held_at);
   if (in_operation && !had_left) {
     goods::OperationRefusedT refused;
     refused.item = c.item;

@@ -221,6 +221,16 @@ made confirm_provisional(const ConfirmProvisionalT& c, context& ctx) {
   return d;
 }
 
+made note_time_set_back(const NoteTimeSetBackT& c) {
+  made d;
+  TimeSetBackT event;
+  event.times = std::make_unique<WrongTimesT>(*c.times);
+  event.reason = c.reason;
+  event.by = c.by;
+  d.emit(std::move(event));
+  return d;
+}
+
 void rules_adopted(StateT& state, const RulesAdoptedT& e, timestamp at) {
   state.rules = e.rules;
   state.enterprise_rules = e.enterprise_version;
@@ -299,6 +309,10 @@ decision<plant::schema> plant::decide(const schema::state& state, const schema::
       return confirm_provisional(*command.AsConfirmProvisional(), ctx);
     case Command::NoteProvisional:
       return note_provisional(state, *command.AsNoteProvisional());
+    case Command::SetTimeBack:  // the host executes it: cluster/host/host_time.cpp
+      return made::refuse_with("request.invalid", "Send set-time-back to the plant itself.");
+    case Command::NoteTimeSetBack:
+      return note_time_set_back(*command.AsNoteTimeSetBack());
     case Command::NONE:
       break;
   }
@@ -306,9 +320,11 @@ decision<plant::schema> plant::decide(const schema::state& state, const schema::
 }
 
 decision<plant::schema> plant::on_timer(const schema::state& state, std::string_view name,
-                                        context&) {
+                                        context& ctx) {
   if (name != resume_timer || state.life != Life::paused) return {};
   made d;
+  if (!state.wrong_times.empty() && ctx.now() < state.paused_until)
+    return std::move(d.timer(resume_timer, state.paused_until));
   d.emit(ResumedT());
   tell_waiters(d, state, "plant", WaitersToldT());
   return d;
@@ -374,6 +390,9 @@ result<void> plant::evolve(schema::state& state, const schema::event& event, evo
       return {};
     case Event::ProvisionalConfirmed:
       provisional_confirmed(state, *event.AsProvisionalConfirmed(), evo);
+      return {};
+    case Event::TimeSetBack:
+      if (const auto& times = event.AsTimeSetBack()->times) state.wrong_times.push_back(*times);
       return {};
     case Event::NONE:
       break;

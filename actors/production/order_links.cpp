@@ -2,6 +2,7 @@
 // is parked is linked too: the material is in the product whether or not it can be posted.
 #include <algorithm>
 
+#include "actors/policy/wrong_times.hpp"
 #include "actors/production/order_lots.hpp"
 #include "cluster/feature_level.hpp"
 #include "schemas/inventory/batch_kind.hpp"
@@ -14,8 +15,9 @@ namespace lot = millrace::batch;
 
 /// Whether a confirmation that came before `at` has not chosen all its lots yet.
 bool backflushes_since(timestamp at, context& ctx) {
-  return std::ranges::any_of(ctx.rows<po::BackflushT>("backflushes", {}, {}, work_limit(ctx)),
-                             [&](const auto& job) { return job.second.started_at <= at; });
+  return std::ranges::any_of(
+      ctx.rows<po::BackflushT>("backflushes", {}, {}, work_limit(ctx)),
+      [&](const auto& job) { return !certainly_before(ctx, at, job.second.started_at); });
 }
 
 /// A link from the lot to itself has it judge its expiry and quality for a report that has not

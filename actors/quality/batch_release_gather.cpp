@@ -6,6 +6,7 @@
 #include "actors/common/print_of.hpp"
 #include "actors/inventory/batch.hpp"
 #include "actors/policy/rules.hpp"
+#include "actors/policy/wrong_times.hpp"
 #include "actors/production/batch_run.hpp"
 #include "actors/production/recipe.hpp"
 #include "actors/quality/batch_release_parts.hpp"
@@ -130,7 +131,8 @@ rel::VerdictsT verdicts_now(const rel::StateT& state, context& ctx) {
     const auto* known = look<nonconformance>(out, ctx, id);
     if (known != nullptr) out.evidence.back().note = EnumNameStatus(known->status);
     if (known == nullptr || is_open(*known)) e.open_nonconformances.push_back(id);
-    if (known != nullptr) e.overruled_at = std::max(e.overruled_at, overruled_at(*known, ctx.id()));
+    if (known != nullptr)
+      e.overruled_at = std::max(e.overruled_at, earliest_time(ctx, overruled_at(*known, ctx.id())));
   }
   e.batch = look<batch>(out, ctx, e.batch_id);
   if (e.batch != nullptr) out.evidence.back().note = note_of_further_stock(*e.batch, ctx);

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "actors/common/draft.hpp"
+#include "actors/policy/wrong_times.hpp"
 #include "schemas/quality/nonconformance_kind.hpp"
 
 namespace millrace::actors {
@@ -307,6 +308,10 @@ decision<capa::schema> capa::on_timer(const schema::state& state, std::string_vi
   const auto action = check ? std::string_view() : name.substr(capas::action_timer.size());
   if (state.status == millrace::capa::Status::closed) return s.done();
   if (check && !state.checks.empty() && state.checks.back().at >= state.check_due) return s.done();
+  timestamp due = state.check_due;
+  for (const auto& one : state.actions)
+    if (!check && one.action == action) due = one.due;
+  if (has_fired_early(ctx, due)) return std::move(s.d.timer(name, due));
   millrace::capa::OverdueT event;
   event.action = action;
   s.emit(std::move(event));

@@ -10,6 +10,7 @@
 #include "actors/inventory/batch.hpp"
 #include "actors/masterdata/material.hpp"
 #include "actors/policy/rules.hpp"
+#include "actors/policy/wrong_times.hpp"
 #include "actors/quality/batch_release.hpp"
 #include "actors/quality/inspection_parts.hpp"
 #include "cluster/base/uuid.hpp"
@@ -138,7 +139,8 @@ bool resolve(lots::ReleasedT& event, const std::string& material_id, context& ct
   if (!event.characteristics.empty()) return true;
   const auto* known = ctx.look_up<material>(material_id);
   const auto* plan =
-      known ? effective_plan(*known, known->revision, ctx.now(), event.plan) : nullptr;
+      known ? effective_plan(*known, known->revision, time_for_plans(ctx, *known), event.plan)
+            : nullptr;
   if (!plan) return false;
   event.plan = plan->plan;
   event.revision = plan->revision;
@@ -499,7 +501,8 @@ made hold_former_lots(const lots::StateT& state, const answer& a, context& ctx) 
   for (const auto id : a.found) {
     const auto* earlier = ctx.look_up<inspection>(id);
     if (earlier == nullptr || earlier->batch == state.batch ||
-        earlier->status != Status::usage_decided || earlier->created_at > state.created_at ||
+        earlier->status != Status::usage_decided ||
+        certainly_before(ctx, state.created_at, earlier->created_at) ||
         !frees_stock(earlier->decision, earlier->quantities))
       continue;
     const auto* known = ctx.look_up<batch>(earlier->batch);

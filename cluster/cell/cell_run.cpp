@@ -6,6 +6,7 @@
 
 #include "cluster/approval.hpp"
 #include "cluster/base/check.hpp"
+#include "cluster/base/clock.hpp"
 #include "cluster/base/uuid.hpp"
 #include "cluster/cell/cell_parts.hpp"
 #include "cluster/cell/record_writer.hpp"
@@ -205,7 +206,8 @@ proposal cell::resume(timestamp now) {
   const auto by_lane = [](const stimulus& a, const stimulus& b) { return a.lane < b.lane; };
   if (!std::is_sorted(stash_.begin(), stash_.end(), by_lane))
     std::stable_sort(stash_.begin(), stash_.end(), by_lane);
-  return run(*this, std::max(stamp_, now)).go();
+  const bool was_set_back = stamp_.micros() > now.micros() + node_clock::step_us_max;
+  return run(*this, was_set_back ? now : std::max(stamp_, now)).go();
 }
 
 proposal cell::run::go() {

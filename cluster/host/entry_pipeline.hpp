@@ -58,6 +58,15 @@ class entry_pipeline {
   [[nodiscard]] flight take_queued();
 
   [[nodiscard]] std::size_t in_flight() const { return flights_.size(); }
+  [[nodiscard]] bool has_queued() const {
+    return !ready_.empty() || !host_records_.empty() || !reads_.empty();
+  }
+  /// A record that is added now would be proposed at once, and alone.
+  [[nodiscard]] bool is_idle(timestamp now) const {
+    return flights_.empty() && ready_.empty() && host_records_.empty() && now >= blocked_until_;
+  }
+  /// Lets the next entry be stamped before the last one.
+  void forget_stamp() { proposed_stamp_ = {}; }
   /// The inputs of an actor whose results are queued or proposed.
   [[nodiscard]] std::set<std::uint64_t> tickets_of(slot_number slot) const;
   /// When delayed records can be proposed. Not given while they wait for a commit anyway.

@@ -162,6 +162,7 @@ void plant_host::take(request& r, const std::shared_ptr<reply_sink>& sink, times
     if (answer_from_window(r, id, fingerprint, sink, now)) return;
   }
   if (!keyed) id = random_id();
+  if (sets_time_back(r)) return begin_set_back({std::move(r), sink, id, fingerprint, {}}, now);
   const auto lane =
       static_cast<Lane>(command != nullptr ? std::min<std::uint8_t>(command->lane, 3) : 3);
   if (const auto room = admit(r, local, lane, now); !room)

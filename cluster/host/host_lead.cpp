@@ -66,6 +66,14 @@ void plant_host::begin_leading(timestamp now) {
   tables_.timers().hand_back_all();
   tables_.deliveries().set_time(now);
   tables_.deliveries().restart();
+  // The previous leader may have set the time back, and stopped before the plant actor knew.
+  if (tables_.streams().waiting(options_.plant, Lane::hold) > 0)
+    if (const auto earlier = correlated_entries(time_set_back_code); earlier && !earlier->empty()) {
+      setting_back_ = std::make_unique<time_request>();
+      setting_back_->asked.to = {options_.plant, "plant", options_.plant};
+      setting_back_->state = time_request::phase::noting;
+      setting_back_->deadline = now.plus_ms(5'000);
+    }
   early_count_ = 0;
   for (auto& e : std::exchange(early_, {}))
     for (auto& r : e.batch) take(r, e.sink, now);
@@ -85,6 +93,7 @@ void plant_host::step_down(node_number for_leader) {
   lose_reads(std::move(queued.reads), nothing);
   for (auto& p : queued.parts) lose_proposed(p, nothing);
   lose_callers(nothing, unknown);
+  abandon_set_back(nothing);
   actors_.discard_cells();
   deferred_.clear();  // what came by itself is in the tables: whoever leads finds it there
   acks_.clear();

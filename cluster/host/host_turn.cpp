@@ -36,7 +36,8 @@ void plant_host::end_turn(timestamp now) {
   clock_.reach(tables_.stamp(), now);
   actors_.set_time(now);
   actors_.retry_broken(now, !checkpoints_.running());
-  if (leading_ && !silent(now)) {
+  if (setting_back_ && !silent(now)) continue_set_back(now);
+  if (leading_ && !silent(now) && !setting_back_) {
     if (!deferred_.empty() && now >= deferred_.retry_at()) retry_deferred(now);
     waiters_.dequeue([this](slot_number slot, stimulus&& next) {
       actors_[slot].pending.push_back(std::move(next));
@@ -79,23 +80,27 @@ void plant_host::retry_oversized(timestamp now) {
 }
 
 void plant_host::offer_touched(timestamp now) {
-  actors_.drain_touched([&](slot_number slot, slot_state& s) {
-    if (s.state != slot_state::phase::ready) return;
-    if (!deferred_.empty())
-      std::erase_if(s.pending, [&](const stimulus& p) {
-        const auto* w = waiters_.find(p.ticket);
-        if (w == nullptr || !must_wait(*w)) return false;
-        lose_waiter(p.ticket, {}, now);
-        return true;
-      });
-    if (s.pending.empty()) return;
-    for (const auto& waiting : s.pending)
-      if (auto* w = waiters_.find(waiting.ticket)) w->where = waiter::place::cell;
-    port_->offer(slot, std::exchange(s.pending, {}), decision_time(now));
-  });
+  actors_.drain_touched([&](slot_number slot, slot_state&) { offer_pending(slot, now); });
+}
+
+void plant_host::offer_pending(slot_number slot, timestamp now) {
+  auto& s = actors_[slot];
+  if (s.state != slot_state::phase::ready) return;
+  if (!deferred_.empty())
+    std::erase_if(s.pending, [&](const stimulus& p) {
+      const auto* w = waiters_.find(p.ticket);
+      if (w == nullptr || !must_wait(*w)) return false;
+      lose_waiter(p.ticket, {}, now);
+      return true;
+    });
+  if (s.pending.empty()) return;
+  for (const auto& waiting : s.pending)
+    if (auto* w = waiters_.find(waiting.ticket)) w->where = waiter::place::cell;
+  port_->offer(slot, std::exchange(s.pending, {}), decision_time(now));
 }
 
 void plant_host::build_entries(timestamp now) {
+  note_time_jump(now);
   std::vector<part> oversized;
   while (auto entry = pipeline_.next_entry(now, decision_time(now), *port_, oversized)) {
     ++counters_.entries;
@@ -175,7 +180,9 @@ timestamp plant_host::next_wake(timestamp now) const {
   const auto sooner = [&](timestamp t) {
     if (t.given() && (!wake.given() || t < wake)) wake = t;
   };
-  if (leading_ && !silent(now)) {
+  if (setting_back_) {
+    sooner(timestamp::from_micros(now.micros() + sweep_us));
+  } else if (leading_ && !silent(now)) {
     if (const auto due = tables_.timers().next_due(); due.given())
       sooner(clock_.when(due, port_->clock_correction_us(tables_.stamp())));
     if (!oversized_retried_ && !tables_.exceptions().empty()) sooner(now.plus_ms(1'000));

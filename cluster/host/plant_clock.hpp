@@ -1,4 +1,4 @@
-// The time of a plant's decisions and timers. It never goes back, because kinds order facts by it.
+// The time of a plant's decisions and timers. Only an operator sets it back (host_time.cpp).
 // After a leader's clock was ahead, it must not stand still either, or no timeout would end. It
 // then runs at half speed until the real time has caught up.
 #pragma once

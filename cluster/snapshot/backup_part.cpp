@@ -126,7 +126,7 @@ result<std::size_t> backup_part_maker::append(const journal_anchor& before,
   history_part out{part_.plant, part_.generation, {before, {}}};
   for (auto& e : read) {
     if (e.entry.type == entry_type::command)
-      part_.stamp = std::max(part_.stamp, entry_view::trusted(*e.entry.payload).stamp());
+      part_.stamp = entry_view::trusted(*e.entry.payload).stamp();
     out.chunk.entries.push_back(std::move(e.entry));
   }
   const auto frame = encode_history(out);

@@ -63,6 +63,17 @@ void idempotency_window::settle(hash128 id, std::uint64_t index, std::uint32_t o
   apply_settle(settles_.back());
 }
 
+void idempotency_window::restamp(std::int64_t later_us, timestamp latest) {
+  for (std::size_t n = 0; n < live_; ++n) {
+    const auto at = position(first_ + n);
+    const auto moved = timestamp::from_micros(std::int64_t{stamps_[at]} * 1'000'000 + later_us);
+    hash_.remove(hash_of(at));
+    stamps_[at] = seconds(std::min(moved, latest));
+    hash_.add(hash_of(at));
+  }
+  horizon_ = std::min(horizon_, latest);
+}
+
 void idempotency_window::apply_settle(const settled& s) {
   const auto slot = slot_of(s.id);
   if (slot == no_slot) return;

@@ -48,6 +48,10 @@ class idempotency_window {
   /// parked fact later is not the answer to its key.
   void settle(hash128 id, std::uint64_t index, std::uint32_t ordinal, engine::Outcome outcome);
 
+  /// Adds `later_us` to the stamp of every id, but leaves neither a stamp nor the horizon after
+  /// `latest`. All rows have to be stored again.
+  void restamp(std::int64_t later_us, timestamp latest);
+
   /// True for a client key that is a UUIDv7 made before what the window still remembers: never
   /// executed (command.expired).
   [[nodiscard]] bool expired(std::string_view key, timestamp now) const;

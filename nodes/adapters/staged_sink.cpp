@@ -29,6 +29,12 @@ typename Table::NativeTableType unpacked(const actor_view& view) {
   return out;
 }
 
+/// A stage that began under a wrong clock precedes all that is enqueued after the correction.
+bool may_leave(onboarding::StateT state, const attempt& a, const actors::wrong_times& wrong) {
+  state.since = actors::earliest_time(wrong, state.since);
+  return actors::leaves(state, a.actor, a.filed_at);
+}
+
 }  // namespace
 
 void staged_sink::attempt_delivery(attempt a, done_attempt cb) {
@@ -43,26 +49,28 @@ void staged_sink::attempt_delivery(attempt a, done_attempt cb) {
                [this, a = std::move(a), cb = std::move(cb)](result<actor_view> view) mutable {
                  if (!view && view.error().code != "actor.unknown")
                    return cb(put_off(view.error().detail));
-                 const bool active =
-                     view && unpacked<plant::State>(*view).life != plant::Life::commissioned;
-                 ask_stage(std::move(a), std::move(cb), active);
+                 const auto state = view ? unpacked<plant::State>(*view) : plant::StateT();
+                 ask_stage(std::move(a), std::move(cb), state.life != plant::Life::commissioned,
+                           state.wrong_times);
                });
 }
 
-void staged_sink::ask_stage(attempt a, done_attempt cb, bool was_active) {
+void staged_sink::ask_stage(attempt a, done_attempt cb, bool was_active,
+                            const actors::wrong_times& wrong) {
   address process{a.plant, "onboarding", std::string(actors::onboarding::its_id)};
-  engine_.load()->read(
-      std::move(process), consistency::local,
-      [this, was_active, a = std::move(a), cb = std::move(cb)](result<actor_view> view) mutable {
-        if (!view && view.error().code != "actor.unknown") return cb(put_off(view.error().detail));
-        if (view && !actors::leaves(unpacked<onboarding::State>(*view), a.actor, a.filed_at))
-          return keep_back(a, cb);
-        if (!view && was_active) {
-          const std::lock_guard lock(mutex_);
-          ordinary_.insert(a.plant);
-        }
-        real_.attempt_delivery(std::move(a), std::move(cb));
-      });
+  engine_.load()->read(std::move(process), consistency::local,
+                       [this, was_active, wrong, a = std::move(a),
+                        cb = std::move(cb)](result<actor_view> view) mutable {
+                         if (!view && view.error().code != "actor.unknown")
+                           return cb(put_off(view.error().detail));
+                         if (view && !may_leave(unpacked<onboarding::State>(*view), a, wrong))
+                           return keep_back(a, cb);
+                         if (!view && was_active) {
+                           const std::lock_guard lock(mutex_);
+                           ordinary_.insert(a.plant);
+                         }
+                         real_.attempt_delivery(std::move(a), std::move(cb));
+                       });
 }
 
 void staged_sink::keep_back(const attempt& a, const done_attempt& cb) {

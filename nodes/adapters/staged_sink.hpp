@@ -11,6 +11,8 @@
 
 #include "cluster/api/engine.hpp"
 
+#include "actors/policy/wrong_times.hpp"
+
 namespace millrace {
 
 class staged_sink : public sink {
@@ -30,7 +32,7 @@ class staged_sink : public sink {
 
  private:
   using done_attempt = std::function<void(attempt_result)>;
-  void ask_stage(attempt a, done_attempt cb, bool was_active);
+  void ask_stage(attempt a, done_attempt cb, bool was_active, const actors::wrong_times& wrong);
   void keep_back(const attempt& a, const done_attempt& cb);
 
   sink& real_;

@@ -53,10 +53,12 @@ std::vector<diagnosis> check_clock(const json_value& node) {
                            one.text("plant") + ": the plant's time is " + ahead_or_behind(ahead_s) +
                                "that of node " + number +
                                ". If the node's clock is wrong, correct it and restart the node. "
-                               "Otherwise, events get "
-                               "future times and lots expire early for another " +
+                               "Otherwise set the plant's time back, or events get future times "
+                               "and lots expire early for another " +
                                rounded_span(2 * ahead_s),
-                           show_clock, number));
+                           "millrace kind plant set-time-back " + one.text("plant") + '/' +
+                               one.text("plant") + " now=TIME reason=TEXT",
+                           number));
   }
   return out;
 }

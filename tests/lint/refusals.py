@@ -25,6 +25,7 @@ REASON = re.compile(r'(?:\b(?:fail|unknown)\(\s*\w+,\s*|\bcheck\.code = |\bblock
 ALARM = re.compile(r'\balarm\(\s*"([a-z_]+\.[a-z_]+)"')  # said in the log
 SAID = re.compile(r"\bsay\([^;]*;")  # so is this, by pure cores
 NO_CODES = {
+    "plant.time_jumped": "a record of the host", "plant.time_set_back": "a record of the host",
     "data.mdb": "a file", "joined.json": "a file", "store.lock": "a file", "plant.list": "an operationId",
     "damaged.mdb": "a file", "peers.json": "a file", "index.html": "a file",
     "millrace.toml": "a file", "rules.toml": "a file", "clients.toml": "a file", "plant.toml": "a file",

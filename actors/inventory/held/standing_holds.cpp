@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "actors/masterdata/supplier.hpp"
+#include "actors/policy/wrong_times.hpp"
 #include "schemas/production/planned_lot_kind.hpp"
 
 namespace millrace::actors::batches {
@@ -22,7 +23,7 @@ std::optional<made> announce_planned_lot(step& s) {
   lot::AnnouncedT event;
   event.material = planned->material;
   event.unit = known->base_unit;
-  event.quality = placing_of(*known, lot::Into::by_plan, s.ctx.now()).quality;
+  event.quality = placing_of(*known, lot::Into::by_plan, time_for_plans(s.ctx, *known)).quality;
   event.serial_managed = known->serial_managed;
   event.order = planned->order;
   s.emit(std::move(event));

@@ -8,6 +8,7 @@
 #include "actors/inventory/packing/groups.hpp"
 #include "actors/inventory/packing/packing.hpp"
 #include "actors/inventory/records/movement_keys.hpp"
+#include "actors/policy/wrong_times.hpp"
 
 namespace millrace::actors::batches {
 namespace {
@@ -56,7 +57,7 @@ bool follows_use(step& s, const lot::HoldEntryT& hold, const lot::LinkT& link) {
   if (!s.unreleased.empty()) return std::ranges::count(s.used_holds, hold.hold) != 0;
   const auto use = s.ctx.row<lot::MovementRowT>(
       "movements", movement_key::unreleased_use(link.order, link.report));
-  if (!use || use->at < hold.placed_at || !use->quantity.is_positive() ||
+  if (!use || certainly_before(s.ctx, use->at, hold.placed_at) || !use->quantity.is_positive() ||
       s.ctx.has_row("movements", movement_key::consumption(link.order, link.report)))
     return false;
   for (const auto& [exception, code, report] : s.ctx.parked<lot::schema, lot::ConsumeT>())

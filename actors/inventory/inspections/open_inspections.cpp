@@ -8,6 +8,7 @@
 #include "actors/inventory/portions/decisions.hpp"
 #include "actors/inventory/records/movement_keys.hpp"
 #include "actors/policy/rules.hpp"
+#include "actors/policy/wrong_times.hpp"
 
 namespace millrace::actors::batches {
 
@@ -63,7 +64,8 @@ void begin_inspection(step& s, lot::LotT entry, bool with_parts, decimal counted
 /// Output that the material's plan puts into inspection stock needs that plan's inspection.
 bool decides_on_output(step& s, const lot::StartInspectionT& c) {
   const auto* known = s.ctx.look_up<material>(s.next.material);
-  const auto* plan = known ? effective_plan(*known, known->revision, s.ctx.now()) : nullptr;
+  const auto* plan =
+      known ? effective_plan(*known, known->revision, time_for_plans(s.ctx, *known)) : nullptr;
   return plan == nullptr || (!c.own_characteristics && (c.plan.empty() || c.plan == plan->plan));
 }
 

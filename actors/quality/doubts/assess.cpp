@@ -7,6 +7,7 @@
 #include "actors/quality/doubts/discarded_reports.hpp"
 #include "actors/quality/doubts/misfits.hpp"
 #include "actors/quality/doubts/signatures.hpp"
+#include "actors/quality/doubts/wrong_clock.hpp"
 
 namespace millrace::actors::doubts {
 namespace {
@@ -72,6 +73,7 @@ assessment assess(records& known, const recall_evidence& evidence) {
   name_recalled_stock(all, traced);
 
   append(all, std::move(past));
+  append(all, wrong_clocks(known, evidence));
   append(all, count_gains(known, traced, ledger));
   for (const auto& one : receipts) {
     append(all,

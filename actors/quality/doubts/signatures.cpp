@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "actors/quality/doubts/wrong_clock.hpp"
+
 namespace millrace::actors::doubts {
 namespace {
 
@@ -15,7 +17,8 @@ bool is_signed(records& known, const reason& one) {
     return std::ranges::any_of(
         known.rows({lot.plant, "batch", lot.batch}, "explanations"), [&](const records::item& row) {
           const auto& given = row.as<signature>();
-          return !value.empty() && given.*field == value && evidence <= given.at;
+          return !value.empty() && given.*field == value &&
+                 evidence <= earliest_time(wrong_times_in(known, lot.plant), given.at);
         });
   };
   const lot_id named{one.plant, one.batch};

@@ -2,6 +2,7 @@
 // what was looked through without a find is no reason to keep a client waiting.
 #include "nodes/gateway/admin/audit.hpp"
 
+#include "actors/policy/wrong_times.hpp"
 #include "nodes/audit/audit_file.hpp"
 #include "nodes/common/json_text.hpp"
 #include "nodes/ingress/object_rights.hpp"
@@ -16,6 +17,7 @@ struct stretch {
   entry_query where;
   timestamp until;  // not given = to the end
   audit::filter wanted;
+  actors::wrong_times wrong;
 };
 
 /// `from` or `to`: a position or a time. Error: request.invalid.
@@ -61,11 +63,13 @@ result<stretch> read_stretch(const call_ptr& c) {
 }
 
 /// Drops what is stamped after `until`; true when there was something.
-bool cut_at(entry_page& page, timestamp until) {
+bool cut_at(entry_page& page, const stretch& s) {
+  const auto until = s.until;
   if (!until.given()) return false;
   for (std::size_t i = 0; i < page.entries.size(); ++i) {
     const auto stamp = audit::stamp_of(page.entries[i]);
     if (!stamp.given() || stamp <= until) continue;
+    if (actors::earliest_time(s.wrong, stamp) != stamp) continue;  // its real time is unknown
     page.next = page.entries[i].index;
     page.entries.resize(i);
     return true;
@@ -94,6 +98,20 @@ std::optional<stretch> take_stretch(core& g, const call_ptr& c, const entry_sour
     if (!may_read_details(c->who, &kind)) s->wanted.kinds_without_data.insert(kind.name);
   }
   return *std::move(s);
+}
+
+/// Entries with wrong stamps must not end a period, because earlier stamps follow them.
+void with_wrong_times(core& g, const call_ptr& c, const stretch& asked,
+                      const std::function<void(const stretch&)>& then) {
+  if (!asked.until.given()) return then(asked);
+  g.engine.read({asked.where.plant, "plant", asked.where.plant}, consistency::local,
+                on_thread_of<actor_view>(c, [c, asked, then](const result<actor_view>& site) {
+                  if (!site && site.error().code != "actor.unknown") return c->fail(site.error());
+                  auto known = asked;
+                  if (site)
+                    known.wrong = unpack_table<millrace::plant::StateT>(site->state).wrong_times;
+                  then(known);
+                }));
 }
 
 /// The chain proves an entry only as a whole, so no record can be left out of its payload.
@@ -130,7 +148,7 @@ struct record_walk : std::enable_shared_from_this<record_walk> {
   }
   void take(entry_page page) {
     if (truncated.empty()) truncated = truncation_of(page);
-    const bool cut = cut_at(page, what.until);
+    const bool cut = cut_at(page, what);
     for (const auto& e : page.entries) {
       if (count >= limit) return finish(e.index);
       ++looked_at;
@@ -160,7 +178,7 @@ struct record_walk : std::enable_shared_from_this<record_walk> {
 };
 
 void answer_entries(core& g, const call_ptr& c, const stretch& s, entry_page page) {
-  const bool cut = cut_at(page, s.until);
+  const bool cut = cut_at(page, s);
   c->is_foreign_plant = nullptr;  // the records have to match the payloads
   std::string lines;
   for (const auto& e : page.entries) {
@@ -205,8 +223,9 @@ void get_audit(core& g, const call_ptr& c, entry_source* journals) {
   auto s = take_stretch(g, c, journals);
   if (!s) return;
   s->wanted.only_clients = c->target.get("clients") == "true";
-  std::make_shared<record_walk>(g, *journals, c, std::move(*s), static_cast<std::size_t>(limit))
-      ->step();
+  with_wrong_times(g, c, *s, [&g, journals, c, limit](const stretch& known) {
+    std::make_shared<record_walk>(g, *journals, c, known, static_cast<std::size_t>(limit))->step();
+  });
 }
 
 void get_audit_entries(core& g, const call_ptr& c, entry_source* journals) {
@@ -215,9 +234,12 @@ void get_audit_entries(core& g, const call_ptr& c, entry_source* journals) {
   auto s = take_stretch(g, c, journals);
   if (!s) return;
   s->where.limit = static_cast<std::uint32_t>(limit);
-  journals->entries(s->where, on_thread_of<entry_page>(c, [&g, c, s = *s](result<entry_page> page) {
-                      page ? answer_entries(g, c, s, std::move(*page)) : c->fail(page.error());
-                    }));
+  with_wrong_times(g, c, *s, [&g, journals, c](const stretch& known) {
+    journals->entries(
+        known.where, on_thread_of<entry_page>(c, [&g, c, known](result<entry_page> page) {
+          page ? answer_entries(g, c, known, std::move(*page)) : c->fail(page.error());
+        }));
+  });
 }
 
 }  // namespace millrace::gateway

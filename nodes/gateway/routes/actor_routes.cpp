@@ -66,9 +66,10 @@ void bind_actor_routes(route_table& routes) {
 }
 
 result<void> check_path_plant(const core& g, const call& c, const std::string& name) {
-  const bool of_conflicts =
-      c.matched != nullptr && c.matched->path().starts_with("/v1/plants/{plant}/conflicts");
-  if (!is_plant_name(name) && !(name == system_plant && of_conflicts))
+  const bool of_any_group =
+      c.matched != nullptr && (c.matched->path().starts_with("/v1/plants/{plant}/conflicts") ||
+                               c.matched->path() == "/v1/plants/{plant}/set-time-back");
+  if (!is_plant_name(name) && !(name == system_plant && of_any_group))
     return error{"id.invalid", "a plant is 1-40 of letters, digits, '.', '_' and '-'"};
   const bool creates_plant = c.matched != nullptr && c.matched->table != nullptr &&
                              c.matched->table->creates && c.param("id").empty();
