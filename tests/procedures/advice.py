@@ -130,10 +130,20 @@ class Advice:
     def lost_voters(self, plant: str) -> set[int]:
         return set(self.site.placements()[plant]["voters"]) - set(self.site.machines)
 
+    def already_repeated(self, conflict: Json) -> bool:
+        """Inspect the actor. A client's repeat counts as `duplicate` only while its key is in the deduplication window."""
+        workload, body = self.operator.workload, conflict.get("body") or {}
+        named = conflict.get("command"), conflict["actor"].rpartition("/")[2], body.get("document", ""), body.get("hold")
+        same = [c for c in workload.acknowledged[:] if not c.polled and (c.verb, c.actor, c.document, c.body.get("hold")) == named]
+        return bool(same) and not workload.missing(same)
+
     def resolve_conflicts(self, plant: str) -> None:
         """Resend each command. If the plant did not keep its body, the sender repeats it, as failover.md says."""
         workload = self.operator.workload
         for conflict in json.loads(self.site.run("plant", "conflicts", plant, "-o", "json"))["items"]:
+            if conflict["type"] == "diverged" and self.already_repeated(conflict):
+                self.site.run("plant", "conflicts", plant, "--discard", conflict["id"], *REASON)
+                continue
             output = self.site.run("plant", "conflicts", plant, "--resend", conflict["id"], *REASON, unless="branch.body_unknown")
             if "branch.body_unknown" in output:
                 actor = conflict["actor"].rpartition("/")[2]
