@@ -66,6 +66,8 @@ enum class feature : level_number {
   customer_replies = 6,
   discarded_reports = 6,
   whole_holds = 6,
+  time_set_back = 6,
+  fact_keys = 6,
 };
 
 struct feature_note {
@@ -139,6 +141,9 @@ inline constexpr std::array features{
                  "a discarded consumption or departure stays a doubt of recalls and holds"},
     feature_note{feature::whole_holds,
                  "a hold covers its orders, and the products of its pallets and locations"},
+    feature_note{feature::time_set_back,
+                 "a plant's time can be set back, and a jump of it keeps the idempotency keys"},
+    feature_note{feature::fact_keys, "a posting that is repeated after a restore keeps its key"},
 };
 
 struct program_levels {

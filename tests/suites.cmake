@@ -5,7 +5,7 @@ set(LONG_TESTS  # the slowest first, because CTest starts them in this order
   tryton_users_test erp_life_cycle_test simulation plant_model_coverage_test custom_connector_test tryton_connector_test
   simulation_mutants simulation_cluster_mutants plant_model_test opcua_connector_test simulation_cluster simulation_members
   simulation_failover sql_feed_test workbook_limits_test custom_kind_test recall_views_test monitoring_test lost_disk_test
-  total_loss_test slow_links_test request_budgets_test ways_in_test
+  lost_time_test lost_holds_test total_loss_test lost_majority_test returning_node_test slow_links_test request_budgets_test ways_in_test tryton_restore_test posting_keys_test practice_test
   cluster_failover_test early_warnings_test procedures_test cluster_edge_test request_cost_test backup_schedule_test
   subscriptions_test ten_systems_test opcua_controller_test sql_query_test
   kafka_feed_test sql_faults_test sap_connector_test tryton_contract_test sql_connector_test config_files_test
@@ -18,6 +18,7 @@ set(LONG_TESTS  # the slowest first, because CTest starts them in this order
   rest_outcomes_test released_data_test doctor_test sole_replica_test event_feed_test clients_test posting_order_test
   quality_limits_test recall_doubts_test recall_balance_test lookup_views_test message_log_test mapped_records_test
   less_evidence_test reworded_test stock_without_lot_test history_import_test cluster_nodes_test cluster_backup_test
+  time_set_back_test waiting_holds_test released_cli_test
   wrong_clock_test scope_names_test scope_making_test scope_contents_test scope_equipment_test scope_holds_test scope_cli_test
   scope_corrections_test scope_limits_test scope_import_test scope_released_data_test scope_unaccounted_work_test
   subscription_sender_test mapping_requests_test)
@@ -38,7 +39,7 @@ endforeach()
 set_property(TEST released_data_test cluster_upgrade_test lost_disk_test less_evidence_test recall_views_test recall_drill_test
   recall_doubts_test recall_balance_test whole_hold_test wrong_clock_test scope_names_test scope_making_test scope_contents_test
   scope_equipment_test scope_holds_test scope_corrections_test scope_released_data_test scope_unaccounted_work_test
-  APPEND PROPERTY LABELS gate)
+  lost_time_test APPEND PROPERTY LABELS gate)
 
 # Excerpts keep a story with each real system, and a short run of each model, in the quick suite.
 function(millrace_excerpt script)

@@ -7,6 +7,7 @@
 #include "actors/inventory/bookings.hpp"
 #include "actors/inventory/made_from.hpp"
 #include "actors/inventory/records/movement_keys.hpp"
+#include "actors/inventory/records/posting_keys.hpp"
 #include "actors/inventory/stock_lines.hpp"
 #include "actors/policy/plant_time.hpp"
 #include "cluster/feature_level.hpp"
@@ -128,6 +129,7 @@ class erp_follower {
 
   void follow(lot::EventUnion& event, std::uint64_t position) {
     position_ = position;
+    if (names_facts_) movement_ = identify_movement(s_, event, command_);
     follow_transfers(event);
     if (!s_.ctx.bound(System::erp)) return;
     follow_reports(event);
@@ -176,6 +178,7 @@ class erp_follower {
       s_.d.deliver(System::erp, key, posting, "usage~" + std::to_string(++n) + '~' + tag,
                    Lane::hold);
       s_.d.booking(booking, n < all.size());
+      if (movement_) s_.d.effects.back().AsDelivery()->fact = posting_key(*movement_, n, posting);
     }
   }
 
@@ -468,6 +471,8 @@ class erp_follower {
   const lot::CommandUnion* command_;
   const answer* response_;
   std::uint64_t position_ = 0;  // of the event in the decision, from 1
+  bool names_facts_ = s_.ctx.bound(System::erp) && in_force(s_.ctx, feature::fact_keys);
+  std::optional<fact_key> movement_;  // of that event
 };
 
 }  // namespace

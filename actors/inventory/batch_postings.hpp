@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/inventory/batch_step.hpp"
+#include "actors/inventory/records/senders.hpp"
 #include "schemas/quality/hold_kind.hpp"
 
 namespace millrace::actors::batches {
@@ -26,7 +27,7 @@ void follow_in_erp(step& s, const lot::CommandUnion* command, const answer* resp
 /// Whether the command passes on the corrected location of an order's posting. The ERP books that
 /// posting at the new location, so nothing moves there.
 [[nodiscard]] inline bool corrects_location(const step& s) {
-  return s.ctx.from().from.starts_with("production_confirmation/");
+  return is_sent_by(s.ctx, "production_confirmation");
 }
 
 }  // namespace millrace::actors::batches

@@ -7,6 +7,7 @@
 #include "actors/inventory/packing/packing.hpp"
 #include "actors/inventory/portions/same_goods.hpp"
 #include "actors/inventory/records/movement_keys.hpp"
+#include "actors/inventory/records/posting_keys.hpp"
 #include "actors/inventory/scoped/lot_dates.hpp"
 #include "actors/inventory/units.hpp"
 
@@ -267,6 +268,7 @@ void put_own_rows(const lot::StateT& state, const lot::EventUnion& event, evolut
 
 void put_rows(const lot::StateT& state, const lot::EventUnion& event, evolution& evo) {
   note_origin_key(state, event, evo);
+  put_posting_cause(event, evo);
   switch (event.type) {
     case lot::Event::Received:
     case lot::Event::Produced:

@@ -62,6 +62,8 @@ made start_operation(step& s, Handling handling, std::vector<hu::TaskT> tasks,
   operation.location = location;
   operation.tasks = std::move(tasks);
   for (auto& task : operation.tasks) task.ask->handling = handling;
+  if (handling == Handling::move && in_force(s.ctx, feature::fact_keys))
+    for (auto& task : operation.tasks) task.ask->command = operation.command;
   run_tasks(s, std::move(operation), check);
   s.d.wait();
   return s.done();

@@ -516,7 +516,9 @@ std::optional<made> wait_for_requests(const goods::StateT& state) {
 }
 
 /// The report id of a departure that `ship` reports.
-std::string own_report(const step& s) { return "ship/" + std::to_string(s.ctx.sequence() + 1); }
+std::string own_report(const step& s) {
+  return movement_key::own_departure + std::to_string(s.ctx.sequence() + 1);
+}
 
 bool is_recorded(step& s, const goods::DepartureT& gone) {
   const auto key = movement_key::departure(s.ctx.id(), gone.item, report_at_lot(gone));

@@ -8,9 +8,11 @@
 #include <string>
 #include <utility>
 
+#include "actors/common/fact_key.hpp"
 #include "actors/common/ignored_delivery.hpp"
 #include "actors/policy/dual_run.hpp"
 #include "actors/policy/plant_time.hpp"
+#include "actors/production/order_parts.hpp"
 #include "cluster/feature_level.hpp"
 #include "schemas/inventory/batch_kind.hpp"
 #include "schemas/production/order_kind.hpp"
@@ -190,9 +192,30 @@ void tell_order(made& d, const pc::TransactionT& t, PostingStatus status, std::s
   d.tell<po::schema>(ctx.id(), tell, Lane::rest);
 }
 
+/// The transaction's number is no part of it, because a restored plant assigns it again.
+std::string key_of_report(const pc::PostingT& posting, context& ctx) {
+  fact_key key(ctx, "order");
+  key.add(posting.mirrored_for, static_cast<std::uint64_t>(posting.kind), posting.report);
+  if (const auto* c = posting.confirmation.get())
+    key.add(c->operation, c->yield, c->scrap, c->rework, c->unit, c->serials, c->output_batch,
+            c->labour, c->machine_time, static_cast<std::uint64_t>(c->final));
+  if (const auto* m = posting.movement.get()) {
+    key.add(movement_type(posting.kind, m), m->material, m->batch, m->quantity, m->unit, m->serials,
+            m->consumption)
+        .add_lines(m->places);
+    // The order numbers a backflush without a confirmation itself, so only its time identifies it.
+    if (m->backflush &&
+        !ctx.has_row("reports", posting_report_key(ReportKind::confirmation,
+                                                   order_parts::confirmation_behind(*m))))
+      key.add((m->occurred_at.given() ? m->occurred_at : ctx.now()).to_string());
+  }
+  return key.to_string();
+}
+
 /// Sends it, and its copy where the plant runs two ERPs.
 void send_first(made& d, const pc::PostingT& posting, std::uint64_t number, context& ctx) {
   send(d, posting, number, ctx);
+  if (posting.first_of_report) d.effects.back().AsDelivery()->fact = key_of_report(posting, ctx);
   if (posting.mirrored_for.empty() && runs_dual(migration(ctx))) {
     millrace::erp_migration::MirrorT mirror;
     mirror.order = ctx.id();
@@ -225,9 +248,13 @@ made post(const pc::StateT& state, const pc::PostT& c, context& ctx) {
                           ? find_open(state, ReportKind::production, c.posting->report, ctx)
                           : std::nullopt;
   event.posting->after_final |= before && waits_for_final(*before);
-  const bool waits = event.posting->after_final;
+  event.posting->first_of_report =
+      in_force(ctx, feature::fact_keys) &&
+      !ctx.has_row("reports", posting_report_key(c.posting->kind, c.posting->report));
   d.emit(std::move(event));
-  if (!waits) send_first(d, *c.posting, number, ctx);  // evolve relies on this being one decision
+  const auto& accepted = *d.events.back().AsPostingAccepted()->posting;
+  if (!accepted.after_final)
+    send_first(d, accepted, number, ctx);  // evolve relies on this being one decision
   return d;
 }
 

@@ -171,6 +171,7 @@ struct endpoint_view {
   timestamp oldest, last_success, last_failure;
   std::string last_error;
   std::uint32_t drain_per_s = 0;  // what waits for the end of a pause leaves at that rate
+  std::uint64_t hold_wait_s = 0;  // the longest time that a hold has gone without an attempt
 };
 
 /// One hop of a transaction.
@@ -315,6 +316,11 @@ struct attempt {
   /// A hold that overtakes postings of its lot. It is sent again after them, so the connector need
   /// not wait for their stock.
   bool overtakes = false;
+  /// `reference` is derived from the posted fact, so it is the same in every generation.
+  bool names_fact = false;
+  /// With `names_fact`: an earlier generation may have booked it, so look it up first. Unlike
+  /// `may_repeat`, this implies no request that could still be running.
+  bool after_restore = false;
 };
 struct attempt_result {
   enum class verdict : std::uint8_t {
@@ -345,6 +351,9 @@ struct attempt_result {
   bool throttled = false;
   /// With `acknowledged`: no system was notified (none is bound, or the plant is not live).
   bool not_sent = false;
+  /// With `retry`: the node keeps it back on purpose, so this counts as no attempt. It is offered
+  /// again after `retry_after_ms`, without a back-off or a time limit.
+  bool withheld = false;
 };
 /// Per-endpoint settings that the outbox enforces. Zero selects the default.
 struct delivery_limits {

@@ -213,8 +213,11 @@ void plant_host::start_attempts(timestamp now) {
   tables_.deliveries().configure(
       now, [this](System system) { return port_->endpoint_settings(system); });
   tables_.deliveries().expire(now, ended);
-  for (auto& a : tables_.deliveries().poll(now, tables_.fetcher(), attempts_turn_max, ended))
+  for (auto& a : tables_.deliveries().poll(now, tables_.fetcher(), attempts_turn_max, ended)) {
+    // The growth from one voter starts a generation too, but loses nothing.
+    a.after_restore = a.after_restore && !tables_.lost_times().empty();
     port_->attempt_delivery(std::move(a));
+  }
   for (auto& d : ended) end_delivery(std::move(d));
 }
 
@@ -406,6 +409,7 @@ std::size_t plant_host::refile(const log_entry& e, System system, const std::str
       d->UnPackTo(&copy);
       copy.replaces = false;
       copy.booking.clear();
+      copy.fact.clear();  // the system is to process it again
       out->effect.Set(std::move(copy));
       again.effects.push_back(std::move(out));
       host_record(std::move(again));

@@ -29,6 +29,7 @@ filing filing_of(const engine::Record& r, const engine::Delivery& d, timestamp s
   f.body = std::make_shared<const bytes>(octets(d.body()));
   f.booking = text(d.booking());
   f.keeps_booking = d.keeps_booking();
+  f.fact = text(d.fact());
   return f;
 }
 
@@ -255,6 +256,8 @@ void plant_tables::apply_operator(const engine::Record& r, const position& at) {
   if (r.delivery() != nullptr) end_filed(r.delivery()->number(), r.delivery(), at);
   if (text(r.code()) == founded_code && r.consumed() != nullptr)
     apply_founding(r.consumed()->generation(), at);
+  if (text(r.code()) == time_set_back_code || text(r.code()) == time_jumped_code)
+    apply_time_change(r, at);
   if (text(r.code()) != endpoint_pause_code || r.consumed() == nullptr) return;
   auto& window = pauses_[r.system()];
   const auto until = time_of(r.consumed()->due()), end = until.given() ? until : at.stamp;
@@ -262,6 +265,29 @@ void plant_tables::apply_operator(const engine::Record& r, const position& at) {
     window.drain_per_s = static_cast<std::uint32_t>(r.consumed()->number());
   window = {end, std::string(text(r.detail())), window.drain_per_s};
   outbox_.pause(r.system(), end, window.reason, window.drain_per_s);
+}
+
+void plant_tables::apply_time_change(const engine::Record& r, const position& at) {
+  if (r.consumed() == nullptr) return;
+  const auto span_us = static_cast<std::int64_t>(r.consumed()->number());
+  const bool has_jumped = text(r.code()) == time_jumped_code;
+  window_.restamp(has_jumped ? span_us : 0, at.stamp);
+  window_restamped_ = true;
+  if (has_jumped) return;
+  const auto reached = time_of(r.consumed()->due());
+  // Every timer keeps its remaining duration. A kind that waits for a date arms it again.
+  std::vector<timer_ref> armed;
+  timers_.for_each([&](const auto& actor, const auto& name, timestamp due) {
+    const auto left_us = std::max<std::int64_t>(due.micros() - reached.micros(), 0);
+    armed.push_back({actor, name, timestamp::from_micros(at.stamp.micros() + left_us)});
+  });
+  for (const auto& one : armed) timers_.arm(one.actor, one.name, one.due);
+  for (auto& [system, paused] : pauses_) {  // a resume has ended its window at a wrong stamp
+    if (paused.until > reached || paused.until.micros() < reached.micros() - span_us) continue;
+    paused.until = at.stamp;
+    outbox_.pause(system, paused.until, paused.reason, paused.drain_per_s);
+  }
+  listener_->time_went_back();
 }
 
 void plant_tables::end_filed(std::uint64_t number, const engine::DeliveryDone* d,

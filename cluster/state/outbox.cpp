@@ -89,6 +89,7 @@ void outbox::enqueue(std::uint64_t number, System system, std::string_view key, 
   i.queue = queue;
   i.due_from = std::min(i.filed_at, now_);
   e.bytes += i.size;
+  if (i.lane == Lane::hold) e.holds.insert(number);
   if (i.state == phase::dead) {
     ++e.dead;
     dead_.insert(number);
@@ -142,6 +143,7 @@ void outbox::remove(endpoint& e, std::uint64_t number) {
   edits_.erase(number);
   retries_.erase(number);
   e.bytes -= i.size;
+  e.holds.erase(number);
   if (q.front == number) {
     q.front = i.behind;
   } else {  // in the middle: only an operator's discard of one that waits
@@ -308,6 +310,8 @@ attempt outbox::begin(System system, endpoint& e, std::uint64_t number, item& i,
   a.filed_at = f->filed_at;
   a.timeout_ms = timeout_ms;
   a.reference = reference(number);
+  a.names_fact = !f->fact.empty();
+  a.after_restore = a.names_fact && generations_.last().generation > chain_generation;
   i.overtook |= bookings_.overtakes(i.booking);
   a.overtakes = i.overtook;
   // A new generation may have lost the acknowledgements of any delivery filed before it.
@@ -359,6 +363,12 @@ void outbox::verdict(std::uint64_t number, std::uint32_t attempt, const attempt_
 void outbox::fail(endpoint& e, std::uint64_t number, const attempt_result& r, timestamp now,
                   std::vector<delivery_end>& ended) {
   auto& i = e.items.find(number)->second;
+  if (r.withheld) {
+    e.gate.give_back();
+    --i.attempts;
+    i.last_error = r.detail;
+    return make_ready(e, number, i, now.plus_ms(r.retry_after_ms));
+  }
   // Time in which no leader ran says nothing about the endpoint.
   const auto since = std::max({i.due_from, i.retried_at, e.gate.window_end(), took_over_});
   const auto step =

@@ -71,6 +71,7 @@ struct filing {
   delivery_origin origin;
   std::string booking = {};  // as in engine::Delivery; read only when it is filed
   bool keeps_booking = false;
+  std::string fact = {};  // as in engine::Delivery
 };
 
 /// What ends a delivery: to be journaled by the host, with the actor's on_delivered.
@@ -175,6 +176,8 @@ class outbox {
   /// "msg_<plant>_<generation>_<number>", of the generation that it was filed in. A dead letter
   /// that was edited, or sent again after a refusal, goes on as "<that>-<generation>-<index>" of
   /// the entry that says so: systems that honour ids would repeat their refusal of the old one.
+  /// A delivery that names its fact starts with "msg_<plant>_<fact>" instead, which is only known
+  /// while its content is in memory, as it is during an attempt.
   [[nodiscard]] std::string message_id(std::uint64_t number) const;
   /// The id without that suffix.
   [[nodiscard]] std::string reference(std::uint64_t number) const;
@@ -232,6 +235,7 @@ class outbox {
   using ready_set = std::set<std::pair<std::int64_t, std::uint64_t>>;
   struct endpoint {
     std::map<std::uint64_t, item> items;
+    std::set<std::uint64_t> holds;  // the items of lane hold
     std::uint64_t dead = 0, bytes = 0, acknowledged = 0, attempts = 0, failures = 0;
     timestamp last_success, last_failure;
     std::string last_error;

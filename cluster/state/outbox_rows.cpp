@@ -1,7 +1,7 @@
 // The outbox's rows in the state environment, which bodies stay in memory, and what operators see
 // of it and order. row := version:u8=2 system:u8 lane:u8 member:u8 flags:u8 filed_at key tag actor
 // correlation causation kind error body index:u64 place:u32 edited:u64 [retried:u64
-// [booking:u64 keeps_booking:u8]]
+// [booking:u64 keeps_booking:u8 [fact]]]
 // flags: 1 dead, 2 damaged; version 1 ends with the body
 #include <algorithm>
 
@@ -37,8 +37,10 @@ bytes row_of(const filing& f, bool dead, bool damaged, std::string_view why,
       .text(why);
   w.blob(*f.body);
   w.u64(origin.index).u32(origin.place).u64(origin.edited);
-  if (retried != 0 || booking != 0) w.u64(retried);  // older programs read the row without it
-  if (booking != 0) w.u64(booking).u8(keeps_booking ? 1 : 0);
+  const bool has_tail = booking != 0 || !f.fact.empty();
+  if (retried != 0 || has_tail) w.u64(retried);  // older programs read the row without it
+  if (has_tail) w.u64(booking).u8(keeps_booking ? 1 : 0);
+  if (!f.fact.empty()) w.text(f.fact);
   return w.seal();
 }
 
@@ -85,6 +87,7 @@ result<stored> parse(bytes_view row) {
       out.booking = in->u64();
       out.what.keeps_booking = in->u8() != 0;
     }
+    if (!in->at_end()) out.what.fact = in->text();
   }
   if (!in->ok()) return error{"state.damaged", "outbox: the row is short"};
   return out;
@@ -267,6 +270,15 @@ endpoint_view outbox::view(System system, timestamp now) const {
   v.last_success = e->last_success;
   v.last_failure = e->last_failure;
   v.last_error = e->last_error;
+  auto unattended_since = now;
+  for (const auto number : e->holds) {
+    const auto& i = e->items.at(number);
+    if (i.due_from >= unattended_since) break;
+    if (i.state != phase::dead)
+      unattended_since =
+          std::min(unattended_since, std::max({i.due_from, i.retried_at, i.last_attempt}));
+  }
+  v.hold_wait_s = static_cast<std::uint64_t>(now.micros() - unattended_since.micros()) / 1'000'000;
   for (const auto& [number, i] : e->items) {
     if (i.state == phase::dead) continue;
     v.oldest = i.due_from;
@@ -276,6 +288,8 @@ endpoint_view outbox::view(System system, timestamp now) const {
 }
 
 std::string outbox::reference(std::uint64_t number) const {
+  if (const auto* i = item_of(number); i != nullptr && i->what && !i->what->fact.empty())
+    return "msg_" + plant_ + '_' + i->what->fact;
   return "msg_" + plant_ + '_' + std::to_string(generations_.of_delivery(number)) + '_' +
          std::to_string(number);
 }

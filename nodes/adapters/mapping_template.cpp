@@ -164,11 +164,16 @@ bool has_own_reference(std::string_view text) {
         digits.find_first_not_of(base32_digits) == std::string_view::npos)
       return true;
   }
-  // msg_<plant>_<generation>_<number>
+  // msg_<plant>_<generation>_<number>, or msg_<plant>_F<digits of a fact>
+  constexpr std::size_t fact_digits = 16;
   const auto start = text.find("msg_");
   if (start == std::string_view::npos) return false;
   for (auto at = text.find('_', start + 5); at != std::string_view::npos;
        at = text.find('_', at + 1)) {
+    if (const auto fact = text.substr(at + 1, 1 + fact_digits);
+        fact.size() > fact_digits && fact.front() == 'F' &&
+        fact.find_first_not_of(base32_digits) == std::string_view::npos)
+      return true;
     const auto end = text.find_first_not_of("0123456789", at + 1);
     if (end > at + 1 && end < text.size() - 1 && text[end] == '_' &&
         std::isdigit(static_cast<unsigned char>(text[end + 1])) != 0)

@@ -7,6 +7,7 @@ from decimal import Decimal
 
 from plant_steps import PlantSteps
 from connector_contract import FaultProxy, OutputContract, QuietInputContract
+from lost_time import drain, lost_time
 from millrace_cluster import eventually
 from odata_server import PASSWORD, USER, odata_time
 from s4_erp import BLOCKED, FREE, INSPECTION, HEADERS, ITEMS, ORDERS, S4
@@ -50,6 +51,24 @@ class SapContract(Connected, OutputContract, QuietInputContract, unittest.TestCa
 
     def version(self, name):
         return int(self.state(f"orders/{name}").get("quantity", 0))
+
+
+class RestoredPlant(Connected, unittest.TestCase):
+    def test_a_repeated_fact_is_booked_once_and_a_changed_report_is_rejected(self):
+        def work(quantity):
+            self.must("wms", "batches/SUPPLY/post-movement", posting="W", movement="551", quantity="1", unit="EA")
+            for report, used in (("SAME", "2"), ("CHANGED", quantity)):
+                self.must("mes", "orders/O/report-consumption", report=report, material="M", batch="SUPPLY", quantity=used, unit="EA")
+
+        self.order("O")
+        with lost_time(self.cluster):
+            work("3")
+            eventually("all are booked", lambda: len(self.sap.rows(HEADERS)) == 4)
+        work("4")
+        letters = eventually("a dead letter", lambda: self.cluster.get(f"/v1/deadletters?plant={self.plant}")["items"])
+        self.assertIn("another batch or quantity", str(letters))
+        drain(self.cluster, self.plant)
+        self.assertEqual((len(self.sap.rows(HEADERS)), int(self.state("production-confirmations/O")["posted"])), (4, 1))
 
 
 class Shadow(Connected, unittest.TestCase):

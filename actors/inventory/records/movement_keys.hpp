@@ -32,6 +32,11 @@ inline std::string order_of_output(part key) {
 inline std::string departure(part shipment, part item, part report) {
   return key_of("depart", shipment, item, report);
 }
+/// Starts the report of a departure that a shipment has numbered itself.
+inline constexpr const char* own_departure = "ship/";
+inline bool is_senders_report(part report) {
+  return !report.empty() && !report.starts_with(own_departure);
+}
 
 // ---- judgements on consumptions ----
 

@@ -45,8 +45,9 @@ result<typed_delivery> read_delivery(const attempt& a, const std::string& erp_na
   table_to_json(model, *type, *a.body, text);
   auto data = json_value::parse(text);
   if (!data) return data.error();
-  return typed_delivery{type->wire_name,
-                        {*std::move(data), a.reference.empty() ? a.id : a.reference, a.overtakes}};
+  return typed_delivery{
+      type->wire_name,
+      {*std::move(data), a.reference.empty() ? a.id : a.reference, a.overtakes, a.after_restore}};
 }
 
 attempt_result result_of(const failure& failed, bool may_have_booked) {

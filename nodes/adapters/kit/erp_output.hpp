@@ -12,8 +12,8 @@ namespace millrace::connectors::erp {
 
 struct delivery {
   json_value data;
-  std::string reference;   // the same for every attempt and after an edit
-  bool overtakes = false;  // as in attempt
+  std::string reference;                          // the same for every attempt and after an edit
+  bool overtakes = false, after_restore = false;  // as in attempt
 };
 
 /// Stock that enters or leaves the warehouse.

@@ -222,7 +222,7 @@ class curl_rest_adapter final : public rest_adapter {
   /// What has failed in company does, and a hold waits for nobody.
   [[nodiscard]] static bool goes_alone(const outgoing& m) {
     return m.what.attempt > 1 || m.what.lane == Lane::hold ||
-           (m.what.may_repeat && m.at->has_lookups);
+           ((m.what.may_repeat || m.what.after_restore) && m.at->has_lookups);
   }
 
   /// How many may go in its request.

@@ -200,6 +200,15 @@ void check_success(attempt_result& out, const rest_answer& answer, const respons
   }
 }
 
+/// Whether a rejection suggests that the system has seen the key before. A repeated fact has new
+/// timestamps, which a system that compares bodies rejects. And a stored rejection may have been
+/// followed by an operator's successful retry.
+bool knows_the_key(const rest_answer& answer) {
+  return answer.replayed || answer.status == 409 ||
+         answer.body.find("dempoten") != std::string::npos ||
+         answer.body.find("IDEMPOTEN") != std::string::npos;
+}
+
 }  // namespace
 
 rest_answer rest_answer_of(http_outcome outcome) {
@@ -309,6 +318,8 @@ attempt_result verdict_of(const rest_answer& answer, const mapped_request& reque
   using verdict = attempt_result::verdict;
   auto out = verdict_of(answer, request.document_pointer);
   if (out.what == verdict::acknowledged) check_success(out, answer, request.response, a);
+  if (out.what == verdict::dead && a.after_restore && !a.may_repeat)
+    out.unknown |= knows_the_key(answer);
   if (out.what != verdict::dead || answer.replayed) return out;
   const bool temporary = std::ranges::any_of(request.response.retry_on, [&](const auto& text) {
     return out.detail.find(text) != std::string::npos ||

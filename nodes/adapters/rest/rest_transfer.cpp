@@ -154,7 +154,7 @@ batch_end rest_transfer::end(CURL*, CURLcode how) {
 bool rest_transfer::needs_lookup() const {
   const auto& m = messages_.front();
   return !m.request.lookup.method.empty() &&
-         (m.what.may_repeat || m.what.attempt > 1 || m.is_listed);
+         (m.what.may_repeat || m.what.after_restore || m.what.attempt > 1 || m.is_listed);
 }
 
 bool rest_transfer::needs_blocking() const {
@@ -173,7 +173,7 @@ std::optional<attempt_result> rest_transfer::look_up() {
   lookup_->credentials = std::move(used);
   if (auto known = verdict_of_lookup(response, m.request, at().map->file())) return known;
   if (m.is_settling()) return unsettled_attempt();
-  m.what.may_repeat = false;
+  m.what.may_repeat = m.what.after_restore = false;
   return std::nullopt;
 }
 

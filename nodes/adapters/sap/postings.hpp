@@ -11,7 +11,7 @@ struct posting {
   std::string reference;
   bool recent_doubt = false;  // SAP may still be processing an earlier attempt
   bool may_be_booked = false;
-  bool overtakes = false;  // as in attempt
+  bool overtakes = false, names_fact = false, after_restore = false;  // as in attempt
 
   /// Call after a look-up has found nothing, and before the request that would repeat the posting.
   void confirm_absent(odata_session& s) {

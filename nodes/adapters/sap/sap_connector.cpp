@@ -42,8 +42,13 @@ class sap_output final : public output_connection {
     const auto envelope = supported_envelope(a);
     if (!envelope) return attempt_unmapped(envelope.error(), a);
     const bool recent = a.repeat_age_ms < session_.endpoint().settings.integer("settle_ms");
-    posting p{child(*envelope, "data"), a.reference, a.may_repeat && recent, a.may_repeat,
-              a.overtakes};
+    posting p{child(*envelope, "data"),
+              a.reference,
+              a.may_repeat && recent,
+              a.may_repeat,
+              a.overtakes,
+              a.names_fact,
+              a.after_restore};
     session_.begin();
     auto out = attempt_booked(posting_handlers.at(envelope->text("type"))(session_, p));
     out.not_sent = out.document.empty();

@@ -1,4 +1,5 @@
 // Holds, movements of lots and the stock report.
+#include "nodes/adapters/kit/presumed_backflush.hpp"
 #include "nodes/adapters/sap/postings.hpp"
 
 namespace millrace::connectors::sap {
@@ -55,6 +56,15 @@ json_value items_for(odata_session& s, stock_block& stock, const json_value& mov
   return items;
 }
 
+bool books_the_same(odata_session& s, const json_value& document, const json_value& movement,
+                    const std::string& number) {
+  decimal booked;
+  for (const auto& item : items_of(document, "to_MaterialDocumentItem"))
+    if (number.empty() || item.text("Batch") == number)
+      booked += s.quantity(item, "QuantityInEntryUnit");
+  return booked == s.quantity(movement, "quantity");
+}
+
 /// SAP posts 341 and 342 itself when a batch's status changes.
 std::string follow_restriction(odata_session& s, posting& p) {
   p.may_be_booked = false;
@@ -100,6 +110,16 @@ std::string post_movement(odata_session& s, posting& p, const json_value& moveme
     if (stock.key().is_null()) s.fail(attempt_refused("The movement names no known lot."));
     document = post_document(s, reference, type.code, movement.text("posting_date"),
                              items_for(s, stock, movement, type, std::move(item)));
+  } else if (p.after_restore && item.has("ManufacturingOrder") &&
+             !books_the_same(s, found, movement, stock.key().text("Batch"))) {
+    // An order's reference names only the report, and a repeated backflush can take another lot.
+    s.fail(
+        attempt_refused("SAP has booked this report with another batch or quantity in document " +
+                        document + ". Correct the stock in SAP, then discard this delivery."));
+  } else if (p.after_restore && !p.may_be_booked &&
+             is_presumed_backflush(movement.text("report"))) {
+    p.may_be_booked = true;
+    s.fail(attempt_refused(presumed_before_restore));
   }
   if (!stock.involves_holds()) return document;
   // Whatever became of the posting, it must leave no held stock free.
@@ -145,7 +165,7 @@ std::string post_lot_movement(odata_session& s, posting& p) {
     set_given(item, "IssgOrRcvgMaterial", material_number(s, p.data.text("to_material")));
   }
   return post_movement(s, p, p.data, *type, item,
-                       document_reference(p.reference + p.data.text("at")));
+                       document_reference(p.reference + (p.names_fact ? "" : p.data.text("at"))));
 }
 
 std::string report_stock(odata_session& s, posting& p) {

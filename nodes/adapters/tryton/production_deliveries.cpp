@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "nodes/adapters/kit/erp_keys.hpp"
+#include "nodes/adapters/kit/presumed_backflush.hpp"
 #include "nodes/adapters/tryton/change_feed.hpp"
 #include "nodes/adapters/tryton/deliveries.hpp"
 #include "nodes/adapters/tryton/holds.hpp"
@@ -185,6 +186,26 @@ bool may_yet_be_cancelled(session& s, const std::string& order) {
          s.need(state_or_null(plant, "production_confirmation", order)).is_null();
 }
 
+/// The reference names only the report, and after a restore a backflush can take another lot.
+void reject_other_stock(session& s, const json_value& move, const linked_lot& lot,
+                        const order_posting& posting) {
+  const auto booked =
+      s.one("stock.move", list(is("id", id_of(move))), "product create_uid", "booked move");
+  const bool same_lot = id_of(move, "lot") == 0
+                            ? id_of(booked, "product") == id_of(lot.product)
+                            : std::ranges::any_of(lot.records, [&](const json_value& one) {
+                                return id_of(one) == id_of(move, "lot");
+                              });
+  // A user's move may have been adopted for several reports.
+  if (same_lot && (id_of(booked, "create_uid") != s.site().user ||
+                   s.quantity(move, "internal_quantity") ==
+                       in_default_unit(s, lot.product, posting.quantity, posting.unit)))
+    return;
+  s.fail(fault::rejected, "Tryton has booked this report with another lot or quantity in move " +
+                              move.text("id") +
+                              ". Correct the stock in Tryton, then discard this delivery.");
+}
+
 }  // namespace
 
 std::string release_order(session& s, const delivery& d) {
@@ -234,6 +255,12 @@ std::string post_goods_movement(session& s, const delivery& d, const order_posti
     if (own_moves(s, by_users).size() < by_users.size() ||
         std::ranges::any_of(by_users, is_partly_adopted))
       reject_posted_by_hand(s);
+  } else if (s.ok() && d.after_restore) {
+    reject_other_stock(s, original, lot, posting);
+    if (s.ok() && !s.may_have_booked && is_presumed_backflush(posting.report)) {
+      s.may_have_booked = true;
+      s.fail(fault::rejected, presumed_before_restore);
+    }
   }
   const auto move = post_stock(s, lot, posting, id_of(production, "location"),
                                input ? s.site().storage : s.site().output);

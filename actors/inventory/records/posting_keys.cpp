@@ -1,0 +1,116 @@
+// A client may reuse an idempotency key after the deduplication window, and one departure can be
+// issued in several parts. The count of each cause keeps the keys of such postings apart.
+#include "actors/inventory/records/posting_keys.hpp"
+
+#include "actors/inventory/made_from.hpp"
+#include "actors/inventory/records/movement_keys.hpp"
+#include "actors/inventory/records/senders.hpp"
+#include "cluster/base/uuid.hpp"
+
+namespace millrace::actors::batches {
+namespace {
+
+constexpr std::string_view posting_causes_table = "posting_causes";
+
+const lot::PostingCauseT* posting_cause_in(const lot::EventUnion& event) {
+  if (const auto* e = event.AsReceived()) return e->cause.get();
+  if (const auto* e = event.AsStockTransferred()) return e->cause.get();
+  if (const auto* e = event.AsUsageDecided()) return e->cause.get();
+  if (const auto* e = event.AsMovementPosted()) return e->cause.get();
+  if (const auto* e = event.AsShipped()) return e->cause.get();
+  if (const auto* e = event.AsShipmentReversed()) return e->cause.get();
+  return nullptr;
+}
+
+fact_key count_cause(step& s, fact_key cause, std::unique_ptr<lot::PostingCauseT>& in_event) {
+  lot::PostingCauseT counted;
+  counted.id = cause.hash();
+  if (const auto row = s.ctx.row<lot::PostingCauseRowT>(posting_causes_table, to_hex(counted.id)))
+    counted.earlier = row->movements;
+  for (const auto& event : s.d.events)
+    if (const auto* other = posting_cause_in(event); other != nullptr && other->id == counted.id)
+      ++counted.earlier;
+  in_event = std::make_unique<lot::PostingCauseT>(counted);
+  return cause.add(counted.earlier);
+}
+
+/// The id of a client's command covers the client and its idempotency key. That of a message
+/// depends on the generation, so it is replaced where the sender has a better one.
+fact_key command_cause(const context& ctx, const lot::CommandUnion& command) {
+  if (is_sent_by(ctx, "nonconformance"))
+    return fact_key(ctx, "disposition").add(ctx.from().principal);
+  const auto* units = command.AsHandleUnits();
+  return fact_key(ctx, "command")
+      .add(units != nullptr && units->command.given() ? units->command : ctx.command_id());
+}
+
+std::optional<fact_key> identify_by_id(const context& ctx, const lot::EventUnion& event) {
+  if (const auto* e = event.AsReceived(); e && !e->receipt.empty())
+    return fact_key(ctx, "receipt").add(e->receipt);
+  if (const auto* e = event.AsReceiptReversed())
+    return fact_key(ctx, "receipt reversal").add(e->receipt);
+  if (const auto* e = event.AsMovementPosted()) return fact_key(ctx, "movement").add(e->posting);
+  if (const auto* e = event.AsStockArrived()) return fact_key(ctx, "movement").add(e->posting);
+  if (const auto* e = event.AsMovementReversed())
+    return fact_key(ctx, "movement reversal").add(e->posting);
+  if (const auto* e = event.AsTakenIn())
+    return fact_key(ctx, "intake").add(e->plant, e->batch, e->posting);
+  if (const auto* e = event.AsGivenBack())
+    return fact_key(ctx, "intake reversal").add(e->plant, e->batch, e->posting);
+  if (const auto* e = event.AsConsumed(); e && is_made_from(e->order))
+    return fact_key(ctx, "input").add(e->order, e->report);
+  if (const auto* e = event.AsConsumptionReversed(); e && is_made_from(e->order))
+    return fact_key(ctx, "input reversal").add(e->order, e->report, e->part);
+  return std::nullopt;
+}
+
+template <class Event>
+fact_key identify_departure(step& s, std::string_view type, Event& e) {
+  const auto report = movement_key::is_senders_report(e.report) ? e.report : std::string();
+  return count_cause(s, fact_key(s.ctx, type).add(e.shipment, e.item, report), e.cause);
+}
+
+}  // namespace
+
+std::optional<fact_key> identify_movement(step& s, lot::EventUnion& event,
+                                          const lot::CommandUnion* command) {
+  if (auto* e = event.AsShipped(); e && !e->taken.empty())
+    return identify_departure(s, "departure", *e);
+  if (auto* e = event.AsShipmentReversed()) return identify_departure(s, "departure reversal", *e);
+  if (auto* e = event.AsUsageDecided(); e && !e->moves.empty())
+    return count_cause(s, fact_key(s.ctx, "usage").add(e->inspection), e->cause);
+  if (command == nullptr || s.ctx.from().speaks_for(System::erp))
+    return identify_by_id(s.ctx, event);
+  if (auto* e = event.AsReceived(); e && e->receipt.empty())
+    return count_cause(s, command_cause(s.ctx, *command), e->cause);
+  if (auto* e = event.AsStockTransferred())
+    return count_cause(s, command_cause(s.ctx, *command), e->cause);
+  if (auto* e = event.AsMovementPosted(); e && command->AsHandleUnits())
+    return count_cause(s, command_cause(s.ctx, *command), e->cause);
+  return identify_by_id(s.ctx, event);
+}
+
+std::string posting_key(fact_key movement, std::size_t position,
+                        const lot::MovementPostingT& posting) {
+  // The lost time may also have released the stock again. Skipping the block would leave it free.
+  const bool stops_stock = posting.to_batch.empty() && posting.from != posting.to &&
+                           posting.to != lot::StockType::unrestricted;
+  if (stops_stock || posting.movement == "342") return {};
+  return movement
+      .add(position, posting.movement, posting.material, posting.quantity, posting.unit,
+           posting.serials, posting.document)
+      .add(posting.location, static_cast<std::uint64_t>(posting.from))
+      .add(posting.to_plant, posting.to_batch, posting.to_location,
+           static_cast<std::uint64_t>(posting.to))
+      .to_string();
+}
+
+void put_posting_cause(const lot::EventUnion& event, evolution& evo) {
+  const auto* cause = posting_cause_in(event);
+  if (cause == nullptr) return;
+  lot::PostingCauseRowT row;
+  row.movements = cause->earlier + 1;
+  evo.put_row(posting_causes_table, to_hex(cause->id), row);
+}
+
+}  // namespace millrace::actors::batches

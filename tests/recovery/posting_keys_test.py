@@ -1,0 +1,285 @@
+"""One fact gives one booking after a restore, and two facts give two. Bookings are read from the ERP."""
+
+import json
+import sys
+import unittest
+
+from gaps import close_cluster_gaps
+from lost_time import drain, lost_time
+from millrace_cluster import PREVIOUS, PROGRAM, ROOT, Cluster, Stub, eventually
+
+sys.path.append(str(ROOT / "tests/e2e"))
+from machines import Machines, until_done  # noqa: E402
+
+PLANT = "hamburg"
+MOVEMENT = "inventory.batch.movement.v1"
+LOOKUP = {"mapping": "erp", "version": 1, "deliveries": {MOVEMENT: {
+    "path": "/postings", "body": {"id": {"$from": "/millrace/reference"}}, "document": "/document",
+    "lookup": {"path": "/postings/{/millrace/reference}", "document": "/document"}}}}
+SCRAP_LIST = {"mapping": "wms", "version": 1, "inbound": {
+    "records": "/items", "key": "{/number}", "own_reference": "/reference", "poll": {"path": "/scrap"},
+    "rules": [{"commands": [{"kind": "batch", "id": "L", "command": "post-movement",
+                             "body": {"posting": {"$from": "/number"}, "movement": "551", "quantity": "1", "unit": "EA"}}]}]}}
+
+
+def each(quantity):
+    return {"quantity": str(quantity), "unit": "EA"}
+
+
+class PostingKeys(unittest.TestCase):
+    def start(self, nodes=1, program=PROGRAM, limits="", **settings):
+        self.booked, self.posts, self.failure = {}, [], None
+        self.cluster = self.enterContext(Cluster(nodes, limits, program))
+        self.cluster.commission(PLANT)
+        self.add_endpoint("erp", self.respond, **settings)
+        for material in ("M", "P"):
+            self.send("erp", f"materials/{material}/define", revision="A", base_unit="EA")
+        for lot in ("L", "K"):
+            self.send("erp", f"batches/{lot}/receive", material="M", location="A", **each(100))
+
+    def respond(self, request):
+        """Books each Idempotency-Key once."""
+        if not request.body:
+            return (200, {"document": "D"}) if request.path.rpartition("/")[2] in self.booked else (404, {})
+        key, failure = request.headers["idempotency-key"].strip('"'), self.failure
+        if not failure:
+            self.booked.setdefault(key, request.json)
+        self.posts.append(key)
+        return failure or (200, {"document": "D"})
+
+    def add_endpoint(self, system, respond, direction="out", **settings):
+        url = self.enterContext(Stub(respond)).url
+        got = self.cluster.command("ops", PLANT, "endpoints", {
+            "name": system, "system": system, "connector": "rest", "direction": direction, "settings": {"url": url} | settings})
+        self.assertIn(got.status, (200, 201), got)
+
+    def send(self, system, path, posts=0, key=None, client=None, **body):
+        """An accepted command that makes `posts` requests to the ERP. Its idempotency key defaults to its path."""
+        wanted = len(self.posts) + posts
+        got = self.cluster.request("POST", f"/v1/plants/{PLANT}/{path}", body, system, {"Idempotency-Key": key or path} | (client or {}))
+        self.assertIn(got.status, (200, 202), got)
+        eventually(f"{path} is posted", lambda: len(self.posts) >= wanted)
+        if not self.failure:
+            drain(self.cluster, PLANT)
+
+    def scrap(self, posting, quantity=1, posts=1):
+        self.send("wms", "batches/L/post-movement", posts, posting, posting=posting, movement="551", **each(quantity))
+
+    def move(self, key, lot="L", client=None):
+        self.send("wms", f"batches/{lot}/transfer-stock", 1, key, client, from_location="A", to_location="B", **each(1))
+
+    def order(self, **fields):
+        self.send("erp", "orders/O/create", material="P", operations=[{"operation": "10"}], **each(10), **fields)
+        self.send("erp", "orders/O/release")
+
+    def consume(self, report, lot="L"):
+        self.send("mes", "orders/O/report-consumption", 1, report, report=report, material="M", batch=lot, location="A", **each(1))
+
+    def assert_booked_once(self, work):
+        before = len(self.posts)
+        with lost_time(self.cluster):
+            work()
+        first = self.posts[before:]
+        self.assertEqual(len(set(first)), len(first))
+        self.scrap("SHIFTS-THE-COUNTERS")
+        work()
+        self.assertCountEqual(self.posts[before + len(first) + 1:], first)
+        self.assertEqual(len(self.booked), before + len(first) + 1)
+
+    def test_a_polled_record_is_booked_once_by_a_restored_cluster(self):
+        self.start(3)
+        records = []
+        self.add_endpoint("wms", lambda _: (200, {"items": records}), "in", mapping=json.dumps(SCRAP_LIST), poll_interval_ms="100")
+        with lost_time(self.cluster):
+            records.append({"number": "W-1"})
+            eventually("it is booked", lambda: self.posts)
+        eventually("it is sent again", lambda: len(self.posts) > 1)
+        records += [{"number": "ECHO", "reference": self.posts[0]}, {"number": "W-2"}]
+        eventually("the next is booked", lambda: "posting/W-2" in str(self.booked.copy()))
+        drain(self.cluster, PLANT)
+        self.assertEqual([one["data"]["reference"] for one in self.booked.values()], ["posting/W-1", "posting/W-2"])
+
+    def test_movements_of_a_lot_and_their_reversals(self):
+        def work():
+            self.scrap("W")
+            self.send("wms", "batches/L/reverse-movement", 1, posting="W", reason="test")
+            self.send("wms", "batches/L/split", 1, posting="S", batch="PART", **each(2))
+            self.send("wms", "batches/L/reverse-movement", 1, "unsplit", posting="S", reason="test")
+            self.send("wms", "batches/L/receive", 1, material="M", location="A", **each(1))
+            self.send("wms", "batches/L/receive", 1, "named", receipt="R", material="M", location="A", **each(1))
+            self.send("wms", "batches/L/reverse-receipt", 1, receipt="R", reason="test")
+            self.send("wms", "batches/MIX/made-from", 3, report="R", material="P", inputs=[{"batch": lot} | each(1) for lot in "LK"],
+                      **each(1))
+            self.move("move")
+            self.send("wms", "handling-units/PAL/pack", location="A", lines=[{"batch": lot} | each(5) for lot in "LK"])
+            for number, location in enumerate("CAC"):
+                self.send("wms", "handling-units/PAL/move", 2, f"pallet-{number}", to_location=location)
+            self.send("wms", "batches/NEW/receive", 1, material="M", stock="quality_inspection", **each(1))
+            self.send("qms", "inspections/I/create", batch="NEW", characteristics=[{"name": "t"}])
+            self.send("qms", "inspections/I/record-result", characteristic="t", value="1")
+            self.send("qms", "inspections/I/decide-usage", 1, decision="accept")
+
+        self.start()
+        self.assert_booked_once(work)
+
+    def test_shipments_and_a_departure_that_is_issued_in_equal_parts(self):
+        def work():
+            self.send("wms", "shipments/S/plan", customer="C", items=[{"item": "1", "material": "M"} | each(5)])
+            self.send("wms", "shipments/S/allocate", item="1", batch="L", **each(5))
+            self.send("wms", "shipments/S/pick")
+            self.send("wms", "shipments/S/ship", 1)
+            self.send("wms", "shipments/S/reverse", 1, reason="test")
+            self.send("wms", "shipments/T/report-departure", 1, report="D", customer="C", lines=[{"batch": "K"} | each(300)])
+            for receipt in ("R-1", "R-2"):
+                self.send("erp", "batches/K/receive", 1, receipt, material="M", location="A", **each(100))
+
+        self.start()
+        self.assert_booked_once(work)
+
+    def test_reports_of_an_order(self):
+        def work():
+            self.consume("U-1")
+            self.consume("U-2")
+            self.send("mes", "orders/O/reverse-consumption", 1, report="U-1")
+            self.send("mes", "orders/O/report-production", 1, report="U-1", batch="OUT", **each(1))
+            self.send("mes", "orders/O/confirm-operation", 1, confirmation="C", operation="10", **{"yield": "1"})
+            self.send("mes", "orders/O/cancel-confirmation", 1, confirmation="C", reason="test")
+
+        self.start()
+        self.order()
+        self.assert_booked_once(work)
+
+    def test_other_facts_under_the_same_counters_or_keys_are_booked(self):
+        self.start()
+        self.order()
+        other = self.cluster.client_for("wms")
+        with lost_time(self.cluster):
+            self.scrap("W-1")
+            self.scrap("CHANGED")
+            self.consume("U-1")
+            for key in ("first", "other-lot", "other-client"):
+                self.move(key)
+        self.scrap("W-2")
+        self.scrap("CHANGED", 2)
+        self.consume("U-2")
+        self.move("second")
+        self.move("other-lot", lot="K")
+        self.move("other-client", client=other)
+        self.assertEqual(len(self.booked), 12)
+
+    def test_a_backflush_from_another_lot_is_booked_and_its_confirmation_is_not(self):
+        def confirm(lot):
+            self.send("erp", f"batches/{lot}/receive", material="OIL", **each(10))
+            self.order(components=[{"material": "OIL", "operation": "10", "issue": "backflush_platform"} | each(10)])
+            self.send("mes", "orders/O/confirm-operation", 2, confirmation="C", operation="10", **{"yield": "1"})
+
+        self.start()
+        self.send("erp", "materials/OIL/define", revision="A", base_unit="EA")
+        with lost_time(self.cluster):
+            confirm("OIL-1")
+        confirm("OIL-2")
+        self.assertCountEqual([one["data"].get("movement", {}).get("batch") for one in self.booked.values()], [None, "OIL-1", "OIL-2"])
+
+    def test_backflushes_that_two_outputs_presume_under_one_number_are_both_booked(self):
+        self.start()
+        self.order(components=[{"material": "M", "operation": "10", "issue": "backflush_platform"} | each(10)])
+        with lost_time(self.cluster):
+            self.send("mes", "orders/O/report-production", 2, report="P-1", batch="OUT", **each(1))
+        self.send("mes", "orders/O/report-production", 2, report="P-2", batch="OUT", **each(1))
+        self.assertEqual(len(self.booked), 4)
+
+    def test_a_key_that_is_reused_after_the_window_is_a_new_fact(self):
+        def work():
+            for number in range(20):
+                self.send("erp", "materials/M/define", key=f"filler-{number}", revision="A", base_unit="EA")
+            self.move("reused")
+
+        self.start(limits="[limits]\nwindow_ids = 16\n")
+        self.move("reused")
+        self.assert_booked_once(work)
+
+    def test_holds_releases_and_blocks_are_never_duplicates(self):
+        def work():
+            self.send("qms", "batches/L/place-hold", 1, hold="H", type="quality", reason="test")
+            self.send("qms", "batches/L/release-hold", 1, hold="H", reason="test")
+            self.send("wms", "batches/K/post-movement", 1, posting="B", movement="344", **each(1))
+
+        self.start()
+        with lost_time(self.cluster):
+            work()
+        close_cluster_gaps(self.cluster)
+        work()
+        self.assertEqual(len(self.booked), 6)
+
+    def test_the_first_attempt_after_a_restore_is_looked_up(self):
+        self.start(mapping=json.dumps(LOOKUP))
+        with lost_time(self.cluster):
+            self.scrap("W-1")
+        self.scrap("W-1", posts=0)
+        self.scrap("W-2")
+        self.assertEqual(len(self.posts), 2)
+
+    def dead_letter(self):
+        return eventually("a dead letter", lambda: self.cluster.get(f"/v1/deadletters?plant={PLANT}")["items"])[0]
+
+    def retry(self, letter):
+        self.failure = None
+        self.assertEqual(self.cluster.request("POST", f"/v1/deadletters/{letter['id']}/retry", {}).status, 200)
+        drain(self.cluster, PLANT)
+
+    def test_a_retry_gets_a_new_key_unless_the_erp_has_rejected_the_key_itself(self):
+        self.start()
+        with lost_time(self.cluster):
+            self.scrap("W-1")
+        self.failure = 422, {"title": "Idempotency-Key is already used"}
+        self.scrap("W-1")
+        self.assertIn("outcome unknown", str(self.dead_letter()))
+        self.retry(self.dead_letter())
+        self.assertEqual(self.posts, self.posts[:1] * 3)
+        self.failure = 422, {"title": "The period is closed"}
+        self.scrap("W-2")
+        self.retry(self.dead_letter())
+        self.assertRegex(self.posts[4], f"^{self.posts[3]}-2-")
+
+    def test_waiting_postings_keep_their_keys_through_an_upgrade_and_a_restore(self):
+        self.start(program=PREVIOUS)
+        self.failure = 504, {}
+        self.scrap("OLD")
+        node = self.cluster.live
+        node.stop()
+        node.program = PROGRAM
+        self.cluster.start()
+        self.scrap("NEW")
+        eventually("both were sent", lambda: len(set(self.posts)) > 1)
+        node.stop()  # writes them to a checkpoint
+        self.cluster.start()
+        with lost_time(self.cluster):
+            pass
+        self.failure = None
+        drain(self.cluster, PLANT)
+        self.assertEqual(set(self.posts), set(self.booked))
+        # External systems store the second key, so no later version may derive another one.
+        self.assertEqual(sorted(self.booked), ["msg_hamburg_1_2", "msg_hamburg_FV29MAW8FTF03KQ68"])
+
+
+class GrownPlant(Machines):
+    def test_a_generation_that_lost_nothing_makes_no_lookups(self):
+        first, erp = self.create(1), self.enterContext(Stub(lambda _: (200, {"document": "D"})))
+        first.type("millrace kind plant commission p/p region=eu time_zone=UTC")
+        for number in (2, 3):
+            self.join(first, number)
+        first.type("millrace plant move p --to 1,2,3 --reason test")
+        first.type("millrace cluster doctor")
+        feed = first.type('curl -s --cacert $MILLRACE_CA_FILE --oauth2-bearer $MILLRACE_TOKEN "$MILLRACE_URL/v1/events?plant=p&after=now"')
+        self.assertRegex(json.loads(feed)["next"], r"^2\.")
+        (first.root / "erp.json").write_text(json.dumps(LOOKUP))
+        first.type(f"millrace endpoint add erp --plant p --system erp --connector rest --set url={erp.url} --set allowed=127.0.0.1/32"
+                   " --set mapping=erp.json")
+        for system, words in (("erp", "material define p/M revision=A base_unit=EA"),
+                              ("wms", "batch receive p/B receipt=R material=M quantity=5 unit=EA")):
+            until_done(first, f"millrace kind {words} --token " + first.type(f"millrace client add {system} --systems {system}"))
+        self.assertEqual(eventually("a request", lambda: [one.path for one in erp.requests if "/postings" in one.path])[0], "/postings")
+
+
+if __name__ == "__main__":
+    unittest.main()
