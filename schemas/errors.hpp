@@ -66,6 +66,7 @@ inline constexpr std::array error_catalogue{
     error_entry{311, "command.expired", 409,
                 "The idempotency key is older than the deduplication window"},
     error_entry{312, "deadletter.not_open", 409, "The dead letter is not open"},
+    error_entry{313, "gap.unknown", 404, "No such gap"},
     error_entry{320, "backup.unknown", 404, "No such backup"},
     error_entry{321, "backup.under_way", 409, "The node is already preparing a backup"},
     error_entry{322, "backup.not_ready", 503, "The backup is not ready yet"},
@@ -87,6 +88,7 @@ inline constexpr std::array error_catalogue{
     error_entry{412, "plant.fenced", 503, "The plant has no lease: others may have taken it over"},
     error_entry{413, "plant.leased", 503, "The plant's previous leader may still hold a lease"},
     // faults
+    error_entry{420, "node.practice", 409, "The node only practises a restore"},
     error_entry{1400, "plant.quarantined", 503, "The plant is quarantined after repeated failures"},
     error_entry{500, "kind.fault", 500, "The actor's code failed on this command"},
     error_entry{501, "actor.quarantined", 503, "The actor is quarantined"},

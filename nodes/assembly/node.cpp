@@ -12,8 +12,10 @@
 #include "nodes/assembly/engine_settings.hpp"
 #include "nodes/assembly/file_endpoints.hpp"
 #include "nodes/backup/backup_owner.hpp"
+#include "nodes/backup/practice.hpp"
 #include "nodes/common/wall_clock.hpp"
 #include "nodes/gateway/access/admission.hpp"
+#include "nodes/gateway/access/practice_guard.hpp"
 #include "nodes/gateway/endpoints/push_watcher.hpp"
 #include "nodes/gateway/feeds/feed_service.hpp"
 #include "nodes/gateway/gateway.hpp"
@@ -25,6 +27,7 @@
 #include "nodes/native/client_port.hpp"
 #include "nodes/services/client_directory.hpp"
 #include "nodes/services/endpoints/endpoint_service.hpp"
+#include "nodes/services/gaps/release_gate.hpp"
 #include "nodes/services/messages/message_log.hpp"
 #include "nodes/services/secrets/certificate_keeper.hpp"
 #include "nodes/services/sla_reader.hpp"
@@ -100,6 +103,7 @@ class assembled_node final : public running_node {
   endpoints::blocking_engine blocking_;
   std::unique_ptr<file_endpoints> adapter_;
   std::unique_ptr<endpoints::endpoint_service> endpoints_;
+  std::unique_ptr<endpoints::release_gate> releases_;
   std::unique_ptr<staged_sink> staged_;  // holds back the deliveries of a plant in shadow mode
   std::unique_ptr<node_engine> engine_;
   std::unique_ptr<routed_engine> routed_;  // null without [cluster]
@@ -171,7 +175,8 @@ result<void> assembled_node::start_outputs() {
       endpoints::service_options{directory, config_.dev, (*entries)->bindings, &secrets_,
                                  &messages_});
   auto& outputs = endpoints_->outputs();
-  staged_ = std::make_unique<staged_sink>(outputs, [&outputs](const attempt& a) {
+  releases_ = std::make_unique<endpoints::release_gate>(outputs);
+  staged_ = std::make_unique<staged_sink>(*releases_, [&outputs](const attempt& a) {
     const auto made = outputs.preview(a);
     return made || made.error().code == "mapping.ignored" ? result<void>() : made.error();
   });
@@ -192,6 +197,7 @@ result<void> assembled_node::start_engine() {
   engine_ = std::move(*started);
   messages_.start();
   if (!peers_.known().empty()) engine_->know_peers(peers_of(peers_.known()), {});
+  releases_->attach(*engine_);
   staged_->attach(*engine_);
   if (config_.cluster.given) {
     auto routing = cluster_settings(config_);
@@ -219,6 +225,7 @@ void assembled_node::make_gateway() {
   const auto& model = schema_model::built_in();
   gateway_ = std::make_shared<gateway::gateway>(api(), model, auth_, config_.gateway);
   gateway::install_admission(gateway_->shared());
+  if (backup::is_practice(config_.data)) gateway::install_practice_guard(gateway_->shared());
   gateway_->shared().services.set(clients_.get());
   gateway_->shared().services.set(&secrets_);
   gateway_->shared().services.set(&certificates_);

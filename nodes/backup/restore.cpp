@@ -20,6 +20,7 @@
 #include "cluster/transport/host_names.hpp"
 #include "nodes/backup/backup_chain.hpp"
 #include "nodes/backup/backup_records.hpp"
+#include "nodes/backup/practice.hpp"
 #include "nodes/joining/joined_node.hpp"
 
 namespace millrace::backup {
@@ -36,7 +37,8 @@ constexpr const char* aside_prefix = "before-";
 /// No backup contains who the node is, its secrets, or the key of the cluster's secrets.
 constexpr std::array kept_files{
     joining::joined_file, joining::peers_file, "secrets", "secret-store.key",
-    "renewed-node.pem",   "lost+found",        lock_file, work_directory};
+    "renewed-node.pem",   "lost+found",        lock_file, work_directory,
+    practice_file};
 constexpr const char* new_installation_advice =
     ", or restore onto a new installation with `millrace init --from-backup` (\"Recover from a "
     "total "
@@ -115,6 +117,14 @@ result<void> check_link(const restore_wish& wish, const recorded_cluster& record
   return {};
 }
 
+/// Any version can copy a plant's data, but only one that knows its level can use it.
+result<void> check_level(const backup_contents& contents) {
+  if (contents.level <= this_program().highest) return {};
+  return error{"backup.damaged", "The backup has feature level " + std::to_string(contents.level) +
+                                     ", which is an unknown format to this version. Restore it "
+                                     "with the version that the cluster ran"};
+}
+
 /// What the system group refers to, and the backup does not contain.
 struct not_in_backup {
   bool secret_key = false;
@@ -122,7 +132,7 @@ struct not_in_backup {
 };
 
 /// Checks the wish against the backup's system group, and fills in what that group decides.
-result<restore_wish> fit_to_system_group(restore_wish wish, const backup_contents& contents,
+result<restore_wish> fit_to_system_group(restore_wish wish, backup_contents& contents,
                                          file_area& files, not_in_backup& missing) {
   const auto system = std::ranges::find(contents.parts, system_plant, &backup_part::plant);
   if (system == contents.parts.end()) {
@@ -137,6 +147,8 @@ result<restore_wish> fit_to_system_group(restore_wish wish, const backup_content
                  "[cluster], of the node that the directory is for"};
   const auto recorded = read_recorded_cluster(files, part_file_name(*system), wish.self);
   if (!recorded) return recorded.error();
+  contents.level = std::max(contents.level, recorded->level);
+  if (auto ok = check_level(contents); !ok) return ok.error();
   if (auto ok = check_link(wish, *recorded); !ok) return ok.error();
   missing.secret_key = recorded->has_secrets;
   for (const auto& plant : recorded->plants)
@@ -157,8 +169,9 @@ result<std::vector<restored_plant>> found_all(const restore_wish& given, const f
   if (auto ok = make_directory(where); !ok) return ok.error();
   const auto files = open_file_area(where / "backup");
   if (!files) return files.error();
-  const auto contents = read_chain(given.file, given.key, files->get());
+  auto contents = read_chain(given.file, given.key, files->get());
   if (!contents) return contents.error();
+  if (auto ok = check_level(*contents); !ok) return ok.error();
   not_in_backup missing;
   const auto fitted = fit_to_system_group(given, *contents, **files, missing);
   if (!fitted) return fitted.error();

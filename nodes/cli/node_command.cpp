@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "nodes/assembly/service_loop.hpp"
+#include "nodes/backup/practice.hpp"
 #include "nodes/cli/program_errors.hpp"
 #include "nodes/common/dev_token.hpp"
 #include "nodes/common/exit_codes.hpp"
@@ -55,7 +56,9 @@ result<node_config> read_settings(const flags& f) {
   if (!f.log_format.empty()) c.log_format = f.log_format;
   c.dev = f.dev;
   if (const auto read = read_leader_grace(c); !read) return read.error();
-  c.without_endpoints = f.without_endpoints;
+  const bool practice = backup::is_practice(c.data);
+  c.without_endpoints = f.without_endpoints || practice;
+  if (practice) c.backup = {};
   if (!f.http.empty()) {
     const auto where = parse_host_port(f.http);
     if (!where) return where.error();

@@ -243,7 +243,14 @@ std::vector<diagnosis> check_nodes(const json_value& report, const json_value& c
                              "millrace cluster doctor", number));
     check_disk(node, out);
     std::ranges::move(check_clock(node), std::back_inserter(out));
-    if (truth(node, "without_endpoints"))
+    if (truth(node, "practice"))
+      out.push_back(diagnose("endpoint_misconfigured", {},
+                             "node " + number +
+                                 " is a practice node, so it never polls, delivers or takes "
+                                 "backups. Remove it after the practice",
+                             "systemctl disable --now millrace  # on the practice machine",
+                             number));
+    else if (truth(node, "without_endpoints"))
       out.push_back(diagnose("endpoint_misconfigured", {},
                              "node " + number +
                                  " runs with --without-endpoints, so it neither polls nor "

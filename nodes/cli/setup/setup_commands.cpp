@@ -5,6 +5,8 @@
 #include <iostream>
 #include <memory>
 
+#include "cluster/base/durable_file.hpp"
+#include "nodes/backup/practice.hpp"
 #include "nodes/cli/backup_command.hpp"
 #include "nodes/cli/plant_parts.hpp"
 #include "nodes/cli/secret_command.hpp"
@@ -21,6 +23,7 @@ struct setup_flags : setup::setup_options {
   std::string cluster = "millrace";
   std::string invitation;
   std::string backup, backup_key;
+  bool practice = false;
 };
 
 int setup_failed(const error& e) {
@@ -40,8 +43,20 @@ void print_next_steps(const setup::configured_node& made, const setup_flags& giv
                 made.config_dir.c_str());
 }
 
+/// Precedes the data, so that an interrupted practice never becomes a live node.
+result<void> mark_practice(const std::string& data, bool practice) {
+  if (practice)
+    return replace_file(data + '/' + backup::practice_file,
+                        "This node practises a restore and contacts no external system.\n");
+  if (!backup::is_practice(data)) return {};
+  return error{"directory.refused", data +
+                                        " has an unfinished practice. Repeat the command with "
+                                        "--practice, or empty the directory for a real restore."};
+}
+
 int run_init(const setup_flags& given) {
-  const auto restore = [&](const std::string& data) {
+  const auto restore = [&](const std::string& data) -> result<setup::restored_cluster> {
+    if (const auto marked = mark_practice(data, given.practice); !marked) return marked.error();
     return restore_whole_cluster(given.backup, given.backup_key, given.cluster, data);
   };
   const auto made = given.backup.empty()
@@ -50,11 +65,17 @@ int run_init(const setup_flags& given) {
   if (!made) return setup_failed(made.error());
   print_next_steps(*made, given);
   std::printf("  Act as operator:  . %s/operator.env\n", made->config_dir.c_str());
+  if (given.practice) {
+    std::puts("This is a practice node. It never polls, delivers or takes backups.");
+    return exit_fine;
+  }
   std::puts("  Add a node:       millrace cluster invite");
   if (!given.backup.empty())
     std::printf(
         "  Clients:          keep their tokens, and must trust %s/ca.pem\n"
-        "  Secrets:          millrace cluster doctor\n",
+        "  Secrets:          millrace cluster doctor\n"
+        "Once started, this node posts to the external systems. If the old cluster still runs, do "
+        "not start it: set it up again with --practice.\n",
         made->config_dir.c_str());
   return exit_fine;
 }
@@ -156,6 +177,11 @@ void add_setup_commands(CLI::App& app, int& exit_code) {
                                  "replace a lost cluster: its backup, or a directory or "
                                  "s3://BUCKET/PREFIX for the newest there");
   first->add_option("--key", o->backup_key, "the key that the backup was encrypted with")
+      ->needs(from);
+  first
+      ->add_flag(
+          "--practice", o->practice,
+          "practise beside the live cluster: the node never polls, delivers or takes backups")
       ->needs(from);
   first->callback([o, &exit_code] { exit_code = run_init(*o); });
 

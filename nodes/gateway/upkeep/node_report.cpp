@@ -10,6 +10,7 @@
 #include "cluster/runtime/node_engine.hpp"
 #include "nodes/adapters/kit/guarded_client.hpp"
 #include "nodes/adapters/kit/rest_settings.hpp"
+#include "nodes/backup/practice.hpp"
 #include "nodes/config/config.hpp"
 #include "nodes/health/cluster_json.hpp"
 #include "nodes/services/endpoints/endpoint_service.hpp"
@@ -101,6 +102,7 @@ json_value node_report::make() const {
   auto out = json_value::make_object({{"node", local_.self()}});
   add_replication(now, out);
   if (now.without_endpoints) out.set("without_endpoints", true);
+  if (backup::is_practice(now.data)) out.set("practice", true);
   if (const auto* store = g_.services.get<secrets::secret_store>())
     if (const auto state = store->state())
       out.set("undecryptable", undecryptable_in(*state, store->ring()));
