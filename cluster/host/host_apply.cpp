@@ -123,8 +123,10 @@ void plant_host::apply_record(const engine::Record& r, const position& at, slot_
 reply plant_host::reply_of(const engine::Record& r, journal_index index) {
   reply out;
   out.outcome = r.outcome();
-  out.code = text(r.code());
-  out.detail = text(r.detail());
+  if (text(r.code()) != time_set_back_code) {  // that names the record, and is no error
+    out.code = text(r.code());
+    out.detail = text(r.detail());
+  }
   out.sequence = r.sequence();
   out.index = index;
   if (r.events() != nullptr)

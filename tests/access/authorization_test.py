@@ -36,7 +36,7 @@ OPERATOR_COMMANDS = {
     "branch": "resolve", "endpoint_set": "put remove unbind abandon", "ownership": "delegate end-delegation", "rule_set": "set",
     "erp_migration": "plan set-terms begin-dual-run cut-over roll-back complete cancel retire-interface",
     "onboarding": "begin record-checks waive-check enter-stage", "service_level": "define withdraw",
-    "plant": "commission activate pause resume retire describe bind-system unbind-system report-cut-off report-reconnected"}
+    "plant": "commission activate pause resume retire describe bind-system unbind-system report-cut-off report-reconnected set-time-back"}
 
 
 def fill(cluster, plant, name):

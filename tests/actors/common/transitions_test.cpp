@@ -49,6 +49,11 @@ ns::AwaitChangeT await() {
   c.process = "1000042";
   return c;
 }
+ns::NoteTimeSetBackT set_back() {
+  ns::NoteTimeSetBackT c;
+  c.times = std::make_unique<ns::WrongTimesT>();
+  return c;
+}
 
 }  // namespace plants
 
@@ -246,6 +251,9 @@ BOOST_AUTO_TEST_CASE(plant_life) {
       {Command::ConfirmProvisional, by<subject>(System::qms, because<ns::ConfirmProvisionalT>()),
        std::vector<std::string>(4, "-provisional_unknown")},
       {Command::NoteProvisional, from<subject>("batch/HSG-1", ns::NoteProvisionalT()), stays},
+      {Command::SetTimeBack, ops(because<ns::SetTimeBackT>()),
+       std::vector<std::string>(4, "-invalid")},
+      {Command::NoteTimeSetBack, from<subject>("plant/hamburg", set_back()), stays},
   };
   t.check(ns::EnumValuesCommand());
 }
