@@ -6,9 +6,9 @@
 #include <set>
 
 #include "nodes/adapters/kit/erp_keys.hpp"
-#include "nodes/adapters/kit/presumed_backflush.hpp"
 #include "nodes/adapters/odoo/holds.hpp"
 #include "nodes/adapters/odoo/transfers.hpp"
+#include "nodes/adapters/presumed_backflush.hpp"
 
 namespace millrace::connectors::erp::odoo {
 namespace {

@@ -2,7 +2,7 @@
 #include <algorithm>
 
 #include "nodes/adapters/kit/erp_keys.hpp"
-#include "nodes/adapters/kit/presumed_backflush.hpp"
+#include "nodes/adapters/presumed_backflush.hpp"
 #include "nodes/adapters/tryton/change_feed.hpp"
 #include "nodes/adapters/tryton/deliveries.hpp"
 #include "nodes/adapters/tryton/holds.hpp"
