@@ -108,7 +108,7 @@ groups:
   - name: millrace-integration
     rules:
       - alert: MillraceHoldOverdue
-        expr: max by (job, plant) (millrace_sla_overdue{sla=~"hold_containment|hold_enforcement"}) > 0
+        expr: max by (job, plant) (millrace_sla_overdue{sla=~"hold_containment|hold_enforcement"}) > 0 or max by (job, plant) (millrace_doctor_findings{code="hold_waiting"}) > 0
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -263,6 +263,13 @@ groups:
         annotations:
           summary: Plant {{ $labels.plant }} has unresolved conflicts from a failover
           runbook: docs/operations/runbooks.md#millraceconflictsopen
+      - alert: MillraceGapOpen
+        expr: max by (job, plant) (millrace_doctor_findings{code="gap_open"}) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: Plant {{ $labels.plant }} may have lost holds in a restore or a failover
+          runbook: docs/operations/runbooks.md#millracegapopen
       - alert: MillraceBackupOverdue
         expr: max by (job) (millrace_doctor_findings{code=~"backup_missing|backup_old"}) > 0
         for: 60m

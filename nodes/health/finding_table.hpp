@@ -85,6 +85,8 @@ inline constexpr auto finding_types = std::to_array<finding_type>({
     {"dead_letters", "deadletter", severity::fault, "MillraceDeadLetters"},
     // An external system rejected a hold, or it is not enforced after `hold.enforce_timeout_s`.
     {"hold_unenforced", "hold", severity::fault, "MillraceHoldOverdue"},
+    // A hold has waited a minute without a delivery attempt.
+    {"hold_waiting", "hold", severity::fault, "MillraceHoldOverdue"},
     // A system may still block stock that has been released.
     {"release_unconfirmed", "hold", severity::fault, "MillraceReleaseUnconfirmed"},
     // A system that had a hold is no longer connected or compared.
@@ -93,6 +95,8 @@ inline constexpr auto finding_types = std::to_array<finding_type>({
     {"hold_in_doubt", "hold", severity::warning, "MillraceHoldInDoubt"},
     // A failover lost acknowledged commands, and they are not resolved yet.
     {"conflicts_open", "conflict", severity::fault, "MillraceConflictsOpen"},
+    // A restore or a failover may have lost holds and movements, and nobody has closed that gap.
+    {"gap_open", "conflict", severity::fault, "MillraceGapOpen"},
     // A plant's time zone is unknown, so its dates use UTC.
     {"time_zone_unknown", "configuration", severity::fault, "MillraceMisconfigured"},
     // A node's certificate or the cluster's CA has expired.

@@ -34,7 +34,8 @@ void declare_cluster_status(description& out) {
              founded?: Time "The first start, unless that was below feature level 5",
              upgraded?: Time "When an older cluster reached feature level 5",
              generation?: integer "Of the system group, if a replica of it has answered",
-             level: integer, authority? "Changes with each rotation of the CA",
+             level: integer "Send a User-Agent, or it may be encoded for an older command line",
+             authority? "Changes with each rotation of the CA",
              nodes: ClusterNode[], plants: ClusterPlant[]})",
            .tag = "system"});
 }

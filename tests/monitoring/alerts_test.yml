@@ -446,6 +446,19 @@ tests:
       - {eval_time: 200m, alertname: MillraceConflictsOpen}
   - interval: 1m
     input_series:
+      - {series: 'millrace_doctor_findings{job="millrace",code="gap_open",plant="hamburg",node="2"}', values: 0x9 1x99 0x99}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: MillraceGapOpen}
+      - eval_time: 17m
+        alertname: MillraceGapOpen
+        exp_alerts:
+          - exp_labels: {job: millrace, plant: hamburg, severity: critical}
+            exp_annotations:
+              summary: Plant hamburg may have lost holds in a restore or a failover
+              runbook: docs/operations/runbooks.md#millracegapopen
+      - {eval_time: 200m, alertname: MillraceGapOpen}
+  - interval: 1m
+    input_series:
       - {series: 'millrace_doctor_findings{job="millrace",code="backup_old",plant="hamburg",node="2"}', values: 0x9 1x99 0x99}
     alert_rule_test:
       - {eval_time: 69m, alertname: MillraceBackupOverdue}
