@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <cstdint>
 #include <deque>
-#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -54,8 +53,6 @@ struct loop_options {
   clock_vote* clocks = nullptr;  // null: clocks are not compared
   /// Added to the election timeout of a group that has a leader, so a first election is no slower.
   std::uint32_t leader_grace_ms = 0;
-  /// A leader here refuses that start of a node. For note_older_copy() on the other nodes.
-  std::function<void(node_number node, std::uint64_t boots)> on_older_copy = {};
 };
 
 struct loop_status {
@@ -146,9 +143,6 @@ class loop_core {
   [[nodiscard]] const std::map<group_number, std::set<node_number>>& forgetful() const {
     return forgetful_;
   }
-  /// That start of the node ran on an older copy of its directory. Groups that could not tell may
-  /// have accepted it. What it acknowledged there is not expected of the node's next start.
-  void note_older_copy(node_number node, std::uint64_t boots);
   /// Answered by on_readable. Error: node.not_ready, plant.unknown.
   [[nodiscard]] result<void> read(group_number group, std::uint64_t token, std::uint64_t now_ms);
   /// The content of a snapshot is in place.
@@ -273,7 +267,6 @@ class loop_core {
   [[nodiscard]] result<void> ensure(const std::string& name, const membership& founders);
   [[nodiscard]] result<void> receive_waiting(std::uint64_t now_ms);
   [[nodiscard]] result<void> take(inbound&& in, std::uint64_t now_ms);
-  [[nodiscard]] result<void> on_forgetful(member& m, const inbound& in, std::uint64_t now_ms);
   [[nodiscard]] bool same_features(const peer_envelope& e);
   void write_directories();
   void greet(std::uint64_t now_ms);
@@ -333,8 +326,7 @@ class loop_core {
   std::map<node_number, std::uint64_t> directories_;  // of peers: their incarnations
   std::vector<node_number> heard_first_;              // not written yet
   std::set<node_number> strangers_, of_other_backups_;
-  std::map<group_number, std::set<node_number>> forgetful_;         // no empty sets
-  std::deque<std::pair<node_number, std::uint64_t>> older_copies_;  // node and boots
+  std::map<group_number, std::set<node_number>> forgetful_;  // no empty sets
 };
 
 }  // namespace millrace

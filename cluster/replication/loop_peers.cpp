@@ -145,37 +145,6 @@ bool loop_core::plausible(const peer_message& m, const group_status& own) const 
          index_of(m) <= own.last + options_.index_jump_max;
 }
 
-void loop_core::note_older_copy(node_number node, std::uint64_t boots) {
-  constexpr std::size_t starts_max = 64;  // only a node's latest starts have acknowledgements
-  if (std::ranges::count(older_copies_, std::pair(node, boots)) > 0) return;
-  older_copies_.emplace_back(node, boots);
-  if (older_copies_.size() > starts_max) older_copies_.pop_front();
-}
-
-/// Drops the frame. If only an older copy has acknowledged more, the next frames are admitted.
-/// The group that recognized that copy still checks the node against its true acknowledgements.
-result<void> loop_core::on_forgetful(member& m, const inbound& in, std::uint64_t now_ms) {
-  ++status_.peers_refused;
-  const auto last = m.core.acknowledged_by(in.from);
-  const auto own = m.core.status();
-  const bool leads = own.role == group_role::leader;
-  if (std::ranges::count(older_copies_, std::pair(in.from, last.who.boots)) == 0) {
-    forgetful_[m.number].insert(in.from);
-    if (!leads) return {};
-    note_older_copy(in.from, in.who.boots);
-    if (options_.on_older_copy) options_.on_older_copy(in.from, in.who.boots);
-    return {};
-  }
-  if (!leads || own.term != last.term) {
-    m.core.readmit(in.from, in.who);
-    return {};
-  }
-  // Within a term, Raft never sends a member the entries that it has acknowledged.
-  if (!m.core.members().sole_voter_is(options_.group.self)) return m.core.step_down(now_ms);
-  return own.delivered == own.last && !installing(m.number) ? reopen(m.number, now_ms)
-                                                            : result<void>();
-}
-
 result<void> loop_core::take(inbound&& in, std::uint64_t now_ms) {
   const auto found = by_id_.find(in.frame.group);
   if (found == by_id_.end() || found->second->generation != in.frame.generation ||
@@ -185,7 +154,11 @@ result<void> loop_core::take(inbound&& in, std::uint64_t now_ms) {
   }
   member& m = *found->second;
   wake(m);
-  if (!m.core.admits(in.from, in.who, in.frame.boot)) return on_forgetful(m, in, now_ms);
+  if (!m.core.admits(in.from, in.who, in.frame.boot)) {
+    ++status_.peers_refused;
+    forgetful_[m.number].insert(in.from);
+    return {};
+  }
   if (const auto forgot = forgetful_.find(m.number);
       forgot != forgetful_.end() && forgot->second.erase(in.from) > 0 && forgot->second.empty())
     forgetful_.erase(forgot);

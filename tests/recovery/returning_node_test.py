@@ -1,14 +1,11 @@
-"""A node returns at another address, or with its newest directory after a start from an older copy."""
+"""A node returns at another address."""
 
-import os
 import re
-import shutil
-import signal
 import sys
 import unittest
 
 from millrace_cluster import ROOT, Cluster, eventually, free_port, run
-from stocked_plant import LOT, stock
+from stocked_plant import stock
 
 sys.path.append(str(ROOT / "tests/e2e"))
 from machines import SUBNET, Machines, until_done  # noqa: E402
@@ -61,52 +58,6 @@ class NewAddress(Machines):
         correct(first)
         correct(second)
         eventually("the cluster is healthy", lambda: doctor(third).returncode == 0)
-
-
-class OlderCopy(unittest.TestCase):
-    def test_the_newest_directory_is_accepted_although_the_copy_has_acknowledged_more(self):
-        cluster = self.enterContext(Cluster(3))
-        first, _, third = cluster.nodes
-        older, newest = cluster.directory / "older", cluster.directory / "newest"
-        for plant in ("hamburg", "lyon", "porto"):
-            stock(cluster, plant, 1)
-        cluster.request("POST", "/v1/cluster/plants/porto/move", {"voters": [1], "standbys": [3], "reason": "test"})
-        eventually("porto has one voter", lambda: [[r["node"] for r in p["replicas"]] for p in cluster.get("/v1/cluster")["plants"]
-                                                   if p["plant"] == "porto" and "move" not in p] == [[1, 3]])
-        run("cluster", "drain", 3, "--reason", "test", "--url", first.url).check_returncode()
-
-        def replicate(lot, *plants):
-            for plant in plants:
-                cluster.must("erp", plant, f"batches/{lot}/receive", LOT)
-                cluster.head(plant, third)
-
-        def refusal():
-            return cluster.get("/v1/cluster")["nodes"][2].get("refused", "")
-
-        replicate("COPIED", "lyon", "porto")
-        third.process.send_signal(signal.SIGSTOP)
-        os.waitpid(third.process.pid, os.WUNTRACED)
-        shutil.copytree(third.data, older)
-        third.process.send_signal(signal.SIGCONT)
-        replicate("NEWEST", "hamburg")
-        third.stop()
-        third.data.rename(newest)
-        older.rename(third.data)
-        third.start()
-        eventually("the copy is refused", lambda: "older copy" in refusal())
-        replicate("OLDER", "lyon", "porto")
-        third.stop()
-        third.data.rename(older)
-        newest.rename(third.data)
-        third.start()
-        replicate("AFTER", "hamburg", "lyon", "porto")
-        eventually("the refusal ends", lambda: not refusal())
-
-        third.stop()
-        shutil.rmtree(third.data)
-        older.rename(third.data)
-        third.start()
-        eventually("the copy is still refused", lambda: "older copy" in refusal())
 
 
 if __name__ == "__main__":
