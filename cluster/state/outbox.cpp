@@ -366,6 +366,12 @@ void outbox::fail(endpoint& e, std::uint64_t number, const attempt_result& r, ti
   if (r.withheld) {
     e.gate.give_back();
     --i.attempts;
+    // The wait is no outage, for this delivery or for those behind it.
+    for (auto next = number; next != 0;) {
+      auto& queued = e.items.find(next)->second;
+      queued.due_from = now;
+      next = queued.behind;
+    }
     i.last_error = r.detail;
     return make_ready(e, number, i, now.plus_ms(r.retry_after_ms));
   }

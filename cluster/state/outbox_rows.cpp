@@ -273,15 +273,16 @@ endpoint_view outbox::view(System system, timestamp now) const {
   auto unattended_since = now;
   for (const auto number : e->holds) {
     const auto& i = e->items.at(number);
-    if (i.due_from >= unattended_since) break;
+    const auto queued_at = std::min(i.filed_at, i.due_from);  // withholding advances due_from
+    if (queued_at >= unattended_since) break;
     if (i.state != phase::dead)
       unattended_since =
-          std::min(unattended_since, std::max({i.due_from, i.retried_at, i.last_attempt}));
+          std::min(unattended_since, std::max({queued_at, i.retried_at, i.last_attempt}));
   }
   v.hold_wait_s = static_cast<std::uint64_t>(now.micros() - unattended_since.micros()) / 1'000'000;
   for (const auto& [number, i] : e->items) {
     if (i.state == phase::dead) continue;
-    v.oldest = i.due_from;
+    v.oldest = std::min(i.filed_at, i.due_from);
     break;
   }
   return v;

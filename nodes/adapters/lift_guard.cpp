@@ -21,6 +21,24 @@ bool covers(const json_value& hold, const freed_stock& freed) {
   return std::ranges::find_first_of(units->items(), freed.serials) != units->items().end();
 }
 
+/// A lost hold may cover the units, so their release waits. But a hold that the systems still lack
+/// may be queued behind it. Then the release is dropped, and the units stay blocked.
+result<void> check_no_hold_is_lost(plant_reader& plant, const json_value* holds) {
+  const auto has_open_gap = plant.may_lack_holds();
+  if (!has_open_gap) return has_open_gap.error();
+  if (!*has_open_gap) return {};
+  if (holds != nullptr)
+    for (const auto& one : holds->items()) {
+      if (!covers(one, {})) continue;
+      const auto process = plant.state("hold", one.text("hold"));
+      if (!process) return process.error();
+      if (!process->text("status").starts_with("enforced")) return withheld_lift();
+    }
+  return error{
+      "node.not_ready",
+      "The units may have a lost hold, so their release waits until the plant's gaps are closed."};
+}
+
 }  // namespace
 
 std::optional<freed_stock> stock_freed_by(const mapping& map, const attempt& a,
@@ -47,6 +65,7 @@ result<void> check_stock_is_free(plant_reader& plant, const freed_stock& freed) 
       (holds != nullptr &&
        std::ranges::any_of(holds->items(), [&](const auto& one) { return covers(one, freed); })))
     return withheld_lift();
+  if (freed.names_units && !freed.serials.empty()) return check_no_hold_is_lost(plant, holds);
   return {};
 }
 

@@ -46,6 +46,31 @@ def lose_a_hold(test, cluster, blocked, while_open=lambda: None):
     test.assertEqual(blocked(), 3)
 
 
+def scrap_under_a_lost_hold(test, cluster, blocked):
+    """Lot L has 10 pieces, and the lost hold has 4. The first posting fits the free stock, and the second does not."""
+    def waiting():
+        found = cluster.get(f"/v1/deliveries?plant={PLANT}&batch=L")["items"]
+        return len(found) == 1 and "gaps are closed" in str(found) and not found[0].get("attempts")
+
+    eventually("the lot is read", lambda: cluster.state(PLANT, "batches/L").get("arrived") == "10")
+    back_up(cluster, "backup")
+    cluster.must("qms", PLANT, "batches/L/place-hold", {"hold": "LOST", "reason": "test", "quantity": "4", "unit": "EA"})
+    eventually("it is enforced", lambda: cluster.state(PLANT, "holds/LOST").get("status") == "enforced")
+    restore(cluster, "backup", 2)
+    for quantity in "5", "3":
+        cluster.must("wms", PLANT, "batches/L/post-movement", {"posting": quantity, "movement": "551", "quantity": quantity, "unit": "EA"})
+    eventually("the second posting waits without using an attempt", lambda: blocked() != 4 or waiting())
+    test.assertEqual(blocked(), 4)
+    close_cluster_gaps(cluster)
+    eventually("it is booked", lambda: blocked() < 4)
+
+
+class SapIssue(Connected, unittest.TestCase):
+    def test_an_issue_does_not_reduce_the_block(self):
+        self.sap.clerk("101", "1010", "M", "L", 10)
+        scrap_under_a_lost_hold(self, self.cluster, lambda: self.sap.stock("L").get(BLOCKED, 0))
+
+
 class Sap(Connected, unittest.TestCase):
     def test_another_hold_does_not_reduce_the_block(self):
         self.sap.clerk("101", "1010", "M", "L", 10)
@@ -61,6 +86,13 @@ class Tryton(unittest.TestCase):
         erp.move("PUMP", lot, 10, "SUP", "STO")
         lose_a_hold(self, plant.cluster, lambda: erp.stock(lot, "HOLD"),
                     lambda: self.assertRaises(Refused, erp.move, "PUMP", lot, 1, "HOLD", "CUS"))
+
+    def test_an_issue_does_not_reduce_the_block(self):
+        plant = self.enterContext(connected_plant(1))
+        erp = plant.erp
+        lot = erp.clerk.create("stock.lot", number="L", product=erp.products["PUMP"]["product"])
+        erp.move("PUMP", lot, 10, "SUP", "STO")
+        scrap_under_a_lost_hold(self, plant.cluster, lambda: erp.stock(lot, "HOLD"))
 
 
 if __name__ == "__main__":

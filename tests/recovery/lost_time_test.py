@@ -1,6 +1,7 @@
 """The time that a restore or a failover has lost is missing evidence until a person closes it."""
 
 import datetime
+import json
 import shutil
 import unittest
 
@@ -147,7 +148,7 @@ class Blocks(Steps):
 
     def setUp(self):
         self.blocked, self.freed = set(), []
-        erp = self.enterContext(Stub(self.respond))
+        self.erp = erp = self.enterContext(Stub(self.respond))
         self.start(1, f'[[endpoints]]\nplant = "{PLANT}"\nsystem = "erp"\nurl = "{erp.url}"')
         back_up(self.cluster, "backup")
         for lot in ("X", "B-0"):
@@ -181,6 +182,18 @@ class Blocks(Steps):
         self.wait_for("H", "released")
         self.assertEqual(self.freed, [])
 
+    def test_a_release_after_the_closing_is_retried_with_the_same_body(self):
+        close_cluster_gaps(self.cluster)
+        self.erp.respond = lambda request: (503, self.respond(request)[1])
+        self.cluster.must("qms", PLANT, "batches/X/release-hold", {"hold": "H", "reason": "fine"})
+        eventually("it is booked", lambda: self.freed)
+        self.place("X")
+        self.erp.respond = self.respond
+        self.wait_for("LOST-X", "enforced")
+        lifts = [one.json["data"] for one in self.erp.requests if one.json["type"] == "quality.hold.lift.v1"]
+        self.assertEqual(lifts[0], lifts[-1])
+        self.assertIn("X", self.blocked)
+
     def test_blocks_that_only_the_erp_has_are_listed(self):
         advice = f"kind stock_reconciliation run {PLANT}/gap"
 
@@ -198,6 +211,43 @@ class Blocks(Steps):
         self.place("B-0")
         self.wait_for("LOST-B-0", "enforced")
         self.assertEqual((listed(2), self.freed), (["UNKNOWN"], []))
+
+
+class Units(Steps):
+    """The MES has one flag for each unit. S1 is released from a hold while a lost hold may cover it."""
+
+    def sent(self, path):
+        return [one.json for one in self.mes.requests if one.path == path]
+
+    def place(self, hold, *serials):
+        self.cluster.must("qms", PLANT, "batches/U/place-hold", {"hold": hold, "reason": "burrs", "serials": serials})
+        eventually(f"{hold} is enforced", lambda: self.cluster.state(PLANT, f"holds/{hold}").get("status") == "enforced")
+
+    def setUp(self):
+        self.mes = self.enterContext(Stub())
+        self.start()
+        rules = {f"quality.hold.{verb}.v1": {"path": f"/{verb}", "body": {"$from": "/data/serials", "default": []}}
+                 for verb in ("place", "lift")}
+        self.cluster.must("erp", PLANT, "materials/U/define", {"revision": "A", "base_unit": "EA", "serial_managed": True})
+        self.cluster.must("erp", PLANT, "batches/U/receive", LOT | {"material": "U", "quantity": "3", "serials": ["S1", "S2", "S3"]})
+        settings = {"url": self.mes.url, "mapping": json.dumps({"mapping": "m", "version": 1, "deliveries": rules})}
+        endpoint = {"name": "mes", "system": "mes", "connector": "rest", "settings": settings}
+        self.assertIn(self.cluster.request("POST", f"/v1/plants/{PLANT}/endpoints", endpoint).status, (200, 201))
+        self.place("H1", "S1", "S2")
+        back_up(self.cluster, "backup")
+        restore(self.cluster, "backup", 2)
+        self.cluster.must("qms", PLANT, "batches/U/release-hold", {"hold": "H1", "reason": "fine", "serials": ["S1"]})
+        path = f"/v1/deliveries?plant={PLANT}&key=batch/U"
+        eventually("the release is decided", lambda: self.sent("/lift") or "gaps are closed" in str(self.cluster.get(path)))
+        self.assertEqual(self.sent("/lift"), [])
+
+    def test_the_release_waits_until_the_gap_is_closed(self):
+        close_cluster_gaps(self.cluster)
+        self.assertEqual(eventually("it is sent", lambda: self.sent("/lift")), [["S1"]])
+
+    def test_a_hold_on_another_unit_does_not_wait_behind_the_release(self):
+        self.place("H2", "S3")
+        self.assertEqual((self.sent("/place")[-1], self.sent("/lift")), (["S3"], []))
 
 
 if __name__ == "__main__":

@@ -139,7 +139,15 @@ attempt_result erp_output::deliver(const attempt& a) {
   s.may_have_booked = a.may_repeat;
   attempt_result out;
   out.document = dispatch(read->type, read->content);
-  if (const auto& failed = s.failed()) return result_of(*failed, s.may_have_booked);
+  if (const auto& failed = s.failed()) {
+    out = result_of(*failed, s.may_have_booked);
+    // The stock may be under a lost hold, so the wait has no limit while a gap is open.
+    if (failed->what == fault::not_yet && a.kind != "hold") {
+      const auto has_open_gap = s.endpoint().reader->may_lack_holds();
+      out.withheld = has_open_gap && *has_open_gap;
+    }
+    return out;
+  }
   out.what = attempt_result::verdict::acknowledged;
   out.answered = true;
   out.not_sent = out.document.empty();

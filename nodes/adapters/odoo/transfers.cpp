@@ -139,6 +139,12 @@ rows sources_of(session& s, const linked_lot& lot, decimal quantity, bool from_b
     wait_for_stock(
         s, lot.ours.number.empty() ? lot.product.text("default_code") : "lot " + lot.ours.number,
         available, quantity);
+  for (const auto& quant : quants)
+    if (id_of(quant, "location_id") == s.site().hold) available -= s.quantity(quant);
+  if (!from_blocked && available < quantity && !s.may_unblock())
+    s.fail(fault::not_yet,
+           "Odoo blocks lot " + lot.ours.number +
+               ", perhaps for a lost hold. The posting waits until the plant's gaps are closed.");
   std::ranges::stable_sort(quants, std::greater(), [&](const json_value& quant) {
     return std::tuple((id_of(quant, "location_id") == s.site().hold) == from_blocked,
                       id_of(quant, "location_id") == preferred,

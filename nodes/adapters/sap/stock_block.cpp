@@ -235,10 +235,14 @@ void stock_block::make_available(const std::string& location, const std::string&
   const auto here = positions_[{location, type}];
   const auto missing = amount - here.in_sap;
   if (!missing.is_positive() || missing > here.blocked_by_us) return;
-  if (session_.need(session_.endpoint().reader->may_lack_holds()))
-    session_.fail(attempt_deferred(
+  if (session_.need(session_.endpoint().reader->may_lack_holds())) {
+    auto waiting = attempt_deferred(
         "SAP blocks lot " + lot_.id +
-        ", perhaps for a lost hold. The posting waits until the plant's gaps are closed."));
+        ", perhaps for a lost hold. The posting waits until the plant's gaps are closed.");
+    waiting.withheld = true;
+    waiting.retry_after_ms = 5'000;  // each try reads SAP's stock
+    session_.fail(std::move(waiting));
+  }
   transfer({location, type}, -missing);
 }
 

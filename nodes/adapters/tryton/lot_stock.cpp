@@ -94,6 +94,22 @@ stock_place source_of(session& s, const linked_lot& lot, decimal quantity, bool 
       wait_for_stock(s, "lot " + lot.ours.number, available, quantity);
       break;
     }
+    const auto is_blocked = [&](const auto& entry) {
+      return entry.first.location == s.site().hold;
+    };
+    if (!from_blocked && std::ranges::any_of(places, is_blocked) && !s.may_unblock()) {
+      for (const auto& entry : places)
+        if (is_blocked(entry)) totals[entry.first.lot] -= entry.second;
+      std::erase_if(places, [&](const auto& entry) {
+        return is_blocked(entry) || totals[entry.first.lot] < quantity;
+      });
+      if (places.empty())
+        s.fail(
+            fault::not_yet,
+            "Tryton blocks lot " + lot.ours.number +
+                ", perhaps for a lost hold. The posting waits until the plant's gaps are closed.");
+      if (!s.ok()) break;
+    }
     for (const auto& [place, there] : places)
       if (there >= quantity) return place;
     if (places[1].first.location == s.site().hold)

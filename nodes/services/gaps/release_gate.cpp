@@ -25,6 +25,12 @@ attempt keeping_other_holds(attempt a) {
   return a;
 }
 
+bool was_closed_before(const plant_gap& gap, timestamp time) {
+  if (gap.is_open()) return false;
+  const auto closed_at = timestamp::parse(gap.closed.text("at"));
+  return closed_at && *closed_at < time;
+}
+
 }  // namespace
 
 void release_gate::attempt_delivery(attempt a, std::function<void(attempt_result)> cb) {
@@ -33,7 +39,10 @@ void release_gate::attempt_delivery(attempt a, std::function<void(attempt_result
   if (source == nullptr) return cb(connectors::attempt_deferred("The node is starting."));
   read_gaps(*source, a.plant, [this, a, cb](const result<plant_gaps>& all) {
     if (!all) return cb(connectors::attempt_deferred(all.error().detail));
-    if (all->empty()) return next_.attempt_delivery(a, cb);
+    // Such a release has never waited, and its retries must have the same body.
+    if (std::ranges::all_of(*all,
+                            [&](const auto& gap) { return was_closed_before(gap, a.filed_at); }))
+      return next_.attempt_delivery(a, cb);
     check_lot(a, std::ranges::any_of(*all, &plant_gap::is_open), cb);
   });
 }

@@ -89,6 +89,7 @@ using list = std::vector<std::uint64_t>;
 
 BOOST_FIXTURE_TEST_CASE(a_withheld_delivery_neither_backs_off_nor_dies, fixture) {
   file("batch/1", System::erp, Lane::hold);
+  file("batch/1", System::erp, Lane::hold);
   for (int round = 0; round < 40; ++round) {
     const auto offered = poll();
     BOOST_REQUIRE(offered.size() == 1u);
@@ -101,6 +102,12 @@ BOOST_FIXTURE_TEST_CASE(a_withheld_delivery_neither_backs_off_nor_dies, fixture)
     pass(round == 20 ? 2 * limits.outage_us_max : second);
   }
   BOOST_TEST(lost.empty());
+  // Its first real failure does not end it, nor does that of the next delivery.
+  for (int delivery = 0; delivery < 2; ++delivery) {
+    BOOST_TEST(give(poll().at(0), verdict_kind::retry).empty());
+    pass(10 * second);
+    finish(give(poll().at(0), verdict_kind::acknowledged));
+  }
 }
 
 BOOST_FIXTURE_TEST_CASE(one_delivery_of_a_key_is_under_way_at_a_time, fixture) {
