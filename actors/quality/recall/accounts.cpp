@@ -3,6 +3,7 @@
 
 #include "actors/inventory/made_from.hpp"
 #include "actors/inventory/records/movement_keys.hpp"
+#include "schemas/platform/plant_kind.hpp"
 
 namespace millrace::actors::recall {
 
@@ -38,6 +39,18 @@ order_lots& account_reader::read_order(const std::string& plant, const std::stri
     });
   });
   return lots;
+}
+
+/// After `set-time-back`, a lot's totals include rows that are dated after its last change.
+void account_reader::read_wrong_times(const std::string& site) {
+  known_.visit({records::source::actor, {site, "plant", site}},
+               [this, site](const records::item& found) {
+                 for (const auto& wrong : found.as<millrace::plant::StateT>().wrong_times)
+                   for (std::size_t n = 0; n < found_.traced.nodes.size(); ++n)
+                     if (auto& at = found_.ledger.accounts[n].changed_at;
+                         found_.traced.nodes[n].plant == site && at >= wrong.set_back_to)
+                       at = std::max<timestamp>(at, wrong.until);
+               });
 }
 
 /// An order without a posted output has no link, so the consumers come from the lot's rows too.

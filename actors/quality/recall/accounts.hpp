@@ -21,6 +21,8 @@ class account_reader {
   /// after the lots, and `add_signatures` when its reads have ended.
   void read_signatures();
   void add_signatures();
+  /// Call in a step before `read_lot`.
+  void read_wrong_times(const std::string& site);
 
  private:
   void read_unit(std::size_t position);

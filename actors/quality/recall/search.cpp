@@ -199,6 +199,8 @@ void search::read_linked_plants() {
   for (const auto& s : found_.shipments)
     if (s.lot.serial.empty())
       found_.ledger.accounts[index_->nodes_of(s.lot.plant, s.lot.batch)[0]].add_departure(s.row);
+  for (const auto& site : plants_read_)
+    if (plants_.contains(site)) accounts_.read_wrong_times(site);
   accounts_read_ = 0;
   then(&search::read_accounts);
 }
