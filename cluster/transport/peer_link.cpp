@@ -14,6 +14,7 @@
 #include <future>
 #include <shared_mutex>
 #include <thread>
+#include <utility>
 
 #include "cluster/base/check.hpp"
 #include "cluster/base/entropy.hpp"
@@ -40,6 +41,8 @@ struct remote {
   peer_outlet consensus, bulk;
   peer_address consensus_at, bulk_at;
   std::string new_consensus, new_bulk;  // as announced; empty if the book has the same
+  std::uint64_t stranger = 0;           // the last session that was refused beside the peer's own
+  std::uint64_t clone = 0;              // one that the peer has outlived, so it was no restart
   [[nodiscard]] bool reached() const { return consensus.connected() && bulk.connected(); }
 };
 
@@ -247,14 +250,15 @@ class zmq_link final : public peer_link {
         if (!presence_.farewell(from, head->session)) return;
       } else {
         verdict = presence_.heard(from, head->session, clock_.monotonic_us());
-        if (verdict == peer_presence::verdict::stranger) return;
+        if (verdict == peer_presence::verdict::stranger)
+          return void(remotes_.at(from)->stranger = head->session);
         if (head->kind == frame_kind::envelope) presence_.received(from);
       }
     }
     if (head->kind == frame_kind::farewell) return changed(from, false);
     if (verdict == peer_presence::verdict::came) changed(from, true);
     if (head->kind == frame_kind::addresses)
-      on_addresses(from, std::string(frame.begin() + frame_head_bytes, frame.end()));
+      on_addresses(from, head->session, std::string(frame.begin() + frame_head_bytes, frame.end()));
     if (head->kind != frame_kind::envelope) return;
     const auto& take = bulk ? listener_.bulk : listener_.consensus;
     if (take) take(from, frame.subspan(frame_head_bytes));
@@ -262,8 +266,12 @@ class zmq_link final : public peer_link {
 
   /// A node with a new address still reaches its peers, but gets no response, so it cannot register
   /// that address in the system group. Connections that work are never given up for this.
-  void on_addresses(node_number from, std::string_view both) {
+  /// A clone is not followed, because other nodes may still count the original as that voter.
+  void on_addresses(node_number from, std::uint64_t session, std::string_view both) {
     auto& way = *remotes_.at(from);
+    if (session == way.clone) return;
+    if (const auto other = std::exchange(way.stranger, 0); other != 0 && other != session)
+      way.clone = other;
     const auto space = both.find(' ');
     if (way.reached() || space == std::string_view::npos) return;
     auto consensus = both.substr(0, space), bulk = both.substr(space + 1);

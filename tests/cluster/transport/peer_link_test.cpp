@@ -416,6 +416,32 @@ BOOST_AUTO_TEST_CASE(of_two_processes_with_one_number_the_second_is_refused_and_
   BOOST_TEST(a.in.items()[1].text == "third");
 }
 
+BOOST_AUTO_TEST_CASE(a_restarted_peer_may_change_its_address_but_a_clone_may_not) {
+  const town t(2);
+  node a(t.options(1));
+  raw r(&t.keys[1], t.keys[0].public_key);
+  r.socket.connect(a.link->consensus_address());
+  const auto send = [&r](std::uint64_t session, frame_kind kind, const std::string& body = {}) {
+    const auto head = write_head({kind, false, cluster_fingerprint("test"), session});
+    r.send(std::string(head.begin(), head.end()) + body);
+  };
+  constexpr std::uint64_t original = 1, clone = 2, restarted = 3;
+  const auto elsewhere = free_address();
+  const auto succeed = [&](std::uint64_t previous, std::uint64_t session) {
+    send(session, frame_kind::beacon);
+    send(previous, frame_kind::farewell);
+    send(session, frame_kind::addresses, elsewhere + ' ' + elsewhere);
+    send(session, frame_kind::envelope, std::to_string(session));
+    BOOST_REQUIRE(a.in.has(std::to_string(session)));
+    return a.peer(2).new_consensus;
+  };
+  send(original, frame_kind::beacon);
+  send(clone, frame_kind::beacon);
+  send(original, frame_kind::addresses, t.entries[1].consensus + ' ' + t.entries[1].bulk);
+  BOOST_TEST(succeed(original, clone).empty());
+  BOOST_TEST(succeed(clone, restarted) == elsewhere);
+}
+
 BOOST_AUTO_TEST_CASE(another_cluster_is_refused_though_its_key_is_listed) {
   const town t(2);
   node a(t.options(1));
