@@ -269,14 +269,14 @@ class zmq_link final : public peer_link {
   /// A clone is not followed, because other nodes may still count the original as that voter.
   void on_addresses(node_number from, std::uint64_t session, std::string_view both) {
     auto& way = *remotes_.at(from);
-    if (session == way.clone) return;
+    const auto& peer = book_.peers().at(from);
+    if (session == way.clone && both != peer.consensus + ' ' + peer.bulk) return;
     if (const auto other = std::exchange(way.stranger, 0); other != 0 && other != session)
       way.clone = other;
     const auto space = both.find(' ');
     if (way.reached() || space == std::string_view::npos) return;
     auto consensus = both.substr(0, space), bulk = both.substr(space + 1);
     if (!is_connectable(consensus) || !is_connectable(bulk)) return;
-    const auto& peer = book_.peers().at(from);
     if (consensus == peer.consensus && bulk == peer.bulk) consensus = bulk = std::string_view();
     if (consensus == way.new_consensus && bulk == way.new_bulk) return;
     if (!consensus.empty())
