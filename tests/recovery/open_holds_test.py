@@ -164,7 +164,7 @@ class FileEntries(unittest.TestCase):
         leader = self.cluster.leader(PLANT)
         dropping, keeping = (node for node in self.cluster.nodes if node is not leader)
         self.restart(dropping, self.entry, "")
-        eventually("the change is reported", lambda: self.cluster.get("/v1/cluster/endpoints")["items"][0]["problems"])
+        eventually("the change is reported", lambda: any(one["problems"] for one in self.cluster.get("/v1/cluster/endpoints")["items"]))
         prefer(self.cluster, keeping)
         eventually("it leads", lambda: self.cluster.leader(PLANT) is keeping)
         self.add_endpoint("mes", self.new)
