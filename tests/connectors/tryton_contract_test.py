@@ -18,10 +18,16 @@ class ReplayingProxy(FaultProxy):
 
     def __init__(self, target):
         self.products, self.replays = {}, []
+        self.after_draft = []  # each is called once, with the ids of a new move
+        self.search_errors = []  # each replaces one response to a delivery's search for its drafts
         super().__init__(target, lambda request: request.json["method"] == "model.stock.move.do")
 
     def forward(self, request):
         response = super().forward(request)
+        if self.search_errors and all(word in request.body for word in (b"stock.move.search_read", b'"draft"', b'"create_uid"')):
+            return 200, {"id": 1, "error": ["UserError", [self.search_errors.pop(), ""]]}, response[2]
+        if self.after_draft and b"model.stock.move.create" in request.body and (ids := json.loads(response[1]).get("result")):
+            self.after_draft.pop()(ids)
         if not response or response[0] != 200 or b"boms.bom" not in request.body:
             return response
         body = json.loads(response[1])
@@ -68,6 +74,21 @@ class Tryton(OutputContract, QuietInputContract, unittest.TestCase):
     def version(self, name):
         description = self.cluster.state(self.plant, f"materials/{name}").get("description", "")
         return int(description) if description.isdigit() else None
+
+    def assert_survives(self, faults, fault):
+        self.prepare(self.name)
+        faults.append(fault)
+        self.deliver(self.name)
+        eventually("the delivery ends", lambda: self.acknowledged(self.name) or self.outbox().get("dead"))
+        self.assertFalse(self.outbox().get("dead"), self.outbox().get("last_error"))
+        self.assert_booked_once()
+        self.assertEqual(faults, [])
+
+    def test_a_draft_that_is_deleted_before_it_has_its_note_is_made_again(self):
+        self.assert_survives(self.proxy.after_draft, lambda ids: self.erp.admin.call("stock.move.delete", ids))
+
+    def test_a_search_that_meets_a_deleted_move_is_repeated(self):
+        self.assert_survives(self.proxy.search_errors, "The record no longer exists.")
 
 
 if __name__ == "__main__":

@@ -97,15 +97,16 @@ json_value find_booked(session& s, const std::string& reference) {
 
 json_value book_move(session& s, const std::string& reference, const move_request& move) {
   const auto id = create_draft(s, move);
+  if (!s.ok()) return {};
   s.create("ir.note", dict({{"resource", reference_to("stock.move", id)},
                             {"message", s.note_prefix() + reference}}));
-  if (!s.ok()) return {};
   auto booked = settle(s, reference, id);
   if (booked.text("state") == "done") return booked;
   if (!booked.is_null() && s.transition("stock.move", id, "do") == "done") return booked;
   // A rejection counts only if the draft still exists: a concurrent attempt may have deleted it.
   if (const auto why = s.take_rejection();
-      why && settle(s, reference, id).text("state") == "draft") {
+      why && settle(s, reference, id).text("state") != "done" &&
+      !s.page("stock.move", list(is("id", id), is("state", "draft")), "id", 1).empty()) {
     s.call("stock.move.delete", list(list(id)));
     s.fail(fault::rejected, *why);
   }

@@ -152,9 +152,14 @@ json_value session::call(std::string_view method, json_value params, json_value 
 
 rows session::page(std::string_view model, const json_value& domain, std::string_view fields,
                    std::size_t limit, const json_value& context) {
-  const auto found =
-      call(std::string(model) + ".search_read",
-           list(domain, 0, limit, list(list("id", "ASC")), words_of(fields)), context);
+  if (!ok()) return {};
+  const auto search = [&] {
+    return call(std::string(model) + ".search_read",
+                list(domain, 0, limit, list(list("id", "ASC")), words_of(fields)), context);
+  };
+  auto found = search();
+  // Tryton searches first and then reads. It rejects the call if a record is deleted in between.
+  if (take_rejection()) found = search();
   if (!found.is_array()) fail(fault::unreachable, "Tryton did not return a list of records.");
   return found.items();
 }
