@@ -33,8 +33,8 @@ address gap_ledger(const std::string& plant, std::uint32_t generation) {
   return {plant, bindings::input_kind, "(gap " + std::to_string(generation) + ')'};
 }
 
-void read_gaps(engine_api& from, const std::string& plant, done<plant_gaps> cb) {
-  auto take = [&from, plant, then = std::move(cb)](const result<std::vector<row_view>>& rows) {
+void read_gaps(engine_api& from, const std::string& plant, const done<plant_gaps>& cb) {
+  auto take = [&from, plant, then = cb](const result<std::vector<row_view>>& rows) {
     if (!rows)
       return rows.error().code == "actor.unknown" ? then(plant_gaps()) : then(rows.error());
     plant_gaps all;

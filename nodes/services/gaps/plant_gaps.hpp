@@ -19,7 +19,7 @@ using plant_gaps = std::vector<plant_gap>;
 [[nodiscard]] address gap_ledger(const std::string& plant, std::uint32_t generation);
 
 /// Oldest first. Does not block, and calls `cb` on any thread.
-void read_gaps(engine_api& from, const std::string& plant, done<plant_gaps> cb);
+void read_gaps(engine_api& from, const std::string& plant, const done<plant_gaps>& cb);
 /// Likewise, whether any gap is open.
 void find_open_gap(engine_api& from, const std::string& plant, done<bool> cb);
 
