@@ -189,10 +189,10 @@ void plant_host::time_went_back() {
   pipeline_.forget_stamp();
   waiters_.each([this](std::uint64_t, const waiter& w) {  // these fire again at their new times
     if (w.what != waiter::kind::timer) return;
-    for (auto& input : actors_[w.slot].pending)
-      if (input.source == engine::Source::timer)
-        input.stale = !tables_.timers().pending(actors_[w.slot].local, input.consumed->timer,
-                                                input.consumed->due);
+    for (auto& queued : actors_[w.slot].pending)
+      if (queued.source == engine::Source::timer)
+        queued.stale = !tables_.timers().pending(actors_[w.slot].local, queued.consumed->timer,
+                                                 queued.consumed->due);
   });
 }
 
