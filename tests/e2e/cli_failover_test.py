@@ -29,6 +29,7 @@ STEPS = [
     ("cluster drain 3 --reason test --wait 0", 0, "is drained"),
     ("cluster resume 3", 0, "takes plants again"),
     ("cluster remove-node 9 --reason test", 1, "unknown"),
+    ("cluster failover --lost 3 --reason test --dry-run", 1, "{down}"),  # refuses, as NEVER_FAILS_OVER does
     ("cluster backup {dir}/all.backup", 0, "hamburg"),
     ("client add line --systems mes", 0, "mr_"),
     ("client rotate line", 0, "mr_"),
@@ -107,6 +108,7 @@ class CliFailover(unittest.TestCase):
         subprocess.run("umask 077; openssl genpkey -algorithm ed25519 -out key && openssl pkey -in key -pubout -out key.pub",
                        shell=True, check=True, cwd=directory)
         values = {"dir": directory, "root": ROOT, "erp": self.enterContext(Stub()).url, "urls": self.urls, "first": self.cluster.url}
+        values["down"] = self.down
         for number, (line, code, text) in enumerate(STEPS):
             words, variable = shlex.split(line.format(**values)), self.urls
             if number % 2 and "--url" not in words:  # the option and the variable take turns
