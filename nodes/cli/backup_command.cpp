@@ -335,6 +335,18 @@ result<void> check_cluster(const options& o, const std::string& file,
   return {};
 }
 
+/// The backup cannot show which generations came after it, so only a proposed number is safe.
+void warn_of_chosen_generation(std::uint32_t generation) {
+  constexpr std::uint64_t proposal_age_s_max = 86'400;
+  const auto proposed = backup::propose_generation({}, gateway::wall_clock());
+  if (generation + proposal_age_s_max >= proposed) return;
+  warn_of("generation " + std::to_string(generation) +
+          " may have been used since the backup, by a failover or another restore. External "
+          "systems would then drop new holds as duplicates. If you are not sure, restore every "
+          "node with --replace --generation " +
+          std::to_string(proposed));
+}
+
 int restore(const options& o) {
   const auto key = key_of(o.key);
   if (!key) return say(key.error());
@@ -351,6 +363,7 @@ int restore(const options& o) {
   const auto plants = backup::restore(*wish);
   if (!plants) return say(plants.error());
   print(*plants, o.generation);
+  warn_of_chosen_generation(o.generation);
   if (const auto aside = backup::set_aside_as(*wish); std::filesystem::exists(aside))
     std::fprintf(stderr, "backup: the previous data is in %s\n", aside.c_str());
   return exit_fine;

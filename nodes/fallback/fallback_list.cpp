@@ -14,6 +14,9 @@ namespace {
 using onboarding_file::node_client;
 using taker = std::function<void(const std::string& id, const json_value& state)>;
 
+constexpr const char* lost_holds_warning =
+    "Holds may be missing after a restore or a failover. Ask quality before you use any lot.";
+
 /// Adds the entries that a lot keeps in the rows "more-<name>" to the list `name` of its state.
 result<void> add_overflow(node_client& node, const std::string& actor, const std::string& name,
                           json_value& state) {
@@ -54,10 +57,15 @@ std::string reason_of(const json_value& hold) {
   return hold.text("reason") + (scope.empty() ? "" : " (" + scope + ')');
 }
 
+bool is_positive(const std::string& quantity) {
+  const auto value = decimal::parse(quantity);
+  return value && value->is_positive();
+}
+
 std::string quantity_of(const json_value& hold) {
+  if (is_positive(hold.text("quantity"))) return hold.text("quantity");
   const auto* units = hold.find("serials");
-  return hold.has("quantity") || units == nullptr ? hold.text("quantity")
-                                                  : std::to_string(units->items().size());
+  return units == nullptr ? std::string() : std::to_string(units->items().size());
 }
 
 void take_holds(list& out, const std::string& subject, const json_value& state) {
@@ -77,11 +85,6 @@ void take_order(list& out, const std::string& id, const json_value& state) {
     out.orders.push_back({id, state.text("material"), o.text("operation"), o.text("work_center"),
                           o.text("planned"), o.text("yield"), state.text("unit"), o.text("status"),
                           state.text("due")});
-}
-
-bool is_positive(const std::string& quantity) {
-  const auto value = decimal::parse(quantity);
-  return value && value->is_positive();
 }
 
 void take_lot(list& out, const std::string& id, const json_value& state) {
@@ -149,12 +152,17 @@ result<list> read_list(node_client& node, const std::string& plant) {
                        [&](const auto& id, const auto& state) { take_lot(out, id, state); });
       !read)
     return read.error();
+  const auto gaps =
+      node.each_item(base + "/gaps?", [&](const json_value&) { out.has_open_gap = true; });
+  // A node of version 0.4 or earlier has no such route.
+  if (!gaps && gaps.error().code != "route.unknown") return gaps.error();
   return out;
 }
 
 std::string as_text(const list& of) {
-  std::string out =
-      "Plant " + of.plant + ", as of " + of.as_of + "\n\nHELD: neither use nor ship\n";
+  std::string out = "Plant " + of.plant + ", as of " + of.as_of + '\n';
+  if (of.has_open_gap) out += std::string("\nWARNING: ") + lost_holds_warning + '\n';
+  out += "\nHELD: neither use nor ship\n";
   table held({"what", "hold", "type", "quantity", "place", "since", "by", "reason"});
   for (const auto& h : of.held)
     held.add({h.subject, h.hold, h.type,
@@ -177,6 +185,8 @@ std::string as_csv(const list& of) {
   std::string out;
   add_row(out, {"section", "id", "material", "operation", "place", "quantity", "done", "unit",
                 "status", "reason", "by", "since"});
+  if (of.has_open_gap)
+    add_row(out, {"warning", {}, {}, {}, {}, {}, {}, {}, "gap_open", lost_holds_warning, {}, {}});
   for (const auto& h : of.held)
     add_row(out, {"held",
                   h.subject,

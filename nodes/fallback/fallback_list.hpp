@@ -28,6 +28,7 @@ struct list {
   std::vector<order_line> orders;
   std::vector<held_line> held;
   std::vector<usable_line> usable;
+  bool has_open_gap = false;  // so `held` may be incomplete
 };
 
 /// Reads all open orders and all lots of the plant, page by page. Errors: those of node_client.
