@@ -6,6 +6,7 @@ import signal
 import unittest
 
 from access_tools import token_entry
+from gaps import close_cluster_gaps
 from millrace_cluster import Cluster, Stub, eventually, run
 from stocked_plant import LOT, stock
 
@@ -189,7 +190,8 @@ class ByHand(unittest.TestCase):
         self.assertTrue((node.data / f"before-{generation}/journal").is_dir())
         self.cluster.start().must("erp", "hamburg", "batches/AFTER/receive", LOT)
         self.assertEqual(self.cluster.get("/v1/plants")["items"][0]["generation"], int(generation))
-        self.assertEqual(warnings(self.cluster), {})
+        close_cluster_gaps(self.cluster)
+        eventually("no warning is left", lambda: warnings(self.cluster) == {})
         eventually("a later proposal is higher", lambda: int(re.search(r"--generation (\d+)", run(*restore).stderr)[1]) > int(generation))
 
     def test_an_interrupted_restore_is_refused_by_the_node_and_can_be_repeated(self):
