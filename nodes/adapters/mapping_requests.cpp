@@ -95,6 +95,13 @@ result<std::vector<mapped_request>> request_list::render(const json_value& reque
   return out;
 }
 
+const json_value* request_list::delivered_item(const json_value& request,
+                                               std::size_t position) const {
+  const auto pointer = request.text("each");
+  return pointer.starts_with("/data/") ? message_.at(pointer + '/' + std::to_string(position))
+                                       : nullptr;
+}
+
 std::size_t request_list::ambiguous_results(const json_value& search) const {
   const auto list = list_found_by(search, message_);
   const auto uses_first = [&](const json_value& request) {

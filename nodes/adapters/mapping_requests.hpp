@@ -28,6 +28,10 @@ class request_list {
   [[nodiscard]] std::span<const json_value> requests() const { return requests_; }
   /// One, or one for each item of "each". None if the request's condition is not met.
   [[nodiscard]] result<std::vector<mapped_request>> render(const json_value& request) const;
+  /// The item of "each" behind a result of `render`. Null unless the list is in the delivery's
+  /// data.
+  [[nodiscard]] const json_value* delivered_item(const json_value& request,
+                                                 std::size_t position) const;
   /// The request that is made first. Error: mapping.ignored if there is none.
   [[nodiscard]] result<mapped_request> first() const;
   /// How many records a search has found, if later requests would use only the first. Else 0.

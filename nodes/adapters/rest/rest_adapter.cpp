@@ -23,6 +23,7 @@ namespace {
 
 constexpr std::chrono::milliseconds wait_max{1'000};
 constexpr std::size_t batch_bytes_max = 1 << 19;  // the message that goes beyond it is the last
+constexpr std::chrono::milliseconds lookups_wait_max{250};  // of a batch, for further lookups
 constexpr std::chrono::seconds time_zone_lifetime{10};
 
 using clock = std::chrono::steady_clock;
@@ -108,6 +109,10 @@ class curl_rest_adapter final : public rest_adapter {
   struct host {
     long under_way = 0;  // requests
     std::deque<outgoing> holds, others;
+    // After a restore, a posting is looked up alone, and joins a batch if the system lacks it.
+    std::list<std::shared_ptr<rest_transfer>> lookups;
+    std::deque<outgoing> unbooked;
+    clock::time_point unbooked_due;  // they wait no longer for `lookups`
   };
 
   /// Messages wait here while their plant's time zone is read.
@@ -212,17 +217,76 @@ class curl_rest_adapter final : public rest_adapter {
     const auto most = options_.connections_per_host_max;
     while (!h.holds.empty() && h.under_way < most + options_.connections_for_holds)
       begin(next_of(h.holds), h);
-    while (!h.others.empty() && h.under_way < most) {
-      if (const auto wait = time_for_company(h.others); wait.count() > 0) return wait;
-      begin(next_of(h.others), h);
+    auto wait = wait_max;
+    while (h.under_way < most) {
+      const auto for_lookups = time_for_lookups(h);
+      if (for_lookups.count() == 0) {
+        begin(next_of(h.unbooked), h);
+        continue;
+      }
+      wait = for_lookups;
+      if (h.others.empty()) break;
+      if (const auto for_company = time_for_company(h.others); for_company.count() > 0)
+        return std::min(wait, for_company);
+      auto next = next_of(h.others);
+      if (next.size() == 1 && joins_batch_after_lookup(next.front()))
+        begin_lookup(std::move(next), h);
+      else
+        begin(std::move(next), h);
     }
-    return wait_max;
+    return wait;
+  }
+
+  [[nodiscard]] bool joins_batch_after_lookup(const outgoing& m) const {
+    return m.what.after_restore && m.at->has_lookups && m.what.attempt <= 1 && !m.what.may_repeat &&
+           !m.freed && together_.at(m.at).at(clock::now()) > 1;
+  }
+
+  /// How long the unbooked messages still wait for others. Zero only if there are some.
+  [[nodiscard]] std::chrono::milliseconds time_for_lookups(const host& h) const {
+    if (h.unbooked.empty()) return wait_max;
+    if ((h.lookups.empty() && h.others.empty()) ||
+        h.unbooked.size() >= company_of(h.unbooked.front()))
+      return {};
+    return std::chrono::ceil<std::chrono::milliseconds>(
+        std::max(h.unbooked_due - clock::now(), {}));
+  }
+
+  void begin_lookup(std::vector<outgoing> single, host& h) {
+    if (single.front().request.lookup.method.empty())
+      return await_batch(std::move(single.front()), h);
+    ++h.under_way;
+    const auto t = h.lookups.emplace_back(std::make_shared<rest_transfer>(std::move(single)));
+    offload([t] { return t->look_up(); },
+            [this, t](const std::optional<attempt_result>& known) { end_lookup(t, known); });
+  }
+
+  void end_lookup(const std::shared_ptr<rest_transfer>& t,
+                  const std::optional<attempt_result>& known) {
+    auto& h = hosts_[t->at().host];
+    h.lookups.remove(t);
+    const auto& m = t->messages().front();
+    if (!known && clock::now() >= last_time_to_batch(m)) return finish_blocking(t);
+    --h.under_way;
+    known ? t->end_unsent(*known) : await_batch(m, h);
+  }
+
+  /// Well before make_request gives the message back.
+  [[nodiscard]] static clock::time_point last_time_to_batch(const outgoing& m) {
+    return m.since + std::chrono::milliseconds(m.what.timeout_ms) / 4;
+  }
+
+  static void await_batch(outgoing m, host& h) {
+    if (h.unbooked.empty()) h.unbooked_due = clock::now() + lookups_wait_max;
+    h.unbooked_due = std::min(h.unbooked_due, last_time_to_batch(m));
+    m.needs_no_lookup = true;
+    h.unbooked.push_back(std::move(m));
   }
 
   /// What has failed in company does, and a hold waits for nobody.
   [[nodiscard]] static bool goes_alone(const outgoing& m) {
     return m.what.attempt > 1 || m.what.lane == Lane::hold ||
-           ((m.what.may_repeat || m.what.after_restore) && m.at->has_lookups);
+           ((m.what.may_repeat || m.what.after_restore) && m.at->has_lookups && !m.needs_no_lookup);
   }
 
   /// How many may go in its request.
@@ -364,8 +428,10 @@ class curl_rest_adapter final : public rest_adapter {
       for (const auto& m : running.what->messages()) m.done(interrupted);
     }
     under_way_.clear();
+    for (const auto& h : hosts_)
+      for (const auto& t : h.lookups) give_back(t->messages().front());
     for (auto& h : hosts_)
-      for (auto* waiting : {&h.holds, &h.others}) {
+      for (auto* waiting : {&h.holds, &h.others, &h.unbooked}) {
         std::ranges::for_each(*waiting, give_back);
         waiting->clear();
       }

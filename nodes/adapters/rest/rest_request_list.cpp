@@ -24,9 +24,10 @@ class list_attempt {
       const auto rendered = list_.render(request);
       if (!rendered) return failed(connectors::attempt_unmapped(rendered.error(), message_.what));
       if (rendered->empty()) may_be_booked_ |= message_.what.may_repeat && !is_search(request);
-      for (const auto& wanted : *rendered) {
+      for (std::size_t position = 0; position < rendered->size(); ++position) {
+        const auto& wanted = (*rendered)[position];
         auto outcome = is_search(request) ? search(request, wanted, request.text("on_empty"))
-                                          : write(request, wanted);
+                                          : write(request, wanted, position);
         if (outcome.what != request_verdict::acknowledged)
           return failed(named(request, std::move(outcome)));
         if (is_search(request)) searches_.emplace_back(&request, wanted);
@@ -136,7 +137,16 @@ class list_attempt {
     return out;
   }
 
-  attempt_result write(const json_value& request, const mapped_request& rendered) {
+  /// Separates the keys of the requests of "each". A repeated fact has the same items, but its
+  /// requests can have other timestamps.
+  [[nodiscard]] std::string key_of_item(const json_value& request, const mapped_request& rendered,
+                                        std::size_t position) const {
+    const auto* item = message_.what.names_fact ? list_.delivered_item(request, position) : nullptr;
+    return short_hash(item != nullptr ? item->dump() : rendered.path + rendered.body, 8);
+  }
+
+  attempt_result write(const json_value& request, const mapped_request& rendered,
+                       std::size_t position) {
     if (message_.remaining_ms() < message_.what.timeout_ms) return late_attempt();
     if (must_settle(request)) return unsettled_attempt();
     attempt_result out;
@@ -146,7 +156,7 @@ class list_attempt {
     };
     outgoing part{message_.what, take, message_.since, message_.at, rendered};
     part.what.id += '-' + request.text("name");
-    if (request.has("each")) part.what.id += '-' + short_hash(rendered.path + rendered.body, 8);
+    if (request.has("each")) part.what.id += '-' + key_of_item(request, rendered, position);
     part.is_listed = true;
     rest_transfer transfer({part});
     transfer.run_blocking(options_);

@@ -169,8 +169,8 @@ std::optional<attempt_result> rest_transfer::look_up() {
   auto used = std::move(outcome.credentials);
   const auto response = rest_answer_of(std::move(outcome));
   const auto& asked = m.request.lookup;
-  lookup_ = {asked.method, asked.path, asked.body, status_text_of(response), response.body};
-  lookup_->credentials = std::move(used);
+  m.lookup = {asked.method, asked.path, asked.body, status_text_of(response), response.body};
+  m.lookup->credentials = std::move(used);
   if (auto known = verdict_of_lookup(response, m.request, at().map->file())) return known;
   if (m.is_settling()) return unsettled_attempt();
   m.what.may_repeat = m.what.after_restore = false;
@@ -242,7 +242,7 @@ void rest_transfer::follow_links() {
 
 void rest_transfer::conclude(outgoing& m, attempt_result verdict, rest_answer* response) {
   const connectors::transcript recording;
-  if (lookup_) connectors::transcript::note(*lookup_);
+  if (m.lookup) connectors::transcript::note(*m.lookup);
   if (response != nullptr)
     connectors::transcript::note(
         {m.request.method, m.request.path, std::move(m.request.body), status_text_of(*response),

@@ -37,6 +37,8 @@ struct outgoing {
   std::shared_ptr<request_list> list = {};  // if its rule has several; `request` is the first
   bool is_listed = false;                   // it is one request of another message's `list`
   std::shared_ptr<const connectors::freed_stock> freed = {};  // not sent while this has a hold
+  std::optional<connectors::wire_exchange> lookup = {};       // for its transcript
+  bool needs_no_lookup = false;  // it was not found, or its rule has none
 
   /// Until shortly before the outbox abandons the attempt.
   [[nodiscard]] long remaining_ms() const;
@@ -68,13 +70,20 @@ class rest_transfer {
   batch_end run_blocking(const rest_options& options);
   /// What a message that `is_listed` has got. The status is 0 if its request was not made.
   [[nodiscard]] const rest_answer& answer() const { return answer_; }
-  [[nodiscard]] std::string lookup_response() const { return lookup_ ? lookup_->response : ""; }
+  [[nodiscard]] std::string lookup_response() const {
+    const auto& lookup = messages_.front().lookup;
+    return lookup ? lookup->response : "";
+  }
+  /// Makes the lookup of a single message, and blocks. A verdict if it must not be sent now.
+  [[nodiscard]] std::optional<attempt_result> look_up();
+  /// Ends a single message with the verdict of `look_up`.
+  void end_unsent(attempt_result verdict) {
+    conclude(messages_.front(), std::move(verdict), nullptr);
+  }
 
  private:
   [[nodiscard]] http_request request(std::int64_t now_s);
   [[nodiscard]] bool needs_lookup() const;
-  /// A verdict if the message must not be sent now.
-  [[nodiscard]] std::optional<attempt_result> look_up();
   [[nodiscard]] long remaining_ms() const { return messages_.front().remaining_ms(); }
   [[nodiscard]] batch_answer parts_of(const rest_answer& answer) const;
   void take(http_outcome outcome);
@@ -90,7 +99,6 @@ class rest_transfer {
   rest_answer answer_;
   batch_answer batch_;  // when there are several messages
   // For the transcript of a single message.
-  std::optional<connectors::wire_exchange> lookup_;
   http_headers request_headers_, response_headers_;
   std::vector<std::string> used_credentials_;
 };
