@@ -199,6 +199,7 @@ made ship(step& s, const goods::ShipT& c) {
   event.document = c.document;
   if (in_force(s.ctx, feature::plant_data)) event.occurred_at = c.occurred_at;
   lot::ShipT ask;
+  if (in_force(s.ctx, feature::fact_keys)) ask.command = s.ctx.command_id();
   ask.customer = s.next.customer;
   if (facts) {
     ask.occurred_at = c.occurred_at;

@@ -2,7 +2,6 @@
 #include <algorithm>
 
 #include "actors/common/fact_key.hpp"
-#include "actors/inventory/records/movement_keys.hpp"
 #include "actors/logistics/shipment_parts.hpp"
 #include "actors/policy/plant_time.hpp"
 #include "schemas/masterdata/customer_kind.hpp"
@@ -49,13 +48,11 @@ void use_lot_quantity(step& s, PostingT& posting) {
 std::string delivery_key(const step& s) { return "shipment/" + std::string(s.ctx.id()); }
 
 /// Sets the key of the posting that was just enqueued. The lot's `cause` is unique for that lot.
-/// Without a sender's report, only the command tells a repeat from a second departure.
 template <class PostingT, class EventT>
-void name_departure(step& s, const PostingT& posting, const EventT& moved, hash128 command) {
+void name_departure(step& s, const PostingT& posting, const EventT& moved) {
   if (!moved.cause) return;
   fact_key key(s.ctx, "shipment");
   key.add(moved.cause->id, moved.cause->earlier, posting.customer, posting.serials);
-  if (!movement_key::is_senders_report(moved.report)) key.add(command);
   s.d.effects.back().AsDelivery()->fact = key.add_lines(posting.lines).to_string();
 }
 
@@ -76,8 +73,7 @@ void post_goods_issue(step& s, const goods::DepartureT& gone, const lot::Shipped
   issue.posting_date = plant_date(s.ctx, gone.occurred_at);
   s.d.deliver(System::erp, delivery_key(s), issue, "issue~" + gone.item + '~' + gone.batch)
       .booking(left.booking);
-  const bool of_operation = !gone.command.given() && s.next.operation;
-  name_departure(s, issue, left, of_operation ? s.next.operation->command : gone.command);
+  name_departure(s, issue, left);
 }
 
 made post_later_issue(step& s, const std::string& batch, const lot::ShippedT& left) {
@@ -105,7 +101,7 @@ void post_reversal(step& s, const goods::DepartureT& gone, const lot::ShipmentRe
   posting.reason = reversal.reason;
   s.d.deliver(System::erp, delivery_key(s), posting, "reversal~" + gone.item + '~' + gone.batch)
       .booking(back.booking);
-  name_departure(s, posting, back, reversal.command);
+  name_departure(s, posting, back);
 }
 
 }  // namespace millrace::actors::shipments

@@ -78,6 +78,7 @@ made reverse(step& s, const goods::ReverseT& c) {
     ask.item = gone.item;
     ask.report = report_at_lot(gone);
     ask.reason = c.reason;
+    if (in_force(s.ctx, feature::fact_keys)) ask.command = s.ctx.command_id();
     requests::ask<lot::schema>(s, {"reverse", std::to_string(i), number}, gone.batch, ask);
   }
   s.d.wait();

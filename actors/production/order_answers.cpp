@@ -213,7 +213,7 @@ made produced(const po::StateT& state, po::MovementT m, const answer& a, context
   // The lot's exception may have been corrected to another quantity.
   if (needs_presumption(state, ctx,
                         event.order_quantity - (m.under_way ? m.planned_quantity : decimal())))
-    request_presumption(d, {m.occurred_at, m.posting_date}, ctx);
+    request_presumption(d, {m.occurred_at, m.posting_date, {}, "output/" + m.report}, ctx);
   if (!link_to_inputs(d, state, m, m.known, ctx) && is_awaited(m, a)) d.settle(a.origin);
   link_side_output(d, state, m, ctx);
   judge_replacement(d, state, m, ctx);
@@ -300,7 +300,7 @@ made on_report(const po::StateT& state, const po::MovementT& m, const answer& a,
   d.emit(std::move(event));
   if (m.kind == po::ReportKind::production) free_serials(d, m, ctx);
   if (m.under_way && needs_presumption(state, ctx, -m.planned_quantity))
-    request_presumption(d, {}, ctx);
+    request_presumption(d, {.cause = "rejection/" + m.report}, ctx);
   tell_run(d, m, millrace::batch_run::MaterialStatus::refused, m.quantity, m.unit, a.code);
   // The exception's last reason: the lot may have come since it was raised.
   const bool at_lot = m.status == po::MovementStatus::parked && a.code != "batch.unknown";
@@ -350,7 +350,7 @@ made on_reversal(const po::StateT& state, po::ReportKind kind, const po::Movemen
     if (production) free_serials(d, m, ctx);
     if (production) await_replacement(d, state, m, ctx);
     if (production && needs_presumption(state, ctx, -m.planned_quantity))
-      request_presumption(d, {.reversed_at = m.reversed_at}, ctx);
+      request_presumption(d, {.reversed_at = m.reversed_at, .cause = "reversal/" + m.report}, ctx);
     if (cancelled) reserve_again(d, state, m, ctx);
     tell_run(d, m, millrace::batch_run::MaterialStatus::reversed, m.posted_quantity, m.unit);
     if (first && a.origin.given()) d.settle(a.origin);

@@ -264,7 +264,8 @@ void backflush(made& d, const po::StateT& state, po::OperationConfirmedT& e, con
   e.presumed = deduct_presumed(state, job.processed);
   e.backflushed = start_backflush(d, state, confirmation_of(e), std::move(job), ctx);
   if (needs_presumption(state, ctx, {}, e))
-    request_presumption(d, {e.occurred_at, e.posting_date, e.occurred_at}, ctx);
+    request_presumption(
+        d, {e.occurred_at, e.posting_date, e.occurred_at, "confirmation/" + e.confirmation}, ctx);
 }
 
 made continue_backflush(const po::StateT& state, std::string_view confirmation,

@@ -243,7 +243,9 @@ made cancel_confirmation(const po::StateT& state, const po::CancelConfirmationT&
   take_backflush_back(d, state, *row, c.occurred_at, ctx);
   // A corrected confirmation usually follows, so this one's backflush is not presumed again yet.
   if (state.presumptions > 0 || keeps_links(state, ctx))
-    request_presumption(d, {.reversed_at = c.occurred_at}, ctx, /*if_excess=*/true);
+    request_presumption(d,
+                        {.reversed_at = c.occurred_at, .cause = "cancellation/" + c.confirmation},
+                        ctx, /*if_excess=*/true);
   if (row->backflushed > work_limit(ctx) && !ctx.reposting()) d.wait();
   return d;
 }

@@ -136,7 +136,10 @@ void count_presumed(po::StateT& state, const po::ConfirmationT& row, bool undo) 
 result<void> presumed(po::StateT& state, const po::BackflushPresumedT& e, evolution& evo) {
   if (!e.presumption) return missing("a presumption");
   const auto& id = e.presumption->presumption;
-  state.presumptions = static_cast<std::uint32_t>(number_in(id.substr(id.rfind('~') + 1)));
+  const auto number = static_cast<std::uint64_t>(number_in(id.substr(id.rfind('~') + 1)));
+  const bool is_derived = e.presumption->position != 0;
+  state.presumptions = is_derived ? e.presumption->position : static_cast<std::uint32_t>(number);
+  if (is_derived) state.newest_presumption = number;
   for (const auto& one : e.operations) {
     std::erase_if(state.presumed, [&](const auto& old) { return old.operation == one.operation; });
     state.presumed.push_back(one);

@@ -349,7 +349,7 @@ made complete_technically(const po::StateT& state, const po::CompleteTechnically
   d.emit(std::move(event));
   recognise_outputs(d, state, ctx);
   link_remaining_inputs(d, state, ctx);
-  if (needs_presumption(state, ctx)) request_presumption(d, {}, ctx);
+  if (needs_presumption(state, ctx)) request_presumption(d, {.cause = "completion"}, ctx);
   if (with_mes(state) && ctx.bound(System::mes))
     tell_release(d, state, {"technically-completed"}, "The order is technically completed.", ctx);
   if (!state.release_waits) {
@@ -389,7 +389,7 @@ made close(const po::StateT& state, const po::CloseT& c, context& ctx) {
   } else if (state.life != po::Life::technically_completed) {
     return wrong_life(state, "closed");
   } else if (needs_presumption(state, ctx)) {
-    request_presumption(d, {}, ctx);
+    request_presumption(d, {.cause = "completion"}, ctx);
   }
   po::OrderClosedT event;
   event.reason = c.reason;

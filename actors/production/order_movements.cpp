@@ -532,7 +532,8 @@ made report_production(const po::StateT& state, const po::ReportProductionT& c, 
   made d;
   if (!ctx.reposting()) d.wait();
   movement.inputs_follow = needs_presumption(state, ctx, movement.planned_quantity);
-  if (movement.inputs_follow) request_presumption(d, {c.occurred_at, c.posting_date}, ctx);
+  if (movement.inputs_follow)
+    request_presumption(d, {c.occurred_at, c.posting_date, {}, "output/" + c.report}, ctx);
   if (!registers_serials(movement, ctx)) {
     ask_lot<po::ProductionReportedT>(d, state, std::move(movement), ctx);
     return d;

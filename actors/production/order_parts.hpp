@@ -110,6 +110,8 @@ struct report_dates {
   timestamp occurred_at = {};
   std::string posting_date = {};
   timestamp reversed_at = {};
+  /// Identifies the report within the order. It is part of the keys that the ERP stores.
+  std::string cause = {};
 };
 /// Whether the order has components that can be backflushed without a confirmation.
 [[nodiscard]] bool presumes(const po::StateT& state, const context& ctx);

@@ -8,6 +8,7 @@
 #include <map>
 #include <utility>
 
+#include "actors/common/fact_key.hpp"
 #include "actors/production/order_lots.hpp"
 #include "actors/production/order_parts.hpp"
 #include "cluster/feature_level.hpp"
@@ -33,8 +34,21 @@ struct passage {
 };
 using passages = std::map<std::string, passage, std::less<>>;
 
-std::string presumption_id(std::uint32_t number) {
+std::string presumption_id(std::uint64_t number) {
   return std::string(presumption_prefix) + std::to_string(number);
+}
+
+std::uint64_t newest_presumption_of(const po::StateT& state) {
+  return state.newest_presumption != 0 ? state.newest_presumption : state.presumptions;
+}
+
+/// A restored order repeats its counters, and the ERP's references contain this number. So it is
+/// derived from the cause. Its 15 digits exceed any counter, and are exact in a JSON number.
+std::uint64_t number_of_cause(const po::BackflushT& request, const context& ctx) {
+  constexpr std::uint64_t lowest = 100'000'000'000'000;
+  // A request from below feature level 6 has no cause.
+  const auto cause = request.cause.empty() ? request.started_at.to_string() : request.cause;
+  return lowest + fact_key(ctx, "presumption").add(cause).hash().hi % (8 * lowest);
 }
 
 const po::PresumedT* entry_of(const po::StateT& state, const std::string& operation) {
@@ -116,16 +130,17 @@ bool has_to_wait(context& ctx) {
          !ctx.scan_rows("backflushes", reversal_job_prefix, {}, 1).empty();
 }
 
-/// Cancels the newest presumption, from number `from` down, that covers an operation with too much
+/// Cancels the newest presumption, from number `from` back, that covers an operation with too much
 /// backflushed. Returns the number to go on from, which is 0 once none is left.
-std::uint32_t cancel_excess(made& d, const po::StateT& state, const passages& gaps,
-                            po::BackflushT request, std::uint32_t from, context& ctx) {
+std::uint64_t cancel_excess(made& d, const po::StateT& state, const passages& gaps,
+                            po::BackflushT request, std::uint64_t from, context& ctx) {
   const auto has_excess = [&](const po::ProcessedT& one) {
     const auto gap = gaps.find(one.operation);
     return gap != gaps.end() && gap->second.missing() < decimal();
   };
-  for (auto left = work_limit(ctx); from > 0 && left > 0; --from, --left) {
+  for (auto left = work_limit(ctx); from > 0 && left > 0; --left) {
     const auto row = ctx.row<po::PresumptionT>("presumptions", presumption_id(from));
+    from = row && row->position != 0 ? row->previous : from - 1;
     if (!row || row->cancelled || std::ranges::none_of(row->processed, has_excess)) continue;
     po::PresumptionCancelledT event;
     event.presumption = row->presumption;
@@ -134,19 +149,24 @@ std::uint32_t cancel_excess(made& d, const po::StateT& state, const passages& ga
     request.occurred_at = row->occurred_at;  // for the part of it that is still due
     request.posting_date = row->posting_date;
     record_job(d, std::move(request), 1);
-    return from - 1;
+    break;
   }
   return from;
 }
 
 void presume(made& d, const po::StateT& state, const passages& gaps, const po::BackflushT& request,
              context& ctx) {
-  auto number = state.presumptions + 1;
-  while (ctx.has_row("confirmations", presumption_id(number))) ++number;
+  const bool is_derived = in_force(ctx, feature::fact_keys);
+  auto number = is_derived ? number_of_cause(request, ctx) : state.presumptions + 1;
+  while (backflush_source(ctx, presumption_id(number))) ++number;
   po::BackflushPresumedT event;
   event.presumption = std::make_unique<po::PresumptionT>();
   auto& row = *event.presumption;
   row.presumption = presumption_id(number);
+  if (is_derived) {
+    row.position = state.presumptions + 1;
+    row.previous = newest_presumption_of(state);
+  }
   row.occurred_at = request.occurred_at;
   row.posting_date = request.posting_date;
   for (const auto& [operation, gap] : gaps) {
@@ -239,6 +259,7 @@ void request_presumption(made& d, const report_dates& dates, context& ctx, bool 
   request.occurred_at = dates.occurred_at;
   request.posting_date = dates.posting_date;
   request.reversed_at = dates.reversed_at;
+  if (in_force(ctx, feature::fact_keys)) request.cause = dates.cause;
   d.continue_with("presume/" + request.confirmation, if_excess ? if_excess_cursor : "",
                   Lane::confirmation);
   record_job(d, std::move(request), 1);
@@ -256,8 +277,8 @@ made continue_presumption(const po::StateT& state, std::string_view key, const c
       c.cursor == if_excess_cursor && !gaps.empty() && std::ranges::none_of(gaps, is_excess);
   if (deferred) gaps.clear();
   const auto from = c.cursor.empty() || c.cursor == if_excess_cursor
-                        ? state.presumptions
-                        : static_cast<std::uint32_t>(number_in(c.cursor));
+                        ? newest_presumption_of(state)
+                        : static_cast<std::uint64_t>(number_in(c.cursor));
   if (from > 0 && std::ranges::any_of(gaps, is_excess)) {
     const auto next = cancel_excess(d, state, gaps, *request, from, ctx);
     return std::move(d.continue_with(c.task, std::to_string(next), Lane::confirmation));

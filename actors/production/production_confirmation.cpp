@@ -12,7 +12,6 @@
 #include "actors/common/ignored_delivery.hpp"
 #include "actors/policy/dual_run.hpp"
 #include "actors/policy/plant_time.hpp"
-#include "actors/production/order_parts.hpp"
 #include "cluster/feature_level.hpp"
 #include "schemas/inventory/batch_kind.hpp"
 #include "schemas/production/order_kind.hpp"
@@ -193,7 +192,7 @@ void tell_order(made& d, const pc::TransactionT& t, PostingStatus status, std::s
 }
 
 /// The transaction's number is no part of it, because a restored plant assigns it again.
-std::string key_of_report(const pc::PostingT& posting, context& ctx) {
+fact_key key_of_report(const pc::PostingT& posting, const context& ctx) {
   fact_key key(ctx, "order");
   key.add(posting.mirrored_for, static_cast<std::uint64_t>(posting.kind), posting.report);
   if (const auto* c = posting.confirmation.get())
@@ -203,19 +202,15 @@ std::string key_of_report(const pc::PostingT& posting, context& ctx) {
     key.add(movement_type(posting.kind, m), m->material, m->batch, m->quantity, m->unit, m->serials,
             m->consumption)
         .add_lines(m->places);
-    // The order numbers a backflush without a confirmation itself, so only its time identifies it.
-    if (m->backflush &&
-        !ctx.has_row("reports", posting_report_key(ReportKind::confirmation,
-                                                   order_parts::confirmation_behind(*m))))
-      key.add((m->occurred_at.given() ? m->occurred_at : ctx.now()).to_string());
   }
-  return key.to_string();
+  return key;
 }
 
 /// Sends it, and its copy where the plant runs two ERPs.
 void send_first(made& d, const pc::PostingT& posting, std::uint64_t number, context& ctx) {
   send(d, posting, number, ctx);
-  if (posting.first_of_report) d.effects.back().AsDelivery()->fact = key_of_report(posting, ctx);
+  if (posting.first_of_report)
+    d.effects.back().AsDelivery()->fact = key_of_report(posting, ctx).to_string();
   if (posting.mirrored_for.empty() && runs_dual(migration(ctx))) {
     millrace::erp_migration::MirrorT mirror;
     mirror.order = ctx.id();
@@ -430,6 +425,7 @@ made correct(const pc::StateT& state, const pc::CorrectT& c, context& ctx) {
     relocate_stock(d, posting, c, ctx);
     move_places(*posting.movement, c.location);
   }
+  if (posting.first_of_report) ++posting.corrections;
   pc::PostingCorrectedT event;
   event.number = t->number;
   event.posting = std::make_unique<pc::PostingT>(posting);
@@ -437,6 +433,11 @@ made correct(const pc::StateT& state, const pc::CorrectT& c, context& ctx) {
   d.emit(std::move(event));
   send(d, posting, t->number, ctx);
   d.effects.back().AsDelivery()->replaces = in_force(ctx, feature::connectors);
+  // Used only if there is no dead letter to replace: that one keeps its reference.
+  if (posting.first_of_report)
+    d.effects.back().AsDelivery()->fact = key_of_report(posting, ctx)
+                                              .add(posting.corrections, c.posting_date, c.location)
+                                              .to_string();
   tell_order(d, *t, PostingStatus::sent, {}, c.reason, {}, ctx);
   return d;
 }

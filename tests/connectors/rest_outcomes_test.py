@@ -329,7 +329,8 @@ class Outcomes(unittest.TestCase):
         self.until("posted")
         request = self.erp.requests[0]
         self.assertEqual(request.path, "/base/api/confirmations?sap-client=100")
-        self.assertRegex(f'{request.headers["webhook-id"]} {" ".join(self.keys())}', r'^msg_a%2Eb_(F\w{16}) "msg_a\.b_\1"$')
+        # External systems store this key, so no later version may derive another one.
+        self.assertEqual((request.headers["webhook-id"], self.keys()), ("msg_a%2Eb_F3JMHHY7YCFMJT9R4", ['"msg_a.b_F3JMHHY7YCFMJT9R4"']))
         self.assertEqual(request.headers["authorization"], basic("mill:p:w"))
 
     @endpoint(username="mill", password_file="{secret}")

@@ -71,6 +71,21 @@ class RestoredPlant(Connected, unittest.TestCase):
         self.assertEqual((len(self.sap.rows(HEADERS)), int(self.state("production-confirmations/O")["posted"])), (4, 1))
 
 
+class RestoredPresumptions(Connected, unittest.TestCase):
+    def produce(self, report, postings):
+        self.must("mes", "orders/O/report-production", report=report, batch=report, quantity="1", unit="EA")
+        eventually("all are posted", lambda: int(self.state("production-confirmations/O").get("posted", 0)) == postings)
+        return [one["GoodsMovementType"] for one in self.sap.rows(ITEMS)].count("261")
+
+    def test_each_output_has_one_presumed_backflush(self):
+        self.order("O")
+        self.must("erp", "orders/O/change", components=[{"material": "M", "issue": "backflush_platform", "quantity": "1", "unit": "EA"}])
+        with lost_time(self.cluster):
+            self.assertEqual(self.produce("A", 2), 1)
+        self.assertEqual(self.produce("B", 2), 2)
+        self.assertEqual(self.produce("A", 4), 2)
+
+
 class Shadow(Connected, unittest.TestCase):
     @classmethod
     def connect(cls):

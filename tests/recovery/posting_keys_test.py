@@ -2,6 +2,7 @@
 
 import json
 import sys
+import time
 import unittest
 
 from gaps import close_cluster_gaps
@@ -16,6 +17,7 @@ MOVEMENT = "inventory.batch.movement.v1"
 LOOKUP = {"mapping": "erp", "version": 1, "deliveries": {MOVEMENT: {
     "path": "/postings", "body": {"id": {"$from": "/millrace/reference"}}, "document": "/document",
     "lookup": {"path": "/postings/{/millrace/reference}", "document": "/document"}}}}
+BACKFLUSHED = {"material": "M", "operation": "10", "issue": "backflush_platform", "quantity": "10", "unit": "EA"}
 SCRAP_LIST = {"mapping": "wms", "version": 1, "inbound": {
     "records": "/items", "key": "{/number}", "own_reference": "/reference", "poll": {"path": "/scrap"},
     "rules": [{"commands": [{"kind": "batch", "id": "L", "command": "post-movement",
@@ -28,7 +30,7 @@ def each(quantity):
 
 class PostingKeys(unittest.TestCase):
     def start(self, nodes=1, program=PROGRAM, limits="", **settings):
-        self.booked, self.posts, self.failure = {}, [], None
+        self.booked, self.posts, self.failure, self.batches = {}, [], None, 0
         self.cluster = self.enterContext(Cluster(nodes, limits, program))
         self.cluster.commission(PLANT)
         self.add_endpoint("erp", self.respond, **settings)
@@ -41,9 +43,16 @@ class PostingKeys(unittest.TestCase):
         """Books each Idempotency-Key once."""
         if not request.body:
             return (200, {"document": "D"}) if request.path.rpartition("/")[2] in self.booked else (404, {})
-        key, failure = request.headers["idempotency-key"].strip('"'), self.failure
+        if request.path != "/$batch":
+            return self.book(request.headers, request.json)
+        self.batches += 1
+        results = {one["id"]: self.book(one["headers"], one["body"]) for one in request.json["requests"]}
+        return 200, {"responses": [{"id": part, "status": status, "body": body} for part, (status, body) in results.items()]}
+
+    def book(self, headers, body):
+        key, failure = headers["idempotency-key"].strip('"'), self.failure
         if not failure:
-            self.booked.setdefault(key, request.json)
+            self.booked.setdefault(key, body)
         self.posts.append(key)
         return failure or (200, {"document": "D"})
 
@@ -74,6 +83,12 @@ class PostingKeys(unittest.TestCase):
 
     def consume(self, report, lot="L"):
         self.send("mes", "orders/O/report-consumption", 1, report, report=report, material="M", batch=lot, location="A", **each(1))
+
+    def upgrade(self):
+        node = self.cluster.live
+        node.stop()
+        node.program = PROGRAM
+        self.cluster.start()
 
     def assert_booked_once(self, work):
         before = len(self.posts)
@@ -180,13 +195,121 @@ class PostingKeys(unittest.TestCase):
         confirm("OIL-2")
         self.assertCountEqual([one["data"].get("movement", {}).get("batch") for one in self.booked.values()], [None, "OIL-1", "OIL-2"])
 
-    def test_backflushes_that_two_outputs_presume_under_one_number_are_both_booked(self):
+    def produce(self, report):
+        self.send("mes", "orders/O/report-production", 2, report, report=report, batch="OUT", **each(1))
+
+    def reports(self, movement_type):
+        return [one["data"]["movement"]["report"] for one in self.booked.values() if one["data"].get("movement_type") == movement_type]
+
+    def test_each_output_has_one_presumed_backflush_in_any_order(self):
         self.start()
-        self.order(components=[{"material": "M", "operation": "10", "issue": "backflush_platform"} | each(10)])
+        self.order(components=[BACKFLUSHED])
         with lost_time(self.cluster):
-            self.send("mes", "orders/O/report-production", 2, report="P-1", batch="OUT", **each(1))
-        self.send("mes", "orders/O/report-production", 2, report="P-2", batch="OUT", **each(1))
+            self.produce("P")
+        self.produce("OTHER")
         self.assertEqual(len(self.booked), 4)
+        self.produce("P")
+        self.assertEqual(len(self.booked), 4)
+        self.assertEqual(self.reports("261")[0], "presumed~714315087348975~1")  # ERPs store it
+
+    def test_presumptions_from_before_and_after_an_upgrade_are_reversed_newest_first(self):
+        self.start(program=PREVIOUS)
+        self.order(components=[BACKFLUSHED])
+        self.produce("P-1")
+        self.upgrade()
+        self.produce("P-2")
+        self.produce("P-3")
+        for report in ("P-1", "P-2", "P-3"):
+            self.send("mes", "orders/O/reverse-production", 2, f"reverse-{report}", report=report)
+        self.assertRegex(" ".join(self.reports("261")), r"^presumed~1~1( presumed~\d{15}~1){2}$")
+        self.assertEqual(self.reports("262"), self.reports("261")[::-1])
+
+    def test_departures_without_a_report_are_booked_once_in_any_order(self):
+        def ship(key):
+            self.send("wms", "shipments/S/allocate", key=f"allocate-{key}", item="1", batch="L", **each(2))
+            self.send("wms", "shipments/S/pick", key=f"pick-{key}")
+            self.send("wms", "shipments/S/ship", 1, key, fact=key.startswith("fact"))
+            self.send("wms", "shipments/S/reverse", 1, f"reverse-{key}", reason="test")
+
+        self.start()
+        self.send("wms", "shipments/S/plan", customer="C", items=[{"item": "1", "material": "M"} | each(2)])
+        with lost_time(self.cluster):
+            for key in ("first", "fact"):
+                ship(key)
+        for key in ("fact", "new", "fact-new", "first"):
+            ship(key)
+        self.assertEqual(len(self.booked), 8)
+
+    def test_corrections_after_the_erp_has_reported_a_rejection(self):
+        def work(**change):
+            self.failure = 202, {}
+            self.consume("U")
+            for number, response in enumerate((self.failure, None)):
+                drain(self.cluster, PLANT)
+                self.send("erp", "production-confirmations/O/report-posting", key=f"no-{number}", status="refused", **posting)
+                self.failure = response
+                self.send("erp", "production-confirmations/O/correct", 1, f"correct-{number}", **posting, **change)
+
+        posting = {"kind": "consumption", "report": "U", "reason": "test"}
+        self.start()
+        self.order()
+        with lost_time(self.cluster):
+            work()
+        with lost_time(self.cluster, 3):
+            work()
+        self.assertEqual((len(set(self.posts)), len(self.booked)), (3, 1))
+        work(posting_date="2026-01-02")
+        self.assertEqual((len(set(self.posts)), len(self.booked)), (5, 2))
+
+    def test_requests_for_each_item_with_a_timestamp(self):
+        request = {"name": "unit", "each": "/data/serials", "repeatable": True, "path": "/units",
+                   "body": {"serial": {"$from": "@"}, "at": {"$from": "/data/at"}}}
+        self.start(mapping=json.dumps(LOOKUP | {"deliveries": {MOVEMENT: {"requests": [request]}}}))
+        with lost_time(self.cluster):
+            self.send("wms", "batches/UNITS/receive", 2, material="M", serials=["1", "2"], **each(2))
+        self.send("wms", "batches/UNITS/receive", 2, material="M", serials=["1", "2"], **each(2))
+        self.assertEqual([one["serial"] for one in self.booked.values()], ["1", "2"])
+
+    def test_a_block_is_reversed_as_often_as_it_is_booked(self):
+        def block(posting, quantity, system="wms"):
+            self.send(system, "batches/L/post-movement", int(system != "erp"), posting, posting=posting, movement="344", **each(quantity))
+
+        def work():
+            block("REPEATED", 10)
+            block("BY-ERP", 20, "erp")
+            for posting in ("KEPT", "REPEATED", "BY-ERP"):
+                self.send("wms", "batches/L/reverse-movement", 1, f"reverse-{posting}", posting=posting, reason="test")
+
+        self.start()
+        block("KEPT", 1)
+        with lost_time(self.cluster):
+            work()
+        close_cluster_gaps(self.cluster)
+        work()
+        self.assertCountEqual([(one["data"]["movement"], int(one["data"]["quantity"])) for one in self.booked.values()],
+                              [("344", 1), ("343", 1), ("343", 20)] + [("344", 10), ("343", 10)] * 2)
+
+    def test_postings_that_a_lookup_does_not_find_leave_in_batches(self):
+        def confirm(orders):
+            self.assertEqual(self.cluster.request("POST", pause, {"until": until, "reason": "test"}).status, 200)
+            for order in orders:
+                self.cluster.command("mes", PLANT, f"orders/{order}/confirm-operation",
+                                     {"confirmation": "C", "operation": "10", "yield": "1"})
+            eventually("all wait", lambda: int(self.cluster.get(f"/v1/endpoints/{PLANT}/erp")["waiting"]) == len(orders))
+            self.assertEqual(self.cluster.request("POST", pause, {"reason": "test", "drain_per_s": 10000}).status, 200)
+            drain(self.cluster, PLANT)
+
+        pause, until = f"/v1/endpoints/{PLANT}/erp/pause", time.strftime("%FT%TZ", time.gmtime(time.time() + 3600))
+        self.start(batch="8", mapping=json.dumps(LOOKUP | {"deliveries": {"*": LOOKUP["deliveries"][MOVEMENT]}}))
+        for order in range(30):
+            self.send("erp", f"orders/{order}/create", material="P", **each(10))
+            self.send("erp", f"orders/{order}/release")
+        with lost_time(self.cluster):
+            confirm(range(0, 30, 3))
+        self.batches = 0
+        confirm(range(30))
+        self.assertEqual((len(self.posts), len(self.booked)), (30, 30))
+        self.assertGreater(self.batches, 0)
 
     def test_a_key_that_is_reused_after_the_window_is_a_new_fact(self):
         def work():
@@ -245,13 +368,10 @@ class PostingKeys(unittest.TestCase):
         self.start(program=PREVIOUS)
         self.failure = 504, {}
         self.scrap("OLD")
-        node = self.cluster.live
-        node.stop()
-        node.program = PROGRAM
-        self.cluster.start()
+        self.upgrade()
         self.scrap("NEW")
         eventually("both were sent", lambda: len(set(self.posts)) > 1)
-        node.stop()  # writes them to a checkpoint
+        self.cluster.live.stop()  # writes them to a checkpoint
         self.cluster.start()
         with lost_time(self.cluster):
             pass

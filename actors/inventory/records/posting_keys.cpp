@@ -2,6 +2,8 @@
 // issued in several parts. The count of each cause keeps the keys of such postings apart.
 #include "actors/inventory/records/posting_keys.hpp"
 
+#include <algorithm>
+
 #include "actors/inventory/made_from.hpp"
 #include "actors/inventory/records/movement_keys.hpp"
 #include "actors/inventory/records/senders.hpp"
@@ -44,15 +46,36 @@ fact_key command_cause(const context& ctx, const lot::CommandUnion& command) {
       .add(units != nullptr && units->command.given() ? units->command : ctx.command_id());
 }
 
-std::optional<fact_key> identify_by_id(const context& ctx, const lot::EventUnion& event) {
+bool is_stopping_move(lot::StockType from, lot::StockType to) {
+  return from != to && to != lot::StockType::unrestricted;
+}
+
+bool stops_all_lines(const lot::MovementPostedT& e) {
+  return !e.put.empty() && std::ranges::equal(e.taken, e.put, is_stopping_move,
+                                              &lot::StockLineT::type, &lot::StockLineT::type);
+}
+
+fact_key cause_of_stop(const context& ctx, const std::string& posting) {
+  return fact_key(ctx, "stop").add(posting);
+}
+
+/// A repeated stop is booked again, so its reversal has one key for each time that it was posted.
+fact_key identify_reversal(context& ctx, const lot::MovementReversedT& e) {
+  auto key = fact_key(ctx, "movement reversal").add(e.posting);
+  if (const auto stop = ctx.row<lot::PostingCauseRowT>(
+          posting_causes_table, to_hex(cause_of_stop(ctx, e.posting).hash())))
+    key.add(stop->at.to_string());
+  return key;
+}
+
+std::optional<fact_key> identify_by_id(context& ctx, const lot::EventUnion& event) {
   if (const auto* e = event.AsReceived(); e && !e->receipt.empty())
     return fact_key(ctx, "receipt").add(e->receipt);
   if (const auto* e = event.AsReceiptReversed())
     return fact_key(ctx, "receipt reversal").add(e->receipt);
   if (const auto* e = event.AsMovementPosted()) return fact_key(ctx, "movement").add(e->posting);
   if (const auto* e = event.AsStockArrived()) return fact_key(ctx, "movement").add(e->posting);
-  if (const auto* e = event.AsMovementReversed())
-    return fact_key(ctx, "movement reversal").add(e->posting);
+  if (const auto* e = event.AsMovementReversed()) return identify_reversal(ctx, *e);
   if (const auto* e = event.AsTakenIn())
     return fact_key(ctx, "intake").add(e->plant, e->batch, e->posting);
   if (const auto* e = event.AsGivenBack())
@@ -64,10 +87,24 @@ std::optional<fact_key> identify_by_id(const context& ctx, const lot::EventUnion
   return std::nullopt;
 }
 
+hash128 command_behind_departure(const lot::CommandUnion* command) {
+  if (command == nullptr) return {};
+  if (const auto* c = command->AsShip()) return c->command;
+  if (const auto* c = command->AsDepart()) return c->command;
+  if (const auto* c = command->AsReverseShip()) return c->command;
+  return {};
+}
+
+/// Without a sender's report, only the client's command tells a repeat from a second departure.
 template <class Event>
-fact_key identify_departure(step& s, std::string_view type, Event& e) {
-  const auto report = movement_key::is_senders_report(e.report) ? e.report : std::string();
-  return count_cause(s, fact_key(s.ctx, type).add(e.shipment, e.item, report), e.cause);
+fact_key identify_departure(step& s, std::string_view type, Event& e,
+                            const lot::CommandUnion* command) {
+  auto cause = fact_key(s.ctx, type).add(e.shipment, e.item);
+  if (movement_key::is_senders_report(e.report))
+    cause.add(e.report);
+  else
+    cause.add(command_behind_departure(command));
+  return count_cause(s, std::move(cause), e.cause);
 }
 
 }  // namespace
@@ -75,8 +112,9 @@ fact_key identify_departure(step& s, std::string_view type, Event& e) {
 std::optional<fact_key> identify_movement(step& s, lot::EventUnion& event,
                                           const lot::CommandUnion* command) {
   if (auto* e = event.AsShipped(); e && !e->taken.empty())
-    return identify_departure(s, "departure", *e);
-  if (auto* e = event.AsShipmentReversed()) return identify_departure(s, "departure reversal", *e);
+    return identify_departure(s, "departure", *e, command);
+  if (auto* e = event.AsShipmentReversed())
+    return identify_departure(s, "departure reversal", *e, command);
   if (auto* e = event.AsUsageDecided(); e && !e->moves.empty())
     return count_cause(s, fact_key(s.ctx, "usage").add(e->inspection), e->cause);
   if (command == nullptr || s.ctx.from().speaks_for(System::erp))
@@ -87,14 +125,15 @@ std::optional<fact_key> identify_movement(step& s, lot::EventUnion& event,
     return count_cause(s, command_cause(s.ctx, *command), e->cause);
   if (auto* e = event.AsMovementPosted(); e && command->AsHandleUnits())
     return count_cause(s, command_cause(s.ctx, *command), e->cause);
+  if (auto* e = event.AsMovementPosted(); e && stops_all_lines(*e))
+    return count_cause(s, cause_of_stop(s.ctx, e->posting), e->cause);
   return identify_by_id(s.ctx, event);
 }
 
 std::string posting_key(fact_key movement, std::size_t position,
                         const lot::MovementPostingT& posting) {
   // The lost time may also have released the stock again. Skipping the block would leave it free.
-  const bool stops_stock = posting.to_batch.empty() && posting.from != posting.to &&
-                           posting.to != lot::StockType::unrestricted;
+  const bool stops_stock = posting.to_batch.empty() && is_stopping_move(posting.from, posting.to);
   if (stops_stock || posting.movement == "342") return {};
   return movement
       .add(position, posting.movement, posting.material, posting.quantity, posting.unit,
@@ -110,6 +149,7 @@ void put_posting_cause(const lot::EventUnion& event, evolution& evo) {
   if (cause == nullptr) return;
   lot::PostingCauseRowT row;
   row.movements = cause->earlier + 1;
+  row.at = evo.stamp();
   evo.put_row(posting_causes_table, to_hex(cause->id), row);
 }
 

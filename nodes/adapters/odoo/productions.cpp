@@ -8,7 +8,6 @@
 #include "nodes/adapters/kit/erp_keys.hpp"
 #include "nodes/adapters/odoo/holds.hpp"
 #include "nodes/adapters/odoo/transfers.hpp"
-#include "nodes/adapters/presumed_backflush.hpp"
 
 namespace millrace::connectors::erp::odoo {
 namespace {
@@ -309,11 +308,6 @@ std::string post_goods_movement(session& s, const delivery& d, const order_posti
       return adopt(s, production, lot, posting, by_users);
     s.may_have_booked = s.may_have_booked && !s.ok();
     confirm_if_draft(s, production);
-  } else if (s.ok() && d.after_restore && !s.may_have_booked &&
-             is_presumed_backflush(posting.report)) {
-    s.may_have_booked = true;
-    s.fail(fault::rejected, presumed_before_restore);
-    return {};
   }
   const auto transfer = post_on(s, production, lot, posting);
   const auto& move = move_of(transfer);

@@ -86,7 +86,7 @@ BOOST_AUTO_TEST_CASE(a_late_confirmation_posts_only_the_rest) {
   f.confirm("C-2", "10", 60, is_final);
   check_settled(f, "200");
   BOOST_CHECK_EQUAL(f.post("orders/O/confirm-operation", System::mes,
-                           order_floor::confirmation("presumed~1", "20", 1))
+                           order_floor::confirmation("presumed~714315087348975", "20", 1))
                         .code,
                     "order.report_differs");
 }
