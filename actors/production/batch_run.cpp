@@ -90,8 +90,7 @@ const millrace::recipe::RevisionT* choose(const millrace::recipe::StateT& recipe
   if (!revision.empty()) return find_revision(recipe, revision);
   const millrace::recipe::RevisionT* out = nullptr;
   for (const auto& one : recipe.revisions)
-    if (is_effective(one, now) && (out == nullptr || out->approved_at <= one.approved_at))
-      out = &one;
+    if (is_effective(one, now) && (out == nullptr || !was_approved_before(one, *out))) out = &one;
   return out != nullptr ? out : find_revision(recipe, {});
 }
 

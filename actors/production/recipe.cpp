@@ -188,10 +188,11 @@ void obsoleted(StateT& state, const ObsoletedT& e, evolution& evo) {
   std::erase_if(state.revisions, [&](const auto& r) { return r.revision == e.revision; });
   if (state.approved != e.revision) return;
   state.approved.clear();
-  timestamp last;
+  const RevisionT* last = nullptr;
   for (const auto& one : state.revisions) {
-    if (one.status != Status::approved || one.approved_at < last) continue;
-    last = one.approved_at;
+    if (one.status != Status::approved || (last != nullptr && was_approved_before(one, *last)))
+      continue;
+    last = &one;
     state.approved = one.revision;
   }
 }
@@ -203,6 +204,12 @@ const RevisionT* find_revision(const StateT& state, std::string_view revision) {
   for (const auto& one : state.revisions)
     if (one.revision == wanted) return &one;
   return nullptr;
+}
+
+bool was_approved_before(const RevisionT& first, const RevisionT& second) {
+  return first.approval_epoch != second.approval_epoch
+             ? first.approval_epoch < second.approval_epoch
+             : first.approved_at < second.approved_at;
 }
 
 bool is_effective(const RevisionT& revision, timestamp at) {
@@ -245,6 +252,9 @@ result<void> recipe::evolve(schema::state& state, const schema::event& event, ev
       const auto& e = *event.AsApproved();
       auto* found = revision_in(state, e.revision);
       if (found == nullptr) return error{"kind.fault", "Approved without a revision"};
+      for (const auto& one : state.revisions)
+        found->approval_epoch = std::max(
+            found->approval_epoch, one.approval_epoch + (one.approved_at > evo.stamp() ? 1U : 0U));
       found->status = Status::approved;
       found->approved_by = e.by;
       found->approved_at = evo.stamp();

@@ -21,5 +21,7 @@ struct recipe {
     const millrace::recipe::StateT& state, std::string_view revision);
 /// Approved, and `at` lies within its effectivity.
 [[nodiscard]] bool is_effective(const millrace::recipe::RevisionT& revision, timestamp at);
+[[nodiscard]] bool was_approved_before(const millrace::recipe::RevisionT& first,
+                                       const millrace::recipe::RevisionT& second);
 
 }  // namespace millrace::actors
