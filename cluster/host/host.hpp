@@ -247,6 +247,7 @@ class plant_host : private plant_tables::listener {
 
   struct time_request {  // a `set-time-back` in progress
     enum class phase : std::uint8_t { draining, proposed, noting };
+    static constexpr std::int64_t phase_ms_max = 5'000;
     request asked;
     std::shared_ptr<reply_sink> sink;
     hash128 id;
@@ -337,7 +338,7 @@ class plant_host : private plant_tables::listener {
   void continue_set_back(timestamp now);
   void propose_set_back(timestamp now);
   void abandon_set_back(const error& why);
-  [[nodiscard]] result<timestamp> first_stamp_after(timestamp time) const;
+  [[nodiscard]] result<std::pair<timestamp, timestamp>> stamps_around(timestamp time) const;
   void note_time_jump(timestamp now);
   void time_went_back() override;
 

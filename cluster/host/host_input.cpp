@@ -160,6 +160,15 @@ void plant_host::take(request& r, const std::shared_ptr<reply_sink>& sink, times
     id = command_key(r.from.name, options_.plant, r.key);
     fingerprint = command_fingerprint(local, r.command, r.body) + static_cast<std::uint64_t>(r.op);
     if (answer_from_window(r, id, fingerprint, sink, now)) return;
+    // A wrong clock can expire all new keys. A hold and the remedy are safe to repeat.
+    if (tables_.window().expired(r.key, real_time(now)) && !sets_time_back(r) &&
+        (command == nullptr || command->wire_name != "place-hold"))
+      return refuse_request(
+          r, sink, "command.expired",
+          "The idempotency key is older than the deduplication window, so this request was not "
+          "executed. Check whether the original took effect before using a new key. If the key is "
+          "new, a clock is wrong: the plant's time is " +
+              decision_time(now).to_string() + '.');
   }
   if (!keyed) id = random_id();
   if (sets_time_back(r)) return begin_set_back({std::move(r), sink, id, fingerprint, {}}, now);
@@ -209,14 +218,7 @@ bool plant_host::answer_from_window(const request& r, hash128 id, std::uint64_t 
     id = command_key(r.from.name, options_.plant, '"' + r.key + '"');
     known = tables_.window().find(id, hit);
   }
-  if (!known) {
-    if (!tables_.window().expired(r.key, real_time(now))) return false;
-    refuse_request(
-        r, sink, "command.expired",
-        "The idempotency key is older than the deduplication window, so this request was not "
-        "executed. Check whether the original took effect before using a new key.");
-    return true;
-  }
+  if (!known) return false;
   if (hit.fingerprint != fingerprint) {
     refuse_request(
         r, sink, "request.key_reused",

@@ -72,7 +72,7 @@ void plant_host::begin_leading(timestamp now) {
       setting_back_ = std::make_unique<time_request>();
       setting_back_->asked.to = {options_.plant, "plant", options_.plant};
       setting_back_->state = time_request::phase::noting;
-      setting_back_->deadline = now.plus_ms(5'000);
+      setting_back_->deadline = now.plus_ms(time_request::phase_ms_max);
     }
   early_count_ = 0;
   for (auto& e : std::exchange(early_, {}))

@@ -4,6 +4,7 @@
 #include <cstdlib>
 
 #include "cluster/host/host.hpp"
+#include "cluster/journal/command_stamp.hpp"
 #include "schemas/fields.hpp"
 #include "schemas/platform/plant_generated.h"
 
@@ -11,7 +12,6 @@ namespace millrace {
 namespace {
 
 constexpr std::int64_t set_back_lead_ms_min = 10'000;  // as the doctor's `plant_time_ahead`
-constexpr std::int64_t set_back_phase_ms_max = 5'000;
 constexpr std::int64_t stated_time_error_us_max = 600'000'000;
 /// A decision's time precedes its entry's stamp.
 constexpr std::int64_t decision_age_ms_max = 60'000;
@@ -20,18 +20,6 @@ bool has_set_time_back(const log_entry& e) {
   if (e.type != entry_type::command) return false;
   const auto view = entry_view::trusted(*e.payload);
   return view.begin() != view.end() && text((*view.begin())->code()) == time_set_back_code;
-}
-
-/// Of the first command in [index, last]; not given if there is none.
-result<timestamp> next_command_stamp(journal_reader& from, journal_index index,
-                                     journal_index last) {
-  for (; index <= last; ++index) {
-    const auto read = from.read(index, index, 0);
-    if (!read) return read.error();
-    if (!read->empty() && read->front().type == entry_type::command)
-      return entry_view::trusted(*read->front().payload).stamp();
-  }
-  return timestamp();
 }
 
 engine::RecordT set_back_record(const request& asked, const plant::WrongTimesT& times) {
@@ -99,7 +87,7 @@ void plant_host::begin_set_back(time_request wish, timestamp now) {
   if (const auto ok = check_set_back(wish.asked, now); !ok)
     return refuse_request(wish.asked, wish.sink, ok.error().code, ok.error().detail);
   if (wish.asked.dry_run) return when_readable(wish.sink, set_back_reply(wish.asked, 0));
-  wish.deadline = now.plus_ms(set_back_phase_ms_max);
+  wish.deadline = now.plus_ms(time_request::phase_ms_max);
   setting_back_ = std::make_unique<time_request>(std::move(wish));
 }
 
@@ -130,12 +118,16 @@ void plant_host::propose_set_back(timestamp now) {
   if (const auto ok = check_set_back(setting_back_->asked, now); !ok)
     return abandon_set_back(ok.error());
   const auto real = real_time(now);
-  const auto first = first_stamp_after(real);
-  if (!first) return abandon_set_back(first.error());
+  const auto around = stamps_around(real);
+  if (!around) return abandon_set_back(around.error());
   plant::WrongTimesT times;
-  times.from = std::max(real, first->plus_ms(-decision_age_ms_max));
+  times.from = std::max(real, around->second.plus_ms(-decision_age_ms_max));
   times.until = decision_time(now);
   times.set_back_to = real;
+  // Unless the whole jump lies between the two stamps, the first may have been ahead too.
+  if (around->second.plus_ms(decision_age_ms_max).micros() - around->first.micros() >=
+      times.until.micros() - real.micros())
+    times.happened_after = around->first;
   auto record = set_back_record(setting_back_->asked, times);
   record.id = setting_back_->id;
   record.fingerprint = setting_back_->fingerprint;
@@ -144,7 +136,7 @@ void plant_host::propose_set_back(timestamp now) {
     if (!committed) return abandon_set_back(committed.error());
     answer(setting_back_->sink, set_back_reply(setting_back_->asked, tables_.applied() + 1));
     setting_back_->state = time_request::phase::noting;
-    setting_back_->deadline = told_.plus_ms(set_back_phase_ms_max);
+    setting_back_->deadline = told_.plus_ms(time_request::phase_ms_max);
   });
   pipeline_.forget_stamp();
   std::vector<part> oversized;
@@ -158,8 +150,9 @@ void plant_host::abandon_set_back(const error& why) {
     answer(wish->sink, turned_away(wish->asked, why));
 }
 
-/// Stamps only grow since the last `set-time-back`. Returns `time` if retention hides the answer.
-result<timestamp> plant_host::first_stamp_after(timestamp time) const {
+/// The last stamp up to `time` and the first after it. Stamps only grow since the last
+/// `set-time-back`. If retention hides them, the first is not given and the second is `time`.
+result<std::pair<timestamp, timestamp>> plant_host::stamps_around(timestamp time) const {
   const auto earlier = correlated_entries(time_set_back_code);
   if (!earlier) return earlier.error();
   journal_index low = 1, high = tables_.applied() + 1;
@@ -167,21 +160,22 @@ result<timestamp> plant_host::first_stamp_after(timestamp time) const {
     if (const auto read = journal_->read(index, index, 0);
         read && !read->empty() && has_set_time_back(read->front()))
       low = std::max(low, index);
-  auto found = time;
+  timestamp before, found = time;
   bool is_hidden = false;
   while (low < high) {
     const auto middle = low + (high - low) / 2;
-    const auto stamp = next_command_stamp(*journal_, middle, tables_.applied());
+    const auto stamp = next_command_stamp(*journal_, middle - 1, tables_.applied());
     if (!stamp && stamp.error().code != "cursor.expired") return stamp.error();
     if (stamp && (!stamp->given() || *stamp > time)) {
       high = middle;
       found = std::max(time, *stamp);
     } else {
       low = middle + 1;
+      before = stamp ? *stamp : timestamp();
       is_hidden = !stamp && middle > 1;  // entry 1 is a configuration
     }
   }
-  return is_hidden ? time : found;
+  return std::pair(before, is_hidden ? time : found);
 }
 
 void plant_host::time_went_back() {
@@ -197,12 +191,15 @@ void plant_host::time_went_back() {
 }
 
 /// A single node cannot tell a long stop from a wrong clock. In the second case, clients still
-/// repeat the keys that now look old. So a jump ages them by at most 12 of their 14 days. A lower
+/// repeat the keys that now look old. So jumps age no key beyond 12 of its 14 days. A lower
 /// limit would move the horizon, and reject keys that clients have queued during a real stop.
 void plant_host::note_time_jump(timestamp now) {
   if (noting_jump_ || !pipeline_.has_queued() || tables_.window().size() == 0) return;
   const auto jump_us = real_time(now).micros() - tables_.stamp().micros();
-  const auto excess_us = jump_us - options_.window.age_us_max / 7 * 6;
+  const auto reserve_us = options_.window.age_us_max / 7;
+  if (jump_us <= reserve_us) return;
+  const auto age_us = real_time(now).micros() - tables_.window().first_stamp().micros();
+  const auto excess_us = std::min(jump_us, age_us + reserve_us - options_.window.age_us_max);
   if (excess_us <= 0 || !port_->allows(feature::time_set_back)) return;
   engine::RecordT r;
   r.source = engine::Source::host;

@@ -177,6 +177,11 @@ std::uint64_t idempotency_window::first_index() const {
   return live_ == 0 ? 0 : rows_[position(first_)].index;
 }
 
+timestamp idempotency_window::first_stamp() const {
+  if (live_ == 0) return {};
+  return timestamp::from_micros(std::int64_t{stamps_[position(first_)]} * 1'000'000);
+}
+
 bytes idempotency_window::entry_row(std::uint64_t index) const {
   std::size_t low = 0;
   std::size_t high = live_;

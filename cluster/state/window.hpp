@@ -58,6 +58,8 @@ class idempotency_window {
   [[nodiscard]] std::size_t size() const { return live_; }
   /// First entry that still has ids; rows of the state environment below it are void.
   [[nodiscard]] std::uint64_t first_index() const;
+  /// Of the oldest key; not given if there is none.
+  [[nodiscard]] timestamp first_stamp() const;
   /// Stamp of the youngest entry that was evicted; 0 = none was.
   [[nodiscard]] timestamp horizon() const { return horizon_; }
 
