@@ -22,7 +22,9 @@
 #include "actors/inventory/records/movement_keys.hpp"
 #include "actors/inventory/scoped/scope_holds.hpp"
 #include "actors/inventory/unit_places.hpp"
+#include "actors/masterdata/material.hpp"
 #include "actors/policy/plant_time.hpp"
+#include "actors/policy/wrong_times.hpp"
 
 namespace millrace::actors {
 
@@ -403,9 +405,32 @@ result<void> batch::evolve(schema::state& state, const schema::event& event, evo
   return {};
 }
 
+/// A timer keeps its duration across `set-time-back`, so it fires in time to correct a shelf life
+/// that started at a wrong stamp.
+static void correct_late_expiry(batches::step& s) {
+  if (!has_fired_early(s.ctx, s.next.expires)) return;
+  const auto* known = s.ctx.look_up<material>(s.next.material);
+  if (known == nullptr || known->shelf_life_days == 0) return;
+  const auto shelf_life_ms = std::int64_t{86'400'000} * known->shelf_life_days;
+  const auto start = s.next.expires.plus_ms(-shelf_life_ms);
+  const auto times = time_bounds_of(s.ctx);
+  for (const auto& wrong : times.all) {
+    if (start < wrong.from || wrong.until < start) continue;
+    millrace::batch::ExpiryChangedT event;
+    event.dated = true;
+    event.fresher = s.next.fresher;
+    event.expires = (wrong.happened_after.given() ? wrong.happened_after : wrong.set_back_to)
+                        .plus_ms(shelf_life_ms);
+    event.reason = "The shelf life started under a wrong clock.";
+    s.emit(std::move(event));
+    return;
+  }
+}
+
 decision<batch::schema> batch::on_timer(const schema::state& state, std::string_view name,
                                         context& ctx) {
   batches::step s(ctx, state);
+  if (name == "expiry") correct_late_expiry(s);
   if (name == "expiry") batches::watch_expiry(s);
   if (name == batches::task::early_uses) batches::check_early_uses(s);
   if (name == "concession") batches::watch_concession(s);

@@ -170,7 +170,7 @@ void give_stock_back(step& s, lot::ConsumptionReversedT event, const lot::Moveme
   const auto used_at = time_of_use(s, event.order, event.report);
   const bool suspect =
       !row.hold.empty() || std::ranges::any_of(s.next.holds, [&](const auto& hold) {
-        return hold.cleared_at.given() && used_at < hold.cleared_at;
+        return hold.cleared_at.given() && earliest_time(s.ctx, used_at) < hold.cleared_at;
       });
   for (auto& line : event.returned)
     line.type = suspect ? lot::StockType::blocked : usable_type(s.next, line.type);

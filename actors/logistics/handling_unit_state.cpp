@@ -1,6 +1,8 @@
 // A handling unit's status, location and shipment are what its contents have in common.
 #include "actors/logistics/handling_unit_state.hpp"
 
+#include "actors/policy/wrong_times.hpp"
+
 #include <algorithm>
 #include <set>
 
@@ -94,7 +96,7 @@ whole_contents contents_of(context& ctx, std::string_view id, const hu::StateT& 
        !open.empty(); ++out.handling_units) {
     const auto [name, unit] = open.back();
     open.pop_back();
-    out.last_unpacked_at = std::max(out.last_unpacked_at, unit->last_unpacked_at);
+    out.last_unpacked_at = std::max(out.last_unpacked_at, latest_time(ctx, unit->last_unpacked_at));
     for (const auto& one : unit->contents) {
       if (!one.batch.empty())
         add_stock(out.stock, one, name);

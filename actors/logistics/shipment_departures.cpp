@@ -23,8 +23,8 @@ struct item_part {
   goods::AllocationT part;
 };
 
-bool predates(timestamp occurred_at, const goods::RevokedT& revoked) {
-  return occurred_at.given() && !revoked.hold.empty() && occurred_at < revoked.at &&
+bool predates(timestamp occurred_at, const goods::RevokedT& revoked, const time_bounds& times) {
+  return occurred_at.given() && !revoked.hold.empty() && occurred_at < times.latest(revoked.at) &&
          revoked.allocation->status == AllocationStatus::picked;
 }
 
@@ -32,7 +32,8 @@ bool predates(timestamp occurred_at, const goods::RevokedT& revoked) {
 /// revoked allocation and its replacement cannot both have left, so each is taken only if it fits.
 /// `with_revoked` also takes those that were revoked before that time.
 std::vector<item_part> parts_at(const goods::StateT& state, const goods::ItemStateT& item,
-                                timestamp occurred_at, bool with_revoked) {
+                                timestamp occurred_at, bool with_revoked,
+                                const time_bounds& times) {
   auto room = item.quantity - item.departed;
   std::set<std::string_view> lots;
   std::vector<item_part> out;
@@ -44,7 +45,7 @@ std::vector<item_part> parts_at(const goods::StateT& state, const goods::ItemSta
   for (const auto& part : item.allocations)
     if (part.status == AllocationStatus::shipped) room -= part.quantity;
   for (const auto& one : state.revoked)
-    if (one.item == item.item && predates(occurred_at, one)) take(*one.allocation);
+    if (one.item == item.item && predates(occurred_at, one, times)) take(*one.allocation);
   for (const auto& part : item.allocations)
     if (part.status != AllocationStatus::shipped) take(part);
   for (auto i = state.revoked.size(); with_revoked && i-- > 0;)
@@ -268,6 +269,8 @@ void depart(step& s, goods::DepartureReportedT event) {
   ask.stock = event.stock;
   ask.pieces = std::move(pieces);
   ask.occurred_at = gone.occurred_at;
+  if (!movement_key::is_senders_report(ask.report) && in_force(s.ctx, feature::fact_keys))
+    ask.command = gone.command;
   const auto batch = gone.batch;
   const auto position = std::to_string(s.next.departures.size());
   const auto number = requests::open(s, std::move(event));
@@ -460,7 +463,7 @@ made record(step& s, const goods::ReportDepartureT& c, listed_by source) {
 /// Records everything that is or was allocated.
 made record_allocated(step& s, goods::ReportDepartureT c) {
   if (s.next.life == Life::shipped) return s.done();
-  c.lines = allocated_lines(s.next, c.occurred_at);
+  c.lines = allocated_lines(s.next, c.occurred_at, time_bounds_of(s.ctx));
   if (c.lines.empty())
     return made::refuse(Refusal::not_allocated,
                         "Nothing is allocated, so the lots that have left are not known. Send "
@@ -533,11 +536,11 @@ std::string report_at_lot(const goods::DepartureT& departure) {
                              : departure.report + '#' + std::to_string(departure.line + 1);
 }
 
-std::vector<goods::DepartedLineT> allocated_lines(const goods::StateT& state,
-                                                  timestamp occurred_at) {
+std::vector<goods::DepartedLineT> allocated_lines(const goods::StateT& state, timestamp occurred_at,
+                                                  const time_bounds& times) {
   std::vector<goods::DepartedLineT> out;
   for (const auto& item : state.items)
-    for (const auto& one : parts_at(state, item, occurred_at, true)) {
+    for (const auto& one : parts_at(state, item, occurred_at, true, times)) {
       auto& line = out.emplace_back();
       line.item = item.item;
       line.material = item.material;
@@ -602,11 +605,11 @@ made record_past(step& s, const goods::RecordPastT& c) {
 bool left_before_hold(const goods::StateT& state, timestamp occurred_at) {
   if (state.life == Life::cancelled || state.life == Life::shipped ||
       std::ranges::none_of(state.revoked,
-                           [&](const auto& one) { return predates(occurred_at, one); }))
+                           [&](const auto& one) { return predates(occurred_at, one, {}); }))
     return false;
   return std::ranges::all_of(state.items, [&](const auto& item) {
     auto sum = gone_of(item);
-    for (const auto& one : parts_at(state, item, occurred_at, false))
+    for (const auto& one : parts_at(state, item, occurred_at, false, {}))
       if (one.part.status == AllocationStatus::picked) sum += one.part.quantity;
     return sum >= item.quantity || is_withdrawn(item);
   });

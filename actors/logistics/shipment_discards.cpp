@@ -32,7 +32,8 @@ void log_discarded_departure(step& s, std::uint32_t number, std::string_view cod
 }
 
 made log_discarded_report(step& s, goods::ReportDepartureT c) {
-  if (c.lines.empty() && c.handling_units.empty()) c.lines = allocated_lines(s.next, c.occurred_at);
+  if (c.lines.empty() && c.handling_units.empty())
+    c.lines = allocated_lines(s.next, c.occurred_at, time_bounds_of(s.ctx));
   if (c.lines.empty()) c.lines.emplace_back();  // it may have taken any lot
   std::vector<discards::entry> entries;
   entries.reserve(c.lines.size());

@@ -7,6 +7,7 @@
 #include "actors/common/draft.hpp"
 #include "actors/common/requests.hpp"
 #include "actors/logistics/shipment_state.hpp"
+#include "actors/policy/wrong_times.hpp"
 #include "schemas/inventory/batch_kind.hpp"
 
 namespace millrace::actors::shipments {
@@ -62,7 +63,8 @@ void conclude(step& s);
 void depart_in_operation(step& s, const std::string& item, const goods::AllocationT& part);
 /// What a report without lines means: everything that is or was allocated.
 [[nodiscard]] std::vector<goods::DepartedLineT> allocated_lines(const goods::StateT& state,
-                                                                timestamp occurred_at);
+                                                                timestamp occurred_at,
+                                                                const time_bounds& times = {});
 /// An allocation as a departure without a report, at the time of the running operation.
 [[nodiscard]] goods::DepartureT departure_of(const goods::StateT& state, const std::string& item,
                                              const goods::AllocationT& part);

@@ -11,6 +11,7 @@
 #include "actors/inventory/stock.hpp"
 #include "actors/policy/keep_owned.hpp"
 #include "actors/policy/rules.hpp"
+#include "actors/policy/wrong_times.hpp"
 #include "cluster/feature_level.hpp"
 #include "schemas/masterdata/master_data_sync_kind.hpp"
 
@@ -56,7 +57,8 @@ void come_up(made& d, const StateT& state, const DownT& down, timestamp at, cont
   CameUpT event;
   event.downtime = down.downtime;
   event.at = at;
-  event.seconds = static_cast<std::uint64_t>((at.micros() - down.since.micros()) / 1'000'000);
+  const auto since = std::min(at, latest_time(ctx, down.since));
+  event.seconds = static_cast<std::uint64_t>((at.micros() - since.micros()) / 1'000'000);
   event.planned = down.planned;
   event.by = by_whom(ctx);
   d.emit(std::move(event));
@@ -178,7 +180,7 @@ made report_up(const StateT& state, const ReportUpT& c, context& ctx) {
     return made::refuse(Refusal::belongs_to_maintenance,
                         "Complete maintenance order " + down->maintenance + " instead.");
   const auto at = c.occurred_at.given() ? c.occurred_at : ctx.now();
-  if (at < down->since)
+  if (certainly_before(ctx, at, down->since))
     return made::refuse(Refusal::times_invalid,
                         "The downtime began " + down->since.to_string() + ", after that.");
   made d;
@@ -274,7 +276,7 @@ made complete(const StateT& state, const CompleteMaintenanceT& c, context& ctx) 
   if (!expect(state, c.order, MaintenanceStatus::in_progress, d, ctx)) return d;
   const auto* down = find_down(state.downs, c.order);
   const auto at = c.occurred_at.given() ? c.occurred_at : ctx.now();
-  if (down != nullptr && at < down->since)
+  if (down != nullptr && certainly_before(ctx, at, down->since))
     return made::refuse(Refusal::times_invalid,
                         "The maintenance began " + down->since.to_string() + ", after that.");
   MaintenanceCompletedT event;

@@ -80,6 +80,7 @@ class scope_search {
     asked_.emplace(given_, std::string(s_.ctx.plant()), plant_time_zone(s_.ctx));
     asked_->is_local = home_ != enterprise_plant;
     const auto* site = s_.ctx.look_up_state<millrace::plant::schema>(s_.ctx.plant());
+    if (site != nullptr) asked_->add_wrong_dates(site->wrong_times);
     auto plan = scopes::searches_for(*asked_, site != nullptr && site->dated, progress_.begun_at);
     named_ = std::move(plan.lots);
     steps_ = std::move(plan.orders);
@@ -101,6 +102,7 @@ class scope_search {
 
   void take_page(const answer& a) {
     read_plan();
+    if (progress_.step >= steps_.size()) return;  // `set-time-back` is about to repeat the search
     millrace::order::ReportWorkT request;
     request.hold = id_;
     for (const auto id : a.found) {

@@ -12,6 +12,7 @@
 #include "actors/common/waiters.hpp"
 #include "actors/policy/rules.hpp"
 #include "cluster/feature_level.hpp"
+#include "schemas/masterdata/supplier_kind.hpp"
 #include "schemas/time_zone.hpp"
 
 namespace millrace::actors {
@@ -221,8 +222,15 @@ made confirm_provisional(const ConfirmProvisionalT& c, context& ctx) {
   return d;
 }
 
-made note_time_set_back(const NoteTimeSetBackT& c) {
+made note_time_set_back(const NoteTimeSetBackT& c, context& ctx) {
   made d;
+  // The supplier `*` keeps the standing holds. Their periods now cover the wrong dates.
+  if (const auto* keeper = ctx.look_up_state<millrace::supplier::schema>("*"))
+    for (const auto& standing : keeper->containments) {
+      millrace::supplier::WorkFoundT search_again;
+      search_again.containment = standing.containment;
+      if (standing.search) d.tell<millrace::supplier::schema>("*", search_again, Lane::hold);
+    }
   TimeSetBackT event;
   event.times = std::make_unique<WrongTimesT>(*c.times);
   event.reason = c.reason;
@@ -312,7 +320,7 @@ decision<plant::schema> plant::decide(const schema::state& state, const schema::
     case Command::SetTimeBack:  // the host executes it: cluster/host/host_time.cpp
       return made::refuse_with("request.invalid", "Send set-time-back to the plant itself.");
     case Command::NoteTimeSetBack:
-      return note_time_set_back(*command.AsNoteTimeSetBack());
+      return note_time_set_back(*command.AsNoteTimeSetBack(), ctx);
     case Command::NONE:
       break;
   }

@@ -307,7 +307,9 @@ decision<capa::schema> capa::on_timer(const schema::state& state, std::string_vi
   const bool check = name == capas::check_timer;
   const auto action = check ? std::string_view() : name.substr(capas::action_timer.size());
   if (state.status == millrace::capa::Status::closed) return s.done();
-  if (check && !state.checks.empty() && state.checks.back().at >= state.check_due) return s.done();
+  if (check && !state.checks.empty() &&
+      earliest_time(ctx, state.checks.back().at) >= state.check_due)
+    return s.done();
   timestamp due = state.check_due;
   for (const auto& one : state.actions)
     if (!check && one.action == action) due = one.due;

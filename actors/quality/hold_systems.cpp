@@ -5,6 +5,7 @@
 #include "actors/inventory/bookings.hpp"
 #include "actors/inventory/stock.hpp"
 #include "actors/inventory/stock_lines.hpp"
+#include "actors/policy/wrong_times.hpp"
 #include "actors/quality/hold_step.hpp"
 #include "cluster/api/bindings.hpp"
 #include "schemas/platform/endpoint_set_kind.hpp"
@@ -409,8 +410,8 @@ void send_again(step& s, const process::SendAgainT& c) {
       }
       // For an unbound system the platform acknowledges at once. A later acknowledgement is that of
       // a delivery that onboarding or a mapping kept back on purpose.
-      const bool missed =
-          one.by_platform && one.asked_at == one.acknowledged_at && one.asked_at > c.known_until;
+      const bool missed = one.by_platform && one.asked_at == one.acknowledged_at &&
+                          one.asked_at > latest_time(s.ctx, c.known_until);
       if (!s.ctx.bound(one.system) || (one.by_platform && !missed)) left_out.insert(one.system);
       if (!s.ctx.bound(one.system) || (one.by_platform ? !missed : c.unsent_only)) continue;
       const auto events = s.d.events.size();

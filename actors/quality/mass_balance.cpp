@@ -12,6 +12,7 @@
 #include "actors/inventory/made_from.hpp"
 #include "actors/inventory/records/movement_keys.hpp"
 #include "actors/inventory/stock.hpp"
+#include "actors/policy/wrong_times.hpp"
 #include "schemas/production/order_generated.h"
 
 namespace millrace::actors {
@@ -179,11 +180,17 @@ lot_account::lot_account(const millrace::batch::State& state, timestamp stamp)
 }
 
 void lot_account::add_movement(std::string_view key, const millrace::batch::MovementRow& row) {
+  add_movement(key, row, {});
+}
+
+void lot_account::add_movement(std::string_view key, const millrace::batch::MovementRow& row,
+                               const time_bounds& times) {
   if (row.reversed() || (row.put() != nullptr && row.put()->size() != 0)) return;
-  const timestamp at = value_of(row.at());
-  last_issue_at = std::max(last_issue_at, at);
+  const timestamp stamp = value_of(row.at()), at = times.latest(stamp);
+  last_issue_at = std::max(last_issue_at, stamp);
   // A row that is newer than the state is not in the state's totals.
-  const decimal quantity = at > changed_at ? decimal() : value_of(row.quantity());
+  const decimal quantity =
+      times.earliest(stamp) > times.latest(changed_at) ? decimal() : value_of(row.quantity());
   if (key.starts_with(movement_key::consumptions)) {
     key.remove_prefix(key.find('\x1f') + 1);
     const auto id = key.substr(0, key.find('\x1f'));

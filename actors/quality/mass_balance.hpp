@@ -15,6 +15,8 @@ struct StateT;
 
 namespace millrace::actors {
 
+struct time_bounds;
+
 inline constexpr std::string_view count_tolerance_rule = "recall.count_tolerance_percent";
 
 struct order_use {
@@ -70,6 +72,8 @@ struct lot_account {
   lot_account() = default;
   lot_account(const millrace::batch::State& state, timestamp stamp);
   /// Takes a row of `movements`. Rows must come in the order of their keys.
+  void add_movement(std::string_view key, const millrace::batch::MovementRow& row,
+                    const time_bounds& times);
   void add_movement(std::string_view key, const millrace::batch::MovementRow& row);
   /// Call after the movements.
   void add_explanation(const millrace::batch::ExplanationRowT& row);

@@ -7,6 +7,7 @@ import threading
 import time
 import unittest
 import urllib.parse
+import uuid
 
 import wrong_clock_test
 from gaps import back_up, restore
@@ -16,6 +17,8 @@ from wrong_clock_test import DAY_S, HOUR_S, PAUSE, from_now, set_clock
 
 MONTH_S = 31 * DAY_S
 SET_BACK = "/v1/plants/p/set-time-back"
+ONE = {"quantity": "1", "unit": "EA"}
+SIGNED = {"signature": {"meaning": "approval", "reason": "checked"}}
 
 
 def lead_s(text):
@@ -203,6 +206,225 @@ class SingleNode(Case):
         self.assertEqual(code("erp"), "command.not_owner")
         self.assertEqual([code(headers={"Idempotency-Key": "once"}) for _ in range(2)], ["accepted"] * 2)
         self.assertEqual(code(), "plant.not_ahead")
+
+
+class InTheFuture(Case):
+    def setUp(self):
+        self.start(0, timeout_s=HOUR_S)
+        self.send("erp", "materials/P/define", revision="A", base_unit="EA", routing=[{"operation": "10"}])
+        self.boot(MONTH_S)
+
+    def send(self, system, path, /, **body):
+        self.cluster.must(system, "p", path, body)
+
+    def release_order(self, *components):
+        self.send("erp", "orders/O/create", material="P", quantity="5", unit="EA", components=components)
+        self.send("erp", "orders/O/request-release")
+
+    def consume(self, report, lot):
+        self.send("mes", "orders/O/report-consumption", report=report, batch=lot, **LOT)
+
+
+class LaterCommands(InTheFuture):
+    def test_a_downtime_can_end(self):
+        self.send("erp", "work-centers/W/define", name="Press")
+        self.send("mes", "work-centers/W/report-down", downtime="D", reason="leak")
+        self.come_back()
+        self.send("mes", "work-centers/W/report-up", downtime="D")
+        state = self.cluster.state("p", "work-centers/W")
+        self.assertFalse(state.get("downs"))
+        self.assertLess(int(state.get("down_seconds", 0)), HOUR_S)
+
+    def test_a_repacked_pallet_can_depart(self):
+        self.receive("A")
+        for command in "pack", "unpack", "pack":
+            self.send("wms", f"handling-units/U/{command}", lines=[ONE | {"batch": "A"}])
+        self.come_back()
+        self.send("wms", "shipments/S/report-departure", report="D", customer="C", handling_units=["U"], occurred_at=from_now(60))
+        self.assertEqual(self.cluster.state("p", "batches/A")["shipped"], "1")
+
+    def test_the_replacement_of_a_held_lot_is_recorded_as_shipped(self):
+        def pick(lot):
+            self.receive(lot)
+            self.send("wms", "shipments/S/allocate", item="1", batch=lot, **ONE)
+            self.send("wms", "shipments/S/pick")
+
+        self.send("erp", "shipments/S/plan", customer="C", items=[LOT | {"item": "1"}])
+        pick("A")
+        self.hold("A")
+        eventually("the allocation is revoked", lambda: self.cluster.state("p", "shipments/S").get("revoked"))
+        self.come_back()
+        pick("B")
+        self.send("wms", "shipments/S/ship", fact=True, occurred_at=from_now(60))
+        self.assertEqual([self.cluster.state("p", f"batches/{lot}").get("shipped", "0") for lot in "AB"], ["0", "1"])
+
+    def test_the_release_of_a_lot_does_not_cover_stock_that_was_with_an_order(self):
+        self.receive("A", quantity="5")
+        self.release_order()
+        self.consume("R", "A")
+        self.send("mes", "orders/O/report-production", report="F", batch="F", **ONE)
+        self.come_back()
+        self.hold("A")
+        self.send("qms", "batches/A/release-hold", hold="A", reason="tested", this_lot_only=True)
+        self.send("mes", "orders/O/reverse-consumption", report="R")
+        stock = self.cluster.state("p", "batches/A")["stock"]
+        self.assertEqual({one["type"]: one["quantity"] for one in stock}, {"unrestricted": "5", "blocked": "1"})
+
+    def test_a_run_uses_the_recipe_revision_that_was_approved_last(self):
+        def approve(revision):
+            self.send("plm", "recipes/R/define", revision=revision, material="P", batch_size="1", unit="EA", phases=[{"phase": "X"}])
+            self.send("qms", "recipes/R/approve", revision=revision, effective_from=from_now(-DAY_S), **SIGNED)
+
+        approve("A")
+        self.come_back()
+        approve("B")
+        approve("C")
+        self.send("plm", "recipes/R/obsolete", revision="C", reason="mistake")
+        self.assertEqual(self.cluster.state("p", "recipes/R")["approved"], "B")
+        self.release_order()
+        self.send("mes", "batch-runs/B/create", order="O", recipe="R", **ONE)
+        self.assertEqual(self.cluster.state("p", "batch-runs/B")["revision"], "B")
+
+    def test_a_second_effectiveness_check_becomes_overdue(self):
+        def plan(action, **fields):
+            self.send("qms", "capas/C/record-root-cause", root_cause=action)
+            self.send("qms", "capas/C/plan-actions", actions=[{"action": action, "text": "repair"}], **fields)
+            self.send("qms", "capas/C/complete-action", action=action, evidence="done", person="ann")
+
+        self.send("qms", "capas/C/open", title="cracks")
+        plan("1")
+        self.send("qms", "capas/C/check-effectiveness", effective=False, note="cracks again", person="bob", **SIGNED)
+        self.come_back()
+        plan("2", check_due=from_now(DAY_S))
+        self.boot(2 * DAY_S)
+        eventually("the check is overdue", lambda: self.cluster.state("p", "capas/C").get("overdue"))
+
+    def test_a_refused_push_is_reported(self):
+        rules = [{"commands": [{"kind": "batch", "id": "{/lot}", "command": "set-reference", "body": {"erp_id": "{/id}"}}]}]
+        mapping = {"mapping": "wms", "version": 1, "inbound": {"key": "{/id}", "rules": rules}}
+        self.send("ops", "endpoints", name="wms", system="wms", connector="rest", direction="in", settings={"mapping": mapping})
+        self.come_back()
+
+        def is_reported():
+            self.cluster.request("POST", "/v1/plants/p/endpoints/wms/records", {"id": "1"}, "nobody")
+            return "push_refused" in str(self.cluster.get("/v1/plants/p/endpoints/wms"))
+
+        eventually("the endpoint shows it", is_reported)
+
+    def test_a_standing_hold_takes_the_lots_that_may_be_from_its_period(self):
+        for hold, end_s in ("earlier", -DAY_S), ("H", HOUR_S):
+            period = f"received={from_now(-2 * DAY_S)}..{from_now(end_s)}"
+            done = run("hold", "place", f"p/{hold}", period, "reason=cracks", "--key", hold, "--url", self.cluster.url)
+            self.assertEqual(done.returncode, 0, done.stderr)
+        self.receive("A", supplier="ACME")
+        self.assertEqual(self.free("A"), "1")
+        self.come_back()
+        eventually("the lot is held", lambda: self.free("A") == "0")
+        self.assertEqual([one["hold"] for one in self.cluster.state("p", "batches/A")["holds"]], ["H"])
+        doubt, = self.cluster.get(f"/v1/views/recall?{urllib.parse.quote(period, safe='=')}&supplier=ACME")["doubts"]
+        self.assertIn("p/A", str(doubt))
+
+    def test_a_shelf_life_keeps_its_duration(self):
+        self.send("erp", "materials/S/define", revision="A", base_unit="EA", shelf_life_days=1)
+        self.receive("A", material="S")
+        self.receive("B", material="S", expires=from_now(MONTH_S + HOUR_S))
+        self.come_back()
+        self.assertEqual(self.free("A"), "1")
+        self.boot(DAY_S + HOUR_S)
+        eventually("A expires", lambda: self.free("A") == "0")
+        self.assertEqual(self.free("B"), "1")
+
+    def test_several_jumps_lose_no_key(self):
+        for days in 0, 3, 30, 35:
+            self.boot(MONTH_S + days * DAY_S)
+            self.receive(f"L{days}")
+        self.come_back()
+        self.receive("L0")
+        self.assertEqual(self.free("L0"), "1")
+
+    def test_the_keys_of_a_hold_and_of_set_time_back_do_not_expire(self):
+        def post(path, body, system):
+            key = uuid.UUID(f"{int((time.time() - MONTH_S) * 1000):012x}70008{0:015x}")
+            return self.cluster.request("POST", f"/v1/plants/p/{path}", body, system, {"Idempotency-Key": str(key)})
+
+        self.receive("A")
+        self.assertIn("a clock is wrong", post("batches/B/receive", LOT, "erp").json["detail"])
+        post("batches/A/place-hold", {"hold": "H", "type": "quality", "reason": "cracks"}, "qms")
+        self.assertEqual(self.free("A"), "0")
+        self.boot(0)
+        post("set-time-back", {"now": from_now(0), "reason": "test"}, "ops")
+        self.assert_time_is_real("C")
+
+
+class LaterDoubts(InTheFuture):
+    def setUp(self):
+        super().setUp()
+        self.receive("A", quantity="20", supplier="ACME", supplier_lot="S")
+
+    def doubts(self):
+        return {one["cause"]: one["id"] for one in self.cluster.get("/v1/views/recall?supplier=ACME&supplier_lot=S")["doubts"]}
+
+    def sign(self, *causes):
+        """Exactly these doubts are open, and their signatures end them."""
+        eventually(f"the doubts are {causes}", lambda: set(self.doubts()) == set(causes))
+        for doubt in self.doubts().values():
+            self.send("qms", "batches/A/explain-difference", explanation=uuid.uuid4().hex, reason="checked", doubt=doubt, **SIGNED)
+        self.assertEqual(self.doubts(), {})
+
+    def produce(self, report):
+        self.send("mes", "orders/O/report-production", report=report, batch="F", **ONE)
+
+    def test_a_wrong_date_hides_no_output_from_after_a_signature(self):
+        self.release_order(LOT | {"operation": "10"})
+        self.produce("1")
+        self.sign("unreported_input")
+        self.produce("2")
+        self.come_back()
+        self.sign("unreported_input", "wrong_clock")
+        self.produce("3")
+        self.sign("unreported_input")
+
+    def test_evidence_that_is_rightly_dated_in_the_range_needs_its_own_signature(self):
+        self.boot(MONTH_S + 2 * DAY_S)
+        self.release_order(LOT | {"operation": "10"})
+        self.produce("1")
+        self.come_back()
+        self.sign("unreported_input", "wrong_clock")
+        self.boot(MONTH_S + DAY_S)
+        self.produce("2")
+        self.sign("unreported_input")
+
+    def test_a_wrong_date_hides_no_return(self):
+        def take_back(receipt):
+            self.send("erp", "batches/R/receive", stock="returns", receipt=receipt, **LOT)
+
+        self.send("wms", "shipments/S/report-departure", report="D", customer="C", lines=[LOT | {"batch": "A"}])
+        take_back("1")
+        self.come_back()
+        self.sign("unknown_return", "wrong_clock")
+        take_back("2")
+        self.sign("unknown_return")
+
+    def test_an_order_without_output_can_be_signed_for(self):
+        self.release_order()
+        self.consume("1", "A")
+        self.come_back()
+        self.send("erp", "orders/O/complete-technically")
+        self.assertEqual(len(self.doubts()), 2)
+        self.send("qms", "batches/A/explain-difference", explanation="E", reason="spilt", order="O", **SIGNED)
+        self.sign("wrong_clock")
+
+    def test_an_earlier_report_does_not_replace_a_discarded_one(self):
+        self.release_order()
+        self.receive("B")
+        self.consume("1", "B")
+        self.produce("F")
+        self.come_back()
+        parked = self.cluster.command("mes", "p", "orders/O/report-consumption", LOT | {"report": "2", "batch": "mistyped"})
+        self.assertEqual(parked.status, 202)
+        found, = eventually("it is listed", lambda: list(self.cluster.items("/v1/exceptions?plant=p")))
+        self.operate(f"/v1/exceptions/{urllib.parse.quote(found['id'])}/discard", {"reason": "wrong lot"})
+        eventually("the recall doubts it", lambda: "discarded_consumption" in self.doubts())
 
 
 class ThreeNodes(Case):

@@ -72,6 +72,21 @@ struct scope {
   std::vector<span> made, received, expires;
   bool is_local = false;  // it applies in no other plant, so nothing arrives as a descendant
 
+  /// Adds the wrong dates of each `set-time-back` to the periods in which their records may have
+  /// been made. Such a record is undecided.
+  template <class WrongTimes>
+  void add_wrong_dates(const std::vector<WrongTimes>& all) {
+    for (auto* periods : {&made, &received}) {
+      const auto stated = std::ssize(*periods);
+      for (const auto& wrong : all)
+        if (std::any_of(periods->begin(), periods->begin() + stated, [&](const span& one) {
+              return one.from <= wrong.set_back_to &&
+                     (!one.until.given() || wrong.happened_after <= one.until);
+            }))
+          periods->push_back(span_of(wrong.from, wrong.until));
+    }
+  }
+
   [[nodiscard]] bool asks_receipts() const {
     return !given.supplier.empty() || !given.supplier_lot.empty() || !received.empty();
   }

@@ -21,13 +21,16 @@ std::string range_name(std::int64_t days, std::int64_t number) {
 }
 
 /// The values of all spans that may overlap the periods. Empty if a full scan is cheaper.
-std::set<std::string> ranges_of(const std::vector<span>& periods, timestamp now) {
+std::set<std::string> ranges_of(const std::vector<span>& periods, std::size_t stated,
+                                timestamp now) {
   std::set<std::string> out;
-  for (const auto& period : periods) {
+  for (std::size_t n = 0; n < periods.size(); ++n) {
+    const auto& period = periods[n];
     // An indexed instant may stand for the day that it starts, which can have 25 hours.
     const auto first = day_number(period.from) - 2;
     auto last = day_number(now) + 2;
     if (period.until.given()) last = std::min(last, day_number(period.until));
+    if (n >= stated) last = day_number(period.until);  // wrong dates lie in the future
     if (last - first > static_cast<std::int64_t>(day_searches_max)) return {};
     out.emplace(any_day);
     for (const auto days : range_days)
@@ -77,8 +80,8 @@ search_plan searches_for(const scope& asked, bool by_day, timestamp now) {
   const bool by_origin = given.expires.empty();
   by_day &= by_origin;
   const auto none = std::set<std::string>();
-  const auto made = by_day ? ranges_of(asked.made, now) : none;
-  const auto received = by_day ? ranges_of(asked.received, now) : none;
+  const auto made = by_day ? ranges_of(asked.made, given.made.size(), now) : none;
+  const auto received = by_day ? ranges_of(asked.received, given.received.size(), now) : none;
   search_plan out;
   if (!given.contains.empty())
     add(out.orders, "order", "unreported", names{"inputs", "inputs at a location"});

@@ -13,12 +13,15 @@ finding undecided(std::string_view because) { return {verdict::undecided, becaus
 finding if_so(bool condition) { return condition ? matches : finding(); }
 
 /// `is_exact`: the fact lasted for all of `when`. Otherwise it happened at some point of it.
+/// The periods after the first `stated` ones are those of `scope::add_wrong_dates`.
 finding within(const std::vector<span>& periods, const span& when, bool is_exact,
-               std::string_view because) {
+               std::string_view because, std::size_t stated = SIZE_MAX) {
   auto best = if_so(periods.empty());
-  for (const auto& period : periods) {
+  for (std::size_t n = 0; n < periods.size(); ++n) {
+    const auto& period = periods[n];
     const bool has_end = period.until.given();
     if (when.until < period.from || (has_end && when.from > period.until)) continue;
+    if (n >= stated) return undecided("a wrong clock may have given its date");
     if (is_exact || (when.from >= period.from && (!has_end || when.until <= period.until)))
       return matches;
     best = undecided(because);
@@ -30,7 +33,8 @@ finding judge_receipt(const scope& asked, const receipt& one) {
   const auto source = judge_source(asked, one);
   if (!one.when) return asked.received.empty() ? source : finding();
   return std::min(source,
-                  within(asked.received, *one.when, false, "the time of its receipt is not exact"));
+                  within(asked.received, *one.when, false, "the time of its receipt is not exact",
+                         asked.given.received.size()));
 }
 
 /// Stock that came by a receipt was made before it, at a time that nobody has reported. That
@@ -115,8 +119,9 @@ finding judge_work(const scope& asked, const millrace::batch::WorkT& work) {
     place = undecided("no report says on which equipment it was made");
   if (!wanted.empty() && work.presumed)
     place = std::min(place, undecided("the scope and its report may name a line and its machine"));
-  const auto time = within(asked.made, span_of(work.from, work.until), work.exact,
-                           "no report says exactly when the work on it was done");
+  const auto time =
+      within(asked.made, span_of(work.from, work.until), work.exact,
+             "no report says exactly when the work on it was done", asked.given.made.size());
   const auto lot =
       work.shared ? undecided("its order has such work, which no posted report assigns to a lot")
                   : matches;

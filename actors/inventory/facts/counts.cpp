@@ -10,6 +10,7 @@
 #include "actors/inventory/held/held_stock.hpp"
 #include "actors/inventory/lines/names.hpp"
 #include "actors/inventory/stock_rules.hpp"
+#include "actors/policy/wrong_times.hpp"
 #include "cluster/feature_level.hpp"
 
 namespace millrace::actors::batches {
@@ -205,6 +206,7 @@ made explain_difference(step& s, const lot::ExplainDifferenceT& c) {
   record->material = c.material;
   record->order = c.order;
   record->doubt = c.doubt;
+  record->set_backs = static_cast<std::uint32_t>(time_bounds_of(s.ctx).all.size());
   record->reason = c.reason;
   record->by = by_whom(s.ctx);
   record->at = s.ctx.now();

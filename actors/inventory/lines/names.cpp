@@ -6,6 +6,7 @@
 #include "actors/inventory/portions/decisions.hpp"
 #include "actors/inventory/records/movement_keys.hpp"
 #include "actors/inventory/unit_places.hpp"
+#include "actors/policy/wrong_times.hpp"
 
 namespace millrace::actors::batches {
 namespace {
@@ -182,7 +183,8 @@ std::optional<marked::stock_list> aim_reversal(step& s, const std::string& id,
   };
   // Usable stock can stand in for what has been used. Another arrival's stopped stock cannot, or
   // its pieces would become usable.
-  const auto can_stand_in = [may_be_own, at = row.at](const marked::mark& one) {
+  const auto can_stand_in = [may_be_own,
+                             at = earliest_time(s.ctx, row.at)](const marked::mark& one) {
     return may_be_own(one) || marked::is_usable(one.type) ||
            (one.from.receipt.empty() && one.from.at <= at);
   };

@@ -10,6 +10,7 @@
 #include "actors/masterdata/standing_scopes.hpp"
 #include "actors/masterdata/supplier_parts.hpp"
 #include "actors/policy/plant_time.hpp"
+#include "actors/policy/wrong_times.hpp"
 #include "cluster/lookups.hpp"
 
 namespace millrace::actors::batches {
@@ -159,6 +160,7 @@ bool brings_evidence(const lot::EventUnion& event) {
 scopes::scope in_own_plant(step& s, const scope_hold& standing, const scopes::definition& given) {
   scopes::scope out(given, std::string(s.ctx.plant()), plant_time_zone(s.ctx));
   out.is_local = standing.hold->hold->home != enterprise_plant;
+  out.add_wrong_dates(time_bounds_of(s.ctx).all);
   return out;
 }
 

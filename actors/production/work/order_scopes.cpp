@@ -6,6 +6,7 @@
 #include "actors/common/paging.hpp"
 #include "actors/masterdata/standing_scopes.hpp"
 #include "actors/policy/plant_time.hpp"
+#include "actors/policy/wrong_times.hpp"
 #include "actors/production/work/equipment_list.hpp"
 #include "actors/production/work/output_work.hpp"
 #include "cluster/feature_level.hpp"
@@ -79,8 +80,11 @@ scopes::output_work work_under(const std::vector<scope_hold>& holds,
   };
   for (const auto& standing : holds)
     for (const auto& given : standing.scopes)
-      if (scopes::asks_orders(given))
-        add_work(out, {given, std::string(ctx.plant()), zone}, reports, machines);
+      if (scopes::asks_orders(given)) {
+        scopes::scope asked(given, std::string(ctx.plant()), zone);
+        asked.add_wrong_dates(time_bounds_of(ctx).all);
+        add_work(out, asked, reports, machines);
+      }
   return out;
 }
 

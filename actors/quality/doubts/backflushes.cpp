@@ -1,6 +1,8 @@
 // Compares the time and location of each backflush with the places of the recalled lots.
 #include "actors/quality/doubts/backflushes.hpp"
 
+#include "actors/quality/doubts/wrong_clock.hpp"
+
 #include <algorithm>
 
 namespace millrace::actors::doubts {
@@ -76,9 +78,13 @@ class bins {
   /// The cause, and the recalled lot that the backflush may have taken.
   std::optional<std::pair<cause, std::string>> doubt_about(const backflush& one) {
     const auto& location = one.movement.location;
+    auto when = one.when;  // a stay that starts at a wrong stamp began before the correction
+    const auto times = time_bounds_in(known_, query_.plant);
+    for (const auto& wrong : times.all)
+      if (wrong.set_back_to <= one.when.to) when.to = std::max<timestamp>(when.to, wrong.until);
     if (query_.materials.at(material_).overlaps(one.when))
       for (const auto& [lot, history] : recalled_)
-        if (history != nullptr && history->may_have_been_at(location, one.when))
+        if (history != nullptr && history->may_have_been_at(location, when))
           return std::pair(cause("backflush"), lot);
     for (const auto& rest : left_over_)
       if ((location.empty() || rest.location.empty() || rest.location == location) &&

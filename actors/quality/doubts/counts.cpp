@@ -2,6 +2,8 @@
 // A lot whose events are not all there may have had its counts at any time.
 #include "actors/quality/doubts/counts.hpp"
 
+#include "actors/quality/doubts/wrong_clock.hpp"
+
 #include <algorithm>
 #include <array>
 
@@ -29,8 +31,9 @@ bool may_have_gained(records& known, const std::string& plant, const place_histo
                      const records::item& lot) {
   const lot_past past(lot.packed<millrace::batch::State>());
   if (!loser.is_whole()) return past.has_found_stock;
+  const auto booked_at = time_bounds_in(known, plant).earliest(past.booked_at);
   return std::ranges::any_of(loser.counts(), [&](const count& loss) {
-    if (!loss.quantity.is_negative() || !around(loss).overlaps({past.booked_at, lot.stamp}))
+    if (!loss.quantity.is_negative() || !around(loss).overlaps({booked_at, lot.stamp}))
       return false;
     const auto* gainer = known.history(plant, lot.key);
     if (gainer == nullptr) return false;
@@ -45,10 +48,11 @@ bool may_have_gained(records& known, const std::string& plant, const place_histo
 timestamp last_count(records& known, const std::string& plant, const std::string& batch) {
   const auto* history = known.history(plant, batch);
   if (history == nullptr) return {};
+  const auto times = time_bounds_in(known, plant);
   if (history->is_whole())
-    return history->counts().empty() ? timestamp() : history->counts().back().at;
+    return history->counts().empty() ? timestamp() : times.latest(history->counts().back().at);
   const auto* lot = known.actor({plant, "batch", batch});
-  return lot ? lot->stamp : timestamp();
+  return lot ? times.latest(lot->stamp) : timestamp();
 }
 
 reasons held_losses(records& known, const genealogy_index& traced, const recall_ledger& ledger) {
@@ -76,15 +80,16 @@ reasons count_gains(records& known, const genealogy_index& traced, const recall_
     if (!node.serial.empty() || !entry.balance.unexplained.is_positive()) return;
     const auto* loser = known.history(node.plant, node.batch);
     if (loser == nullptr) return;
+    const auto arrived_at = time_bounds_in(known, node.plant).earliest(entry.past.arrived_at);
     reason found{.why = "count_gain",
                  .plant = node.plant,
                  .batch = node.batch,
                  .material = node.material,
                  .quantity = entry.balance.unexplained,
                  .unit = node.unit,
-                 .when = {entry.past.arrived_at, last_count(known, node.plant, node.batch)}};
+                 .when = {arrived_at, last_count(known, node.plant, node.batch)}};
     for (const auto& lot : known.list(node.plant, "batch", "material", node.material))
-      if (lot.stamp >= entry.past.arrived_at && !traced.contains({node.plant, lot.key}) &&
+      if (lot.stamp >= arrived_at && !traced.contains({node.plant, lot.key}) &&
           may_have_gained(known, node.plant, *loser, lot)) {
         found.lots.push_back({node.plant, lot.key});
         found.when.to = std::max(found.when.to, last_count(known, node.plant, lot.key));

@@ -7,6 +7,7 @@
 #include "actors/inventory/history/history_import.hpp"
 #include "actors/inventory/history/past.hpp"
 #include "actors/quality/doubts/counts.hpp"
+#include "actors/quality/doubts/wrong_clock.hpp"
 #include "schemas/masterdata/material_generated.h"
 #include "schemas/platform/onboarding_generated.h"
 
@@ -98,7 +99,7 @@ class plant_history {
           continue;
         to.lots.push_back({plant_, one.key});
         to.when.to =
-            std::max({to.when.to, lot.booked_at,
+            std::max({to.when.to, time_bounds_in(known_, plant_).latest(lot.booked_at),
                       lot.has_found_stock ? last_count(known_, plant_, one.key) : timestamp()});
       }
   }
@@ -210,7 +211,7 @@ reasons unknown_pasts(records& known, const history_query& query) {
                    .batch = node.batch,
                    .material = node.material,
                    .subject = site,
-                   .when = {{}, past.booked_at},
+                   .when = {{}, time_bounds_in(known, node.plant).latest(past.booked_at)},
                    .words = {{"site", site}}};
       if (history.start().given()) found.words["time"] = history.start().to_string();
       history.add_products(found, query.traced, is_receipt);

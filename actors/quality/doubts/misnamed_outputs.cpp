@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "actors/inventory/made_from.hpp"
+#include "actors/quality/doubts/wrong_clock.hpp"
 
 namespace millrace::actors::doubts {
 namespace {
@@ -44,10 +45,12 @@ std::vector<millrace::order::InputLotT> inputs_of(const use_reports& uses,
 }
 
 /// Names the first report's lot and output as the example.
-reason misnaming(const use_reports& uses, const std::string& material, const lot_id& output) {
+reason misnaming(const use_reports& uses, const std::string& material, const lot_id& output,
+                 const time_bounds& times) {
   const auto& first = *uses.begin()->second;
-  period when{first.reported_at, first.reported_at};
-  for (const auto& [report, use] : uses) when.extend({use->reported_at, use->reported_at});
+  period when{first.reported_at, times.latest(first.reported_at)};
+  for (const auto& [report, use] : uses)
+    when.extend({times.earliest(use->reported_at), times.latest(use->reported_at)});
   return {.why = "misnamed_output",
           .plant = output.plant,
           .batch = output.batch,
@@ -81,7 +84,8 @@ reasons misnamed_outputs(records& known, const missing_output_query& query) {
         continue;
       for (const auto& output : query.orders.at(id).outputs)
         if (!query.index.contains({id.first, output}))
-          out.push_back(misnaming(uses, material, {id.first, output}));
+          out.push_back(
+              misnaming(uses, material, {id.first, output}, time_bounds_in(known, id.first)));
     }
   }
   return out;

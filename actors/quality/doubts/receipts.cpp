@@ -3,6 +3,7 @@
 #include "actors/quality/doubts/receipts.hpp"
 
 #include "actors/inventory/records/movement_keys.hpp"
+#include "actors/quality/doubts/wrong_clock.hpp"
 #include "actors/quality/mass_balance.hpp"
 #include "schemas/text.hpp"
 
@@ -26,12 +27,13 @@ std::map<std::string, const records::item*> lots_numbered(records& known, const 
 /// The newest receipt of that supplier lot. One without an id has no row, and counts as the first.
 timestamp last_receipt(records& known, const lot_id& lot, const lot_state& state,
                        const std::string& supplier_lot) {
-  timestamp out = state.received_at;
+  const auto times = time_bounds_in(known, lot.plant);
+  auto out = times.latest(state.received_at);
   for (const auto& row :
        known.rows({lot.plant, "batch", lot.batch}, "movements", movement_key::receipts))
     if (const auto& receipt = row.as<millrace::batch::MovementRowT>();
         receipt.source && receipt.source->supplier_lot == supplier_lot)
-      out = std::max<timestamp>(out, receipt.at);
+      out = std::max(out, times.latest(receipt.at));
   return out;
 }
 
@@ -47,7 +49,8 @@ reason about_receipt(records& known, cause why, const receipt_search& search, co
   out.material = state.material;
   out.quantity = state.arrived;
   out.unit = state.unit;
-  out.when = {state.received_at, last_receipt(known, lot, state, supplier_lot)};
+  out.when = {time_bounds_in(known, lot.plant).earliest(state.received_at),
+              last_receipt(known, lot, state, supplier_lot)};
   return out;
 }
 

@@ -83,6 +83,9 @@ class records {
   };
   using entry = std::pair<const query, answer>;
 
+  /// No correct stamp in the answers is later. The reader sets it.
+  timestamp stamps_until = timestamp::from_micros(timestamp::last_us);
+
   /// Null if it does not exist.
   const item* actor(const address& where) {
     const auto& found = ask({source::actor, where}).found;

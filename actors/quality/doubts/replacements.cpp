@@ -7,6 +7,7 @@
 #include <algorithm>
 
 #include "actors/inventory/made_from.hpp"
+#include "actors/quality/doubts/wrong_clock.hpp"
 #include "schemas/logistics/shipment_generated.h"
 #include "schemas/production/order_generated.h"
 
@@ -56,6 +57,7 @@ sequel consumptions_since(records& known, const std::string& plant, const discar
           ? !one.output.empty()
           : std::ranges::count(state.outputs, one.output, &po::OutputLotT::batch) != 0;
   const timestamp since = one.reported_at.given() ? one.reported_at : one.discarded_at;
+  const auto times = time_bounds_in(known, plant);
   std::multimap<timestamp, later_report> by_time;
   for (const auto& row : known.rows(where, "consumptions")) {
     const auto& m = row.as<po::ConsumptionRowT>().movement;
@@ -66,14 +68,15 @@ sequel consumptions_since(records& known, const std::string& plant, const discar
                                : !was_refused && m->status != po::MovementStatus::parked;
       continue;
     }
-    if (m->backflush || m->received_at <= since || m->status > po::MovementStatus::refused ||
-        (was_refused && m->exception.empty()) ||
+    if (m->backflush || times.earliest(m->received_at) <= since ||
+        m->status > po::MovementStatus::refused || (was_refused && m->exception.empty()) ||
         (names_output && !m->output_batch.empty() && m->output_batch != one.output))
       continue;
-    by_time.emplace(m->received_at,
-                    later_report{m->report, m->batch,
-                                 materials.contains(m->material) ? one.material : m->material,
-                                 m->unit, m->quantity, m->received_at >= one.discarded_at});
+    by_time.emplace(
+        m->received_at,
+        later_report{m->report, m->batch,
+                     materials.contains(m->material) ? one.material : m->material, m->unit,
+                     m->quantity, times.earliest(m->received_at) >= one.discarded_at});
   }
   for (auto& report : by_time) out.reports.push_back(std::move(report.second));
   return out;
@@ -106,13 +109,14 @@ sequel departures_since(records& known, const std::string& plant, const discards
                            item == state->items.end() ? "" : item->material, gone.unit,
                            gone.quantity, after_discard});
   }
+  const auto times = time_bounds_in(known, plant);
   for (const auto& item : state->items) {
     out.plan_is_met |= item.item == one.item && !item.unplanned && item.departed >= item.quantity;
     for (const auto& part : item.allocations)
       if (part.status == goods::AllocationStatus::shipped &&
-          (part.at >= one.discarded_at || own == nullptr))
+          (times.earliest(part.at) >= one.discarded_at || own == nullptr))
         out.reports.push_back({key_of(item.item, part.batch), part.batch, item.material, part.unit,
-                               part.quantity, part.at >= one.discarded_at});
+                               part.quantity, times.earliest(part.at) >= one.discarded_at});
   }
   return out;
 }
@@ -126,7 +130,7 @@ sequel inputs_since(records& known, const std::string& plant, const discards::en
   for (const auto& row : known.rows(where, "genealogy_up"))
     if (const auto& stored = row.as<millrace::batch::GenealogyUpRowT>();
         stored.link && !stored.removed_at.given() && is_made_from(stored.link->order) &&
-        stored.link->at >= one.discarded_at)
+        time_bounds_in(known, plant).earliest(stored.link->at) >= one.discarded_at)
       out.reports.push_back({row.key, stored.link->batch, stored.link->material, stored.link->unit,
                              stored.link->quantity, true});
   return out;

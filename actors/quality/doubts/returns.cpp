@@ -6,6 +6,7 @@
 
 #include "actors/inventory/made_from.hpp"
 #include "actors/inventory/records/movement_keys.hpp"
+#include "actors/quality/doubts/wrong_clock.hpp"
 #include "schemas/inventory/batch_generated.h"
 
 namespace millrace::actors::doubts {
@@ -16,6 +17,7 @@ namespace lot = millrace::batch;
 struct returned_lot {
   const lot::StateT& state;
   timestamp recalled_left_at;
+  time_bounds times;
   decimal returned = {};  // by the receipts that have an id
   timestamp first = {}, last = {};
   bool knows_beginning = false;  // a row shows the lot's first receipt
@@ -27,7 +29,7 @@ struct returned_lot {
     if (!first.given() || row.at < first) first = row.at;
     if (row.reversed) return;
     returned += row.quantity;
-    last = std::max<timestamp>(last, row.at);
+    last = std::max(last, times.latest(row.at));
   }
 
   /// A return without a receipt id has no row. Only the lot's totals are known then.
@@ -53,7 +55,7 @@ struct returned_lot {
 
 returned_lot returned_lot_at(records& known, const address& where, const lot::StateT& state,
                              timestamp recalled_left_at) {
-  returned_lot out{state, recalled_left_at};
+  returned_lot out{state, recalled_left_at, time_bounds_in(known, where.plant)};
   for (const auto& row : known.rows(where, "movements", movement_key::receipts))
     out.add_receipt(row.as<lot::MovementRowT>());
   for (const auto& row : known.rows(where, "genealogy_up")) {
@@ -83,16 +85,16 @@ reasons unlinked_returns(records& known, const return_query& query) {
           continue;
         const auto found = returned_lot_at(known, {site, "batch", one.key}, state, left_at);
         if (found.may_hide_recalled_stock(query.at))
-          out.push_back(
-              {.why = "unknown_return",
-               .plant = site,
-               .batch = one.key,
-               .material = material,
-               .quantity = found.quantity(),
-               .unit = state.unit,
-               .when = {state.received_at,
-                        std::max<timestamp>({found.last, state.last_return, state.received_at})},
-               .lots = {{site, one.key}}});
+          out.push_back({.why = "unknown_return",
+                         .plant = site,
+                         .batch = one.key,
+                         .material = material,
+                         .quantity = found.quantity(),
+                         .unit = state.unit,
+                         .when = {found.times.earliest(state.received_at),
+                                  std::max({found.last, found.times.latest(state.last_return),
+                                            found.times.latest(state.received_at)})},
+                         .lots = {{site, one.key}}});
       }
   return out;
 }

@@ -18,14 +18,17 @@ bool is_signed(records& known, const reason& one) {
         known.rows({lot.plant, "batch", lot.batch}, "explanations"), [&](const records::item& row) {
           const auto& given = row.as<signature>();
           return !value.empty() && given.*field == value &&
-                 evidence <= earliest_time(wrong_times_in(known, lot.plant), given.at);
+                 evidence <= time_bounds_in(known, lot.plant).covered_by(given);
         });
   };
+  const auto times = time_bounds_in(known, one.plant);
+  const auto newest = times.latest(one.when.to);
   const lot_id named{one.plant, one.batch};
-  return has(signed_at(one), &signature::doubt, id_of(one), std::max(one.when.to, one.arisen_by)) ||
+  return has(signed_at(one), &signature::doubt, id_of(one),
+             std::max(newest, times.latest(one.arisen_by))) ||
          (one.why->ends == ends_by::material &&
-          has(named, &signature::material, one.material, one.when.to)) ||
-         (one.why->ends == ends_by::order && has(named, &signature::order, one.order, one.when.to));
+          has(named, &signature::material, one.material, newest)) ||
+         (one.why->ends == ends_by::order && has(named, &signature::order, one.order, newest));
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 
 #include "actors/common/percent.hpp"
 #include "actors/quality/doubts/backflushes.hpp"
+#include "actors/quality/doubts/wrong_clock.hpp"
 
 namespace millrace::actors::doubts {
 namespace {
@@ -65,13 +66,15 @@ struct order_times {
 
   order_times(records& known, const unreported_query& query, const std::string& id,
               const po::StateT& state) {
+    const auto bounds = time_bounds_in(known, query.plant);
     for (const auto& row : known.rows({query.plant, "order", id}, "productions")) {
       const auto& m = row.as<po::ProductionRowT>().movement;
       if (!m || m->status == po::MovementStatus::reversed ||
           m->status == po::MovementStatus::refused ||
           (query.at.given() && m->received_at > query.at))
         continue;
-      const auto when = production_period(state, *m);
+      const auto stamped = production_period(state, *m);
+      const period when{bounds.earliest(stamped.from), bounds.latest(stamped.to)};
       outputs.try_emplace(m->batch, when).first->second.extend(when);
     }
     for (const auto& row : known.rows({query.plant, "order", id}, "consumptions"))
@@ -118,7 +121,8 @@ std::vector<suspect_output> suspect_outputs(records& known, const unreported_que
     if (made == order.outputs.end() ||
         (one.why != "shared_bin" && !made->second.overlaps(query.materials.at(one.material_id))))
       continue;
-    one.when = {made->second.from, std::max(made->second.to, one.when.to)};
+    one.when = {made->second.from,
+                std::max(made->second.to, time_bounds_in(known, query.plant).latest(one.when.to))};
     if (order.took_back_input) one.arisen_by = changed_at.at(id);
     in_time.push_back(std::move(one));
   }

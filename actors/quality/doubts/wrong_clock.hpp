@@ -6,7 +6,7 @@
 
 namespace millrace::actors::doubts {
 
-[[nodiscard]] wrong_times wrong_times_in(records& known, const std::string& site);
+[[nodiscard]] time_bounds time_bounds_in(records& known, const std::string& site);
 
 /// One reason for each `set-time-back` that a traced lot or a recalled period precedes.
 [[nodiscard]] reasons wrong_clocks(records& known, const recall_evidence& evidence);

@@ -41,16 +41,17 @@ order_lots& account_reader::read_order(const std::string& plant, const std::stri
   return lots;
 }
 
-/// After `set-time-back`, a lot's totals include rows that are dated after its last change.
 void account_reader::read_wrong_times(const std::string& site) {
-  known_.visit({records::source::actor, {site, "plant", site}},
-               [this, site](const records::item& found) {
-                 for (const auto& wrong : found.as<millrace::plant::StateT>().wrong_times)
-                   for (std::size_t n = 0; n < found_.traced.nodes.size(); ++n)
-                     if (auto& at = found_.ledger.accounts[n].changed_at;
-                         found_.traced.nodes[n].plant == site && at >= wrong.set_back_to)
-                       at = std::max<timestamp>(at, wrong.until);
-               });
+  known_.visit(
+      {records::source::actor, {site, "plant", site}}, [this, site](const records::item& found) {
+        times_[site] = {found.as<millrace::plant::StateT>().wrong_times, known_.stamps_until};
+      });
+}
+
+const time_bounds& account_reader::times_of(const std::string& site) const {
+  static const time_bounds exact;
+  const auto found = times_.find(site);
+  return found == times_.end() ? exact : found->second;
 }
 
 /// An order without a posted output has no link, so the consumers come from the lot's rows too.
@@ -59,8 +60,10 @@ void account_reader::read_lot(genealogy_index::positions nodes) {
   auto& account = found_.ledger.accounts[nodes[0]];
   const address where{node.plant, "batch", node.batch};
   if (!node.serial.empty()) account.departed = account.shipped;  // the trace has only its own rows
-  const auto add = [&account](const records::item& row) {
-    account.add_movement(row.key, row.packed<millrace::batch::MovementRow>());
+  const auto& times = times_of(node.plant);
+  account.received_at = times.earliest(account.received_at);
+  const auto add = [&account, &times](const records::item& row) {
+    account.add_movement(row.key, row.packed<millrace::batch::MovementRow>(), times);
   };
   if (!account.issued.is_zero())
     known_.visit({records::source::rows, where, "movements", movement_key::postings}, add);
@@ -97,7 +100,8 @@ void account_reader::read_signatures() {
                    const auto& given = row.as<millrace::batch::ExplanationRowT>();
                    for (auto& use : account.orders)
                      if (use.order == given.order) date_by_reports(node, use);
-                   signatures_.emplace_back(n, given);
+                   signatures_.emplace_back(n, given).second.at =
+                       times_of(node.plant).covered_by(given);
                  });
   }
 }
@@ -107,15 +111,17 @@ void account_reader::read_signatures() {
 void account_reader::date_by_reports(const genealogy_node& lot, order_use& use) {
   known_.visit(
       {records::source::rows, {lot.plant, "order", use.order}, "consumptions"},
-      [&lot, &use, posted = use.at, latest = timestamp()](const records::item& row) mutable {
+      [this, &lot, &use, posted = use.at, latest = timestamp()](const records::item& row) mutable {
         const auto& m = row.as<millrace::order::ConsumptionRowT>().movement;
         if (!m || m->batch != lot.batch) return;
-        latest = std::max(latest, m->backflush ? posted : timestamp(m->received_at));
+        latest =
+            std::max(latest, m->backflush ? posted : times_of(lot.plant).latest(m->received_at));
         use.at = latest;
       });
 }
 
 void account_reader::add_signatures() {
+  for (auto& [id, lots] : orders_) lots.changed_at = times_of(id.first).latest(lots.changed_at);
   for (const auto& [position, given] : std::exchange(signatures_, {}))
     found_.ledger.accounts[position].add_explanation(given);
 }

@@ -1,6 +1,7 @@
 // Reads what the mass balances and the open reports of a recall need from lots and orders.
 #pragma once
 
+#include "actors/policy/wrong_times.hpp"
 #include "actors/quality/doubts/records.hpp"
 #include "actors/quality/recall/question.hpp"
 
@@ -23,6 +24,7 @@ class account_reader {
   void add_signatures();
   /// Call in a step before `read_lot`.
   void read_wrong_times(const std::string& site);
+  [[nodiscard]] const time_bounds& times_of(const std::string& site) const;
 
  private:
   void read_unit(std::size_t position);
@@ -31,6 +33,7 @@ class account_reader {
   doubts::records& known_;
   outcome& found_;
   recall_orders& orders_;
+  std::map<std::string, time_bounds> times_;  // by plant
   std::vector<std::pair<std::size_t, millrace::batch::ExplanationRowT>> signatures_;
 };
 

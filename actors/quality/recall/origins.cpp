@@ -86,6 +86,7 @@ void origin_search::list_candidates(records& known) {
                           .first->second;
         first.from = std::min(first.from, one.from);
       }
+    site.asked.add_wrong_dates(master.wrong_times);
     if (given_.batch.empty() && !given_.serial.empty()) {
       list_units(known, site);
     } else if (given_.batch.empty() && !given_.supplier_lot.empty()) {

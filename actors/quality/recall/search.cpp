@@ -320,7 +320,7 @@ void search::add_departures(doubts::recall_evidence& evidence) const {
     const auto& node = found_.traced.nodes[index_->nodes_of(s.lot.plant, s.lot.batch)[0]];
     auto& first =
         evidence.returns.first_departures.try_emplace(node.material, s.row.at).first->second;
-    first = std::min<timestamp>(first, s.row.at);
+    first = std::min(first, accounts_.times_of(s.lot.plant).earliest(s.row.at));
     // The trace ends where stock went to a site whose movements no plant reads.
     if (!is_other_site(s.row.customer)) continue;
     evidence.met.push_back(doubts::sent_to_other_site(s.lot, s.row));

@@ -3,6 +3,7 @@
 #include "nodes/gateway/domain/read_records.hpp"
 
 #include "actors/production/unreported_inputs.hpp"
+#include "nodes/common/wall_clock.hpp"
 #include "nodes/gateway/domain/lot_places.hpp"
 #include "nodes/gateway/domain/supplier_receipts.hpp"
 
@@ -81,6 +82,8 @@ void read_record(read_group& reads, const records::query& asked, records::answer
 }  // namespace
 
 void read_wanted(read_group& reads, records& known) {
+  constexpr std::int64_t read_and_skew_ms_max = 600'000;
+  known.stamps_until = wall_clock().plus_ms(read_and_skew_ms_max);
   for (auto* wanted : known.take_wanted()) read_record(reads, wanted->first, wanted->second);
 }
 

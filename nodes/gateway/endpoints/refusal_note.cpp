@@ -27,12 +27,18 @@ timestamp time_of_note(const json_value& note) {
   return at ? *at : timestamp();
 }
 
+/// A stamp from a wrong clock must not hide the refusals that follow it.
+timestamp unless_in_future(timestamp stamp) {
+  constexpr std::int64_t skew_ms_max = 60'000;
+  return stamp > wall_clock().plus_ms(skew_ms_max) ? timestamp() : stamp;
+}
+
 /// A refusal before this time is closed. `stored` is null for the built-in endpoint.
 timestamp refusals_closed_until(const endpoint_set::EndpointT* stored, timestamp last_received,
                                 const json_value& test) {
-  return std::max<timestamp>({wall_clock().plus_ms(-refusal_open_ms), last_received,
-                              time_of_note(test),
-                              stored != nullptr ? timestamp(stored->at) : timestamp()});
+  return std::max<timestamp>({wall_clock().plus_ms(-refusal_open_ms),
+                              unless_in_future(last_received), unless_in_future(time_of_note(test)),
+                              stored != nullptr ? unless_in_future(stored->at) : timestamp()});
 }
 
 result<timestamp> refusals_closed_until(endpoints::blocking_engine& engine,
@@ -94,7 +100,7 @@ result<void> save_refusal(endpoints::blocking_engine& engine, const std::string&
   const auto closed = refusals_closed_until(engine, plant, name);
   if (!closed) return closed.error();
   const auto note = json_value::parse(kept->cursor);
-  const auto noted_at = note ? time_of_note(*note) : timestamp();
+  const auto noted_at = note ? unless_in_future(time_of_note(*note)) : timestamp();
   if (at < *closed || (noted_at >= *closed && at < noted_at.plus_ms(refusal_renewed_after_ms)))
     return {};
   const auto next = json_value::make_object({{"at", at.to_string()}, {"detail", detail}});
