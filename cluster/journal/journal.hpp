@@ -23,7 +23,7 @@
 //                         it yet: a history_part (history_wire.hpp)
 //   table 2 node      field:u8 -> crc:u32 value               (identity.hpp)
 //                     2:u8 node:u64be -> crc:u32 incarnation:u64   of each peer's directory, as it
-//                         was heard first
+//                         was heard first; then { boots:u64 } of its starts from an older copy
 //
 // Numbers are little-endian unless said. crc is CRC32C over key ++ everything after the crc: a
 // record in the wrong place is found too. chain(i) = SHA-256(chain(i-1) 1:u32 index:u64 term:u64

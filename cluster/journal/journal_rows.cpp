@@ -128,6 +128,20 @@ result<std::map<node_number, std::uint64_t>> read_peers(store_snapshot& snapshot
   return out;
 }
 
+result<std::vector<std::uint64_t>> read_older_copies(store_snapshot& snapshot, node_number node) {
+  std::vector<std::uint64_t> out;
+  const auto key = peer_key(node);
+  const auto row = snapshot.get(journal_table::node, key);
+  if (!row) return row.error();
+  if (!*row) return out;
+  const auto value = unseal(key, **row);
+  if (!value) return value.error();
+  reader in(*value);
+  in.number<std::uint64_t>();  // the incarnation
+  while (in.rest().size() >= sizeof(std::uint64_t)) out.push_back(in.number<std::uint64_t>());
+  return out;
+}
+
 std::optional<std::pair<group_number, journal_index>> parse_entry_key(bytes_view key) {
   if (key.size() != sizeof(entry_key_bytes)) return std::nullopt;
   return std::pair(big_endian<group_number>(key.data()), big_endian<journal_index>(key.data() + 4));

@@ -91,6 +91,10 @@ using field_key_bytes = std::array<std::uint8_t, 5>;
 /// What is known of the peers' directories: their incarnations. Errors: journal.damaged,
 /// disk.failed.
 [[nodiscard]] result<std::map<node_number, std::uint64_t>> read_peers(store_snapshot& snapshot);
+/// The starts of that peer that ran on an older copy. They follow the incarnation in its row, where
+/// earlier versions ignore them. Errors as of read_peers.
+[[nodiscard]] result<std::vector<std::uint64_t>> read_older_copies(store_snapshot& snapshot,
+                                                                   node_number node);
 /// Nothing when the key has another length.
 [[nodiscard]] std::optional<std::pair<group_number, journal_index>> parse_entry_key(bytes_view key);
 [[nodiscard]] std::optional<std::pair<group_number, std::uint8_t>> parse_field_key(bytes_view key);

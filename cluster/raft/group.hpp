@@ -145,6 +145,10 @@ class group {
   /// may be received then.
   [[nodiscard]] bool admits(node_number peer, const peer_identity& who,
                             const boot_position& boot) const;
+  /// What admits() compares that server with; all zero if nothing.
+  [[nodiscard]] acknowledgement acknowledged_by(node_number peer) const;
+  /// Admits that start of the server. The caller has seen that it has caught up.
+  void readmit(node_number peer, const peer_identity& who);
   [[nodiscard]] boot_position boot() const;
   /// True while an offered snapshot is of use here: later than the log, and none is installing.
   [[nodiscard]] bool wants(const install_snapshot& offer) const;

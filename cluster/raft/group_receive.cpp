@@ -233,6 +233,17 @@ bool group::admits(node_number peer, const peer_identity& who, const boot_positi
   return boot.term > a.term || (boot.term == a.term && boot.last >= a.index);
 }
 
+acknowledgement group::acknowledged_by(node_number peer) const {
+  const auto known = engine_->acknowledged.find(peer);
+  return known == engine_->acknowledged.end() ? acknowledgement() : known->second;
+}
+
+void group::readmit(node_number peer, const peer_identity& who) {
+  auto& known = engine_->acknowledged[peer];
+  known.who = who;
+  engine_->output.acknowledged[peer] = known;
+}
+
 bool group::wants(const install_snapshot& offer) const {
   const engine& e = *engine_;
   return !e.installing && !e.leads() && offer.term >= raft_current_term(&e.r) &&

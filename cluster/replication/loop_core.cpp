@@ -54,6 +54,11 @@ result<void> loop_core::load() {
   auto known = journal_rows::read_peers(**snapshot);
   if (!known) return known.error();
   directories_ = std::move(*known);
+  for (const auto& [node, incarnation] : directories_) {
+    auto starts = journal_rows::read_older_copies(**snapshot, node);
+    if (!starts) return starts.error();
+    if (!starts->empty()) older_copies_[node] = std::move(*starts);
+  }
   return journal_.load();
 }
 

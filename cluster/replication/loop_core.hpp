@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -53,6 +54,8 @@ struct loop_options {
   clock_vote* clocks = nullptr;  // null: clocks are not compared
   /// Added to the election timeout of a group that has a leader, so a first election is no slower.
   std::uint32_t leader_grace_ms = 0;
+  /// A leader here refuses that start of a node. For note_older_copy() on the other nodes.
+  std::function<void(node_number node, std::uint64_t boots)> on_older_copy = {};
 };
 
 struct loop_status {
@@ -143,6 +146,9 @@ class loop_core {
   [[nodiscard]] const std::map<group_number, std::set<node_number>>& forgetful() const {
     return forgetful_;
   }
+  /// That start of the node runs on an older copy of its directory, so no group here counts it any
+  /// more. A later start is sent what this one has acknowledged. Stored with the next turn.
+  void note_older_copy(node_number node, std::uint64_t boots);
   /// Answered by on_readable. Error: node.not_ready, plant.unknown.
   [[nodiscard]] result<void> read(group_number group, std::uint64_t token, std::uint64_t now_ms);
   /// The content of a snapshot is in place.
@@ -267,6 +273,10 @@ class loop_core {
   [[nodiscard]] result<void> ensure(const std::string& name, const membership& founders);
   [[nodiscard]] result<void> receive_waiting(std::uint64_t now_ms);
   [[nodiscard]] result<void> take(inbound&& in, std::uint64_t now_ms);
+  [[nodiscard]] result<bool> admit(member& m, const inbound& in, std::uint64_t now_ms);
+  [[nodiscard]] result<bool> refill(member& m, const inbound& in, std::uint64_t now_ms);
+  [[nodiscard]] bool is_older_copy(node_number node, std::uint64_t boots) const;
+  void forget_refusals_of_other_start(node_number node, std::uint64_t boots);
   [[nodiscard]] bool same_features(const peer_envelope& e);
   void write_directories();
   void greet(std::uint64_t now_ms);
@@ -277,6 +287,9 @@ class loop_core {
   [[nodiscard]] result<bool> complete(const member& m, peer_message& what);
   [[nodiscard]] result<void> catch_up(member& m, node_number peer,
                                       const append_entries_result& answer, std::uint64_t now_ms);
+  [[nodiscard]] result<void> send_from_journal(member& m, node_number peer,
+                                               const append_entries_result& answer,
+                                               journal_index match, std::uint64_t now_ms);
   void put_out(member& m, node_number peer, peer_message what);
   void send(node_number peer, std::vector<peer_frame> frames);
   void send_all();
@@ -324,9 +337,15 @@ class loop_core {
   std::map<node_number, std::uint64_t> said_ms_;      // when it was last sent something
   std::uint64_t greeted_ms_ = 0;                      // all peers were looked at
   std::map<node_number, std::uint64_t> directories_;  // of peers: their incarnations
-  std::vector<node_number> heard_first_;              // not written yet
+  std::map<node_number, std::vector<std::uint64_t>> older_copies_;  // of peers: their `boots`
+  std::set<node_number> unwritten_peers_;                           // changed in one of those two
   std::set<node_number> strangers_, of_other_backups_;
   std::map<group_number, std::set<node_number>> forgetful_;  // no empty sets
+  struct refused_start {
+    std::uint64_t boots = 0;
+    std::uint64_t notice_ms = 0;  // when on_older_copy is due again
+  };
+  std::map<node_number, refused_start> refused_starts_;
 };
 
 }  // namespace millrace

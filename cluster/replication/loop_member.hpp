@@ -45,6 +45,13 @@ struct loop_core::member {
     std::uint64_t at_ms = 0;
   };
   std::map<node_number, sent_back> caught_up;  // what members beyond the log's begin were sent last
+  /// A peer that gets entries from this leader, and is not counted yet.
+  struct refill_state {
+    peer_identity who;
+    log_position barrier;
+    journal_index match = 0;
+  };
+  std::map<node_number, refill_state> refills;
 };
 
 }  // namespace millrace

@@ -61,6 +61,7 @@ void loop_core::receive(node_number from, bytes_view envelope) {
     ++status_.envelopes_refused;
     return;
   }
+  forget_refusals_of_other_start(from, e->identity.boots);
   inbox_times_.emplace_back(from, e->times);
   if (options_.clocks != nullptr) options_.clocks->on_envelope(from, e->times);
   for (peer_frame& f : e->frames) {
@@ -86,7 +87,7 @@ bool loop_core::same_directory(node_number from, const peer_identity& who) {
   }
   of_other_backups_.erase(from);
   const auto [known, fresh] = directories_.try_emplace(from, who.incarnation);
-  if (fresh) heard_first_.push_back(from);
+  if (fresh) unwritten_peers_.insert(from);
   if (known->second == who.incarnation) {
     strangers_.erase(from);
     return true;
@@ -117,11 +118,16 @@ void loop_core::greet(std::uint64_t now_ms) {
       send(node, {});
 }
 
-/// Once for each peer. It is greeted back at once, because earlier greetings may have been lost.
+/// A new peer is greeted back at once, because earlier greetings may have been lost.
 void loop_core::write_directories() {
-  for (const auto node : std::exchange(heard_first_, {})) {
+  constexpr level_number older_copies_level = 6;
+  for (const auto node : std::exchange(unwritten_peers_, {})) {
     bytes value;
     journal_rows::writer(value).number(directories_.at(node));
+    if (const auto starts = older_copies_.find(node);
+        starts != older_copies_.end() &&
+        (options_.levels == nullptr || options_.levels->in_force() >= older_copies_level))
+      for (const auto boots : starts->second) journal_rows::writer(value).number(boots);
     const auto key = journal_rows::peer_key(node);
     batch_.put(journal_table::node, key, journal_rows::seal(key, value));
     if (peers_ != nullptr) send(node, {});
@@ -154,7 +160,10 @@ result<void> loop_core::take(inbound&& in, std::uint64_t now_ms) {
   }
   member& m = *found->second;
   wake(m);
-  if (!m.core.admits(in.from, in.who, in.frame.boot)) {
+  const auto admitted = admit(m, in, now_ms);
+  if (!admitted) return admitted.error();
+  if (!*admitted) {
+    refused_starts_[in.from].boots = in.who.boots;
     ++status_.peers_refused;
     forgetful_[m.number].insert(in.from);
     return {};
@@ -189,9 +198,17 @@ result<void> loop_core::catch_up(member& m, node_number peer, const append_entri
   if (status.role != group_role::leader || answer.term != status.term ||
       std::find(behind.begin(), behind.end(), peer) == behind.end())
     return {};
+  return send_from_journal(m, peer, answer, m.core.match_of(peer), now_ms);
+}
+
+/// The leader's next entries for a peer that gave that response, and has the log up to `match`.
+result<void> loop_core::send_from_journal(member& m, node_number peer,
+                                          const append_entries_result& answer, journal_index match,
+                                          std::uint64_t now_ms) {
+  const auto status = m.core.status();
   auto previous =
       answer.rejected > 0 ? std::min(answer.last_index, answer.rejected - 1) : answer.last_index;
-  previous = std::max(previous, m.core.match_of(peer));
+  previous = std::max(previous, match);
   auto& last = m.caught_up[peer];
   if (last.previous == previous && now_ms - last.at_ms < options_.group.election_timeout_ms)
     return {};

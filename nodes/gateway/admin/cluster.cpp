@@ -106,7 +106,8 @@ std::string why_refused(const std::string& role, node_number node) {
   if (role == role_rolled_back)
     what =
         "Its data directory is an older copy, which lacks what the node has acknowledged. Stop it "
-        "and put the newest directory back. If that is lost,";
+        "and put the newest directory back, while the other nodes run. It is accepted once it has "
+        "caught up. If the newest is lost,";
   if (role == role_not_restored)
     what =
         "The other nodes were restored without it, and restoring it now does not help. Stop it. "

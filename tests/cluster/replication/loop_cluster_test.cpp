@@ -198,6 +198,133 @@ BOOST_AUTO_TEST_CASE(guard_9_what_was_acknowledged_is_remembered_in_the_journal)
   BOOST_TEST(s.at(old, "hamburg").texts().size() < 3u);
 }
 
+namespace {
+
+/// A follower runs on a copy of its disk that hamburg cannot tell from the newest. The copy has
+/// helped to commit entries while the other follower was down.
+struct after_older_copy {
+  after_older_copy() {
+    commit();
+    s.kill(copied);
+    const auto& tables = s.machines.at(copied).disk->visible();
+    for (std::size_t t = 0; t < tables.size(); ++t)
+      for (const auto& [key, value] : tables[t])
+        newest->tamper(static_cast<table_id>(t), key, *value);
+    s.boot(copied);
+    s.run(200);
+    s.kill(other);
+    for (int i = 0; i < 3; ++i) BOOST_REQUIRE(commit());
+    s.boot(other);
+    s.run(1000);
+  }
+  bool commit() {
+    const auto before = count(leader);
+    s.propose(leader, "hamburg", "x");
+    s.run(200);
+    return count(leader) == before + 1;
+  }
+  std::size_t count(node_number n) { return s.at(n, "hamburg").texts().size(); }
+  void notify() {
+    for (const auto n : {leader, other})
+      s.machines.at(n).loop->note_older_copy(copied, s.machines.at(copied).boots);
+    s.run(10);
+  }
+  void put_newest_back() {
+    s.kill(copied);
+    s.machines.at(copied).disk = newest;
+    s.boot(copied);
+  }
+  bool is_refused() {
+    const auto& m = s.machines.at(leader);
+    return m.loop->forgetful().contains(m.groups.at("hamburg"));
+  }
+  site s{3};
+  node_number leader = s.leader_of("hamburg");
+  node_number copied = other_than(leader), other = other_than(leader, copied);
+  std::shared_ptr<memory_disk> newest = std::make_shared<memory_disk>();
+};
+
+}  // namespace
+
+BOOST_FIXTURE_TEST_CASE(a_known_older_copy_commits_nothing, after_older_copy) {
+  notify();
+  s.kill(other);
+  BOOST_TEST(!commit());
+}
+
+BOOST_AUTO_TEST_CASE(a_plant_can_be_moved_off_an_older_copy_through_two_voters) {
+  site s(2);
+  const auto copied = s.leader_of("hamburg");
+  const auto other = other_than(copied);
+  s.machines.at(other).loop->note_older_copy(copied, s.machines.at(copied).boots);
+  BOOST_TEST(move(s, "hamburg", {other}, 1).index > 0u);
+  BOOST_TEST(s.leader_of("hamburg") == other);
+}
+
+BOOST_AUTO_TEST_CASE(a_new_notice_of_an_older_copy_repeats_the_earlier_ones) {
+  std::vector<std::uint64_t> repeated;
+  loop_options o;
+  o.on_older_copy = [&](node_number, std::uint64_t boots) { repeated.push_back(boots); };
+  site s(3, o);
+  s.run(1000);
+  for (const auto boots : {7u, 8u, 8u, 7u}) s.machines.at(1).loop->note_older_copy(3, boots);
+  BOOST_TEST(repeated == std::vector<std::uint64_t>{7});
+}
+
+BOOST_FIXTURE_TEST_CASE(a_rollback_without_a_notice_stays_refused, after_older_copy) {
+  put_newest_back();
+  s.run(2000);
+  BOOST_TEST(is_refused());
+}
+
+BOOST_FIXTURE_TEST_CASE(the_newest_disk_counts_only_when_it_has_caught_up, after_older_copy) {
+  notify();
+  const auto term = s.highest_term("hamburg");
+  put_newest_back();
+  s.machines.at(copied).loop->set_space(1000);  // it responds, and stores no entries
+  s.run(1000);
+  BOOST_TEST(is_refused());
+  s.machines.at(copied).loop->set_space(1ull << 40);
+  s.run(1000);
+  BOOST_TEST(!is_refused());
+  BOOST_TEST(count(copied) == 4u);
+  s.kill(other);
+  BOOST_TEST(commit());
+  BOOST_TEST(s.highest_term("hamburg") == term);
+}
+
+BOOST_FIXTURE_TEST_CASE(the_newest_disk_does_not_confirm_its_own_barrier, after_older_copy) {
+  notify();
+  s.kill(other);
+  put_newest_back();
+  BOOST_TEST(!commit());
+  BOOST_TEST(is_refused());
+}
+
+BOOST_AUTO_TEST_CASE(the_newest_disk_is_readmitted_after_a_restart_under_either_leader) {
+  for (const bool same_leader : {true, false}) {
+    after_older_copy f;
+    f.notify();
+    f.s.kill(f.copied);
+    f.s.kill(f.leader);
+    f.s.boot(f.leader);
+    f.s.run(2000);
+    const auto wanted = same_leader ? f.leader : f.other;
+    if (auto& m = f.s.machines.at(f.s.leader_of("hamburg")); m.id != wanted)
+      BOOST_REQUIRE(m.loop->find(m.groups.at("hamburg"))->transfer(wanted, f.s.now));
+    f.s.run(1000);
+    BOOST_REQUIRE(f.s.leader_of("hamburg") == wanted);
+    f.put_newest_back();
+    f.s.run(2000);
+    f.s.kill(f.other);
+    f.s.run(3000);
+    f.leader = f.s.leader_of("hamburg");
+    BOOST_REQUIRE(f.leader != 0u);
+    f.commit();
+    BOOST_TEST(f.count(f.copied) == 5u);
+  }
+}
+
 BOOST_AUTO_TEST_CASE(a_follower_below_its_reserve_drops_entries_and_follows_on) {
   site s(3);
   const auto leader = s.leader_of("hamburg");
