@@ -24,6 +24,13 @@ constexpr int member_for_least = 2;
 constexpr auto answer_most = std::chrono::seconds(5);
 constexpr std::uint32_t page = 1000;
 
+peer_entry peer_entry_of(const node::State& s) {
+  return {s.number(),
+          {std::string(text(s.public_key()))},
+          std::string(text(s.consensus())),
+          std::string(text(s.bulk()))};
+}
+
 }  // namespace
 
 placement_keeper::placement_keeper(local_node& local, seams around, std::vector<placed_node> nodes,
@@ -150,6 +157,7 @@ bool placement_keeper::look() {
     if (afar_) plants.clear();
   }
   std::set<node_number> removed;
+  std::vector<peer_entry> removed_peers;
   std::map<node_number, placed_node> nodes;
   cluster_programs programs;
   cluster_kinds kinds;
@@ -158,6 +166,7 @@ bool placement_keeper::look() {
                                       [&](const std::string&, const node::State& s) {
                                         if (s.life() == node::Life::removed) {
                                           removed.insert(s.number());
+                                          removed_peers.push_back(peer_entry_of(s));
                                           return;
                                         }
                                         if (s.life() == node::Life::invited) return;
@@ -187,6 +196,9 @@ bool placement_keeper::look() {
     removed_ = std::move(removed);
   }
   know_nodes();
+  local_.know_removed(
+      std::move(removed_peers),
+      removed_.contains(self_) || (known_.contains(self_) && known_.at(self_).leaving));
   controller_.on_view({this->nodes(), this->plants(), auto_replicate},
                       std::chrono::steady_clock::now());
   tell_self();

@@ -38,6 +38,9 @@ class local_node : public engine_api {
   /// them up, and lets them go, while it runs.
   virtual void know_peers(const std::vector<peer_entry>& more,
                           const std::set<node_number>& gone) = 0;
+  /// Removed nodes, which are told to stop if they return. `is_leaving`: this node knows of its own
+  /// removal, so it hands its plants over and needs no such notice.
+  virtual void know_removed(std::vector<peer_entry> nodes, bool is_leaving) = 0;
   /// Who leads a plant that is here, in which term; 0 and 0 when it is not here.
   [[nodiscard]] virtual std::pair<node_number, term_number> leadership(
       std::string_view plant) const = 0;

@@ -54,6 +54,7 @@ result<std::unique_ptr<node_engine>> node_engine::start(node_options options,
   if (!directory) return directory.error();
   std::unique_ptr<node_engine> made(
       new node_engine(std::move(options), kinds, out, std::move(*directory)));
+  if (auto ok = made->check_not_removed(); !ok) return ok.error();
   remove_leftovers(made->directory_.path());
   if (auto done = made->open(); !done)
     return with_remedy(done.error(), made->options_.peers.has_value());

@@ -159,6 +159,7 @@ class node_engine final : public local_node, public entry_source {
   [[nodiscard]] regroup_report regroup(std::string_view plant, const wanted_members& to,
                                        std::uint64_t move) override;
   void know_peers(const std::vector<peer_entry>& more, const std::set<node_number>& gone) override;
+  void know_removed(std::vector<peer_entry> nodes, bool is_leaving) override;
   [[nodiscard]] std::pair<node_number, term_number> leadership(
       std::string_view plant) const override;
   [[nodiscard]] std::vector<std::string> plant_names() const override;
@@ -255,6 +256,9 @@ class node_engine final : public local_node, public entry_source {
   [[nodiscard]] std::vector<shell_ptr> all() const { return plants_.all(); }
   [[nodiscard]] system_set bound_at(std::string_view plant) const;
   [[nodiscard]] result<void> wipe_left();
+  void on_removed(node_number told_by, std::uint32_t generation);
+  /// Error: directory.refused, if on_removed() has marked the directory.
+  [[nodiscard]] result<void> check_not_removed() const;
   /// `close` ends the group in the loop; then the plant's host and rows go.
   [[nodiscard]] result<void> end_plant(const std::string& plant, node_number leader,
                                        std::function<result<void>(loop_core&)> close);
@@ -294,6 +298,8 @@ class node_engine final : public local_node, public entry_source {
   std::mutex opening_mutex_;             // one plant is created at a time
   std::mutex peers_mutex_;               // for known_peers_, and the key and peers in options_
   std::vector<peer_entry> known_peers_;  // as last given to the link
+  std::atomic<bool> knows_own_removal_{false};
+  std::set<node_number> stale_removers_;  // logged by on_removed(), on the loop's thread
   std::atomic<bool> stopping_{false};
   std::mutex house_mutex_;
   std::condition_variable house_cv_;

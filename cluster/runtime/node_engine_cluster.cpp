@@ -5,6 +5,7 @@
 
 #include "cluster/api/refused_member.hpp"
 #include "cluster/base/entropy.hpp"
+#include "cluster/base/row.hpp"
 #include "cluster/journal/journal_rows.hpp"
 #include "cluster/runtime/node_engine.hpp"
 #include "cluster/runtime/node_engine_gather.hpp"
@@ -56,6 +57,9 @@ result<void> node_engine::start_link() {
     if (auto* loop = receiver_.load(std::memory_order_acquire)) loop->receive(from, envelope);
   };
   listener.bulk = [this](node_number from, bytes_view envelope) { bulk_.receive(from, envelope); };
+  listener.removed = [this](node_number peer, std::uint32_t generation) {
+    on_removed(peer, generation);
+  };
   auto link = peer_link::start(
       {options_.cluster, mine.self, mine.key, mine.consensus, mine.bulk, mine.peers, mine.limits},
       std::move(listener), clock_);
@@ -65,6 +69,20 @@ result<void> node_engine::start_link() {
   bulk_.take(bulk_tag::quarantines, [this](node_number from, bytes_view notice) {
     fitness_.on_notice(from, as_text(notice), clock_.monotonic_us());
   });
+  bulk_.take(bulk_tag::older_copies, [this](node_number, bytes_view notice) {
+    auto row = row_reader::open(notice, "a notice of an older copy");
+    auto* loop = receiver_.load(std::memory_order_acquire);
+    if (!row || loop == nullptr) return;
+    const auto node = row->u64(), start = row->u64();
+    if (row->ok())
+      loop->call([node, start](loop_core& core) { core.note_older_copy(node, start); });
+  });
+  options_.loop.on_older_copy = [this](node_number node, std::uint64_t start) {
+    row_writer row;
+    row.u64(node).u64(start);
+    const auto notice = row.seal();
+    for (const auto peer : peers_up()) bulk_.send(peer, bulk_tag::older_copies, notice);
+  };
   bulk_.attach(around_ ? around_.get() : link_.get());
   spdlog::info("node={} number={} consensus={} bulk={} peers={}", options_.node, mine.self,
                link_->consensus_address(), link_->bulk_address(), mine.peers.size());

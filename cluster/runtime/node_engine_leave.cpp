@@ -6,6 +6,8 @@
 
 #include <spdlog/spdlog.h>
 
+#include "cluster/api/placement.hpp"
+#include "cluster/base/durable_file.hpp"
 #include "cluster/runtime/node_engine.hpp"
 #include "cluster/runtime/plant_shell.hpp"
 #include "cluster/state/state_tables.hpp"
@@ -15,6 +17,11 @@ namespace millrace {
 namespace {
 
 constexpr auto answer_most = std::chrono::seconds(5);
+constexpr const char* removal_mark_file = "removed";
+constexpr const char* removal_advice =
+    "this node was removed from the cluster, so its data must not be served. Keep a copy if it may "
+    "have commands that the cluster lacks. To use the machine "
+    "again, join it with `millrace cluster invite` and an empty data directory";
 
 }  // namespace
 
@@ -105,6 +112,15 @@ void node_engine::know_peers(const std::vector<peer_entry>& more,
   if (!link_) return;
   const std::scoped_lock lock(peers_mutex_);
   auto all = options_.peers->peers;
+  for (auto& p : all) {
+    if (const auto now = std::ranges::find(more, p.node, &peer_entry::node); now != more.end()) {
+      p.registered_consensus = now->consensus;
+      p.registered_bulk = now->bulk;
+    } else if (const auto old = std::ranges::find(known_peers_, p.node, &peer_entry::node);
+               old != known_peers_.end()) {
+      p = *old;
+    }
+  }
   // A peer goes only when it is removed. A new replica of the system group lists too few nodes at
   // first, and without its peers it could never catch up.
   for (const auto* list : {&more, &std::as_const(known_peers_)})
@@ -119,6 +135,49 @@ void node_engine::know_peers(const std::vector<peer_entry>& more,
     spdlog::error("peers of the cluster: {}: {}", done.error().code, done.error().detail);
   else
     spdlog::info("this node has {} peers now", known_peers_.size());
+}
+
+void node_engine::know_removed(std::vector<peer_entry> nodes, bool is_leaving) {
+  if (!link_) return;
+  knows_own_removal_ = is_leaving;
+  const std::scoped_lock lock(peers_mutex_);
+  const auto& configured = options_.peers->peers;
+  for (auto& n : nodes)
+    if (const auto p = std::ranges::find(configured, n.node, &peer_entry::node);
+        p != configured.end())
+      n = *p;
+  link_->set_removed(std::move(nodes), generation_of(system_plant));
+}
+
+/// On the link's thread. The notice is repeated, so it can be ignored until a plant is open.
+void node_engine::on_removed(node_number told_by, std::uint32_t generation) {
+  auto* loop = receiver_.load(std::memory_order_acquire);
+  if (loop == nullptr || knows_own_removal_ || all().empty()) return;
+  loop->call([this, told_by, generation](loop_core& core) {
+    // The side that a failover has replaced cannot remove the survivor.
+    const auto* own = core.log().find(std::string(system_plant));
+    if (own != nullptr && generation != 0 && generation < own->generation) {
+      if (stale_removers_.insert(told_by).second)
+        spdlog::error(
+            "node {} has removed this node in an older generation, and runs as a second cluster. "
+            "Stop that node",
+            told_by);
+      return;
+    }
+    for (const auto& [name, number] : core.groups())
+      if (!core.installing(number)) core.freeze(number);
+    if (!levels_->refused().empty()) return;
+    const auto note = "Node " + std::to_string(told_by) + " has reported this node's removal.\n";
+    if (auto ok = replace_file(directory_.path() / removal_mark_file, note); !ok)
+      spdlog::error("cannot mark the data directory as removed: {}", ok.error().detail);
+    levels_->refuse(removal_advice);
+  });
+}
+
+result<void> node_engine::check_not_removed() const {
+  std::error_code ignored;
+  if (!std::filesystem::exists(directory_.path() / removal_mark_file, ignored)) return {};
+  return error{"directory.refused", removal_advice};
 }
 
 }  // namespace millrace

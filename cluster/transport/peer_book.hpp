@@ -22,6 +22,9 @@ struct peer_entry {
   std::vector<std::string> keys;  // public, Z85; more than one while they are being changed
   std::string consensus, bulk;    // "tcp://host:port", where it listens
   bool may_move = false;          // the link follows the addresses that the peer announces
+  /// Unless it may move, the addresses above can be a proxy's. These are its own, from the system
+  /// group; empty while unknown.
+  std::string registered_consensus = {}, registered_bulk = {};
   bool operator==(const peer_entry&) const = default;
 };
 

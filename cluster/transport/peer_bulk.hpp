@@ -24,6 +24,7 @@ enum class bulk_tag : std::uint8_t {
   foundings = 7,       // which generation a plant is in, and what that began with (generation_talk)
   marks = 8,           // what replicas have at the same places (state_marks)
   repair = 9,          // copies of damaged journal entries (journal_scrub)
+  older_copies = 10,   // a start of a node that has forgotten what it acknowledged (loop_core)
   introductions = 11,  // the cluster's nodes (peer_introductions)
   keys = 13,           // the keys of the cluster's secrets (key_exchange)
   quarantines = 14,    // replicas that should not be given leadership (leader_fitness)

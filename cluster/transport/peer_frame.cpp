@@ -38,10 +38,10 @@ std::array<std::uint8_t, frame_head_bytes> write_head(const frame_head& head) {
 std::optional<frame_head> read_head(bytes_view frame) {
   if (frame.size() < frame_head_bytes || !std::equal(magic.begin(), magic.end(), frame.begin()))
     return std::nullopt;
-  if (frame[4] < 1 || frame[4] > 4 || frame[5] > 1 || frame[6] != 0 || frame[7] != 0)
+  if (frame[4] < 1 || frame[4] > 5 || frame[5] > 1 || frame[6] != 0 || frame[7] != 0)
     return std::nullopt;
   const auto kind = static_cast<frame_kind>(frame[4]);
-  const bool has_body = kind == frame_kind::envelope || kind == frame_kind::addresses;
+  const bool has_body = kind != frame_kind::beacon && kind != frame_kind::farewell;
   if (has_body == (frame.size() == frame_head_bytes)) return std::nullopt;
   return frame_head{kind, frame[5] == 1, get(frame.data() + cluster_at),
                     get(frame.data() + session_at)};

@@ -5,6 +5,7 @@
 //   head     := "mlr1" kind:u8 class:u8 0:u16 cluster:u64 session:u64        24 bytes, little
 //   endian kind     := 1 envelope | 2 beacon (no envelope: "I am here") | 3 farewell ("I stop")
 //               | 4 addresses (instead of an envelope: "CONSENSUS BULK", where the sender listens)
+//               | 5 removed (instead of an envelope: row(receiver:u64 system_generation:u32))
 //   class    := 0 consensus | 1 bulk
 //   cluster  := the first 8 bytes of SHA-256 of the cluster's name
 //   session  := random per process, so that two processes under one number are told apart
@@ -19,7 +20,13 @@
 
 namespace millrace {
 
-enum class frame_kind : std::uint8_t { envelope = 1, beacon = 2, farewell = 3, addresses = 4 };
+enum class frame_kind : std::uint8_t {
+  envelope = 1,
+  beacon = 2,
+  farewell = 3,
+  addresses = 4,
+  removed = 5
+};
 
 struct frame_head {
   frame_kind kind = frame_kind::beacon;

@@ -18,9 +18,11 @@
 
 #include "cluster/base/check.hpp"
 #include "cluster/base/entropy.hpp"
+#include "cluster/base/row.hpp"
 #include "cluster/transport/host_names.hpp"
 #include "cluster/transport/peer_inlet.hpp"
 #include "cluster/transport/peer_presence.hpp"
+#include "cluster/transport/removal_notices.hpp"
 #include "cluster/transport/zap.hpp"
 
 namespace millrace {
@@ -40,9 +42,7 @@ struct remote {
         bulk(context, limits, {head.kind, true, head.cluster, head.session}) {}
   peer_outlet consensus, bulk;
   peer_address consensus_at, bulk_at;
-  std::string new_consensus, new_bulk;  // as announced; empty if the book has the same
-  std::uint64_t stranger = 0;           // the last session that was refused beside the peer's own
-  std::uint64_t clone = 0;              // one that the peer has outlived, so it was no restart
+  std::string new_consensus, new_bulk;  // as announced; empty if it has registered the same
   [[nodiscard]] bool reached() const { return consensus.connected() && bulk.connected(); }
 };
 
@@ -88,7 +88,9 @@ class zmq_link final : public peer_link {
     if (!book) return book.error();
     try {
       zap_.emplace(context_, zap_domain, [this](std::string_view key) {
-        return book_.owner(std::string(key)) == 0 ? std::string() : std::string(key);
+        if (book_.owner(std::string(key)) != 0) return std::string(key);
+        removals_.on_refused(key, options_.key, clock_.monotonic_us());
+        return std::string();
       });
       for (auto* inlet : {&consensus_, &bulk_})
         if (auto ok = inlet->bind(options_.key, zap_domain, options_.limits); !ok) return ok;
@@ -137,6 +139,10 @@ class zmq_link final : public peer_link {
     wake();
     done.get_future().wait();
     return {};
+  }
+
+  void set_removed(std::vector<peer_entry> nodes, std::uint32_t system_generation) override {
+    removals_.set(std::move(nodes), system_generation);
   }
 
   std::string consensus_address() const override { return consensus_.address(); }
@@ -238,9 +244,13 @@ class zmq_link final : public peer_link {
 
   void arrive(const std::string& key, bytes_view frame, bool bulk) {
     const auto from = book_.owner(key);
-    if (from == 0)
-      return void(++frames_refused_);  // its key was struck off while the connection stands
+    if (from == 0) {  // its key was struck off while the connection stands
+      ++frames_refused_;
+      return removals_.on_refused(key, options_.key, clock_.monotonic_us());
+    }
     const auto head = read_head(frame);
+    if (head && head->kind == frame_kind::removed && head->cluster == head_.cluster)
+      return on_removal_notice(from, frame.subspan(frame_head_bytes));
     auto verdict = peer_presence::verdict::stranger;
     {
       const std::lock_guard lock(presence_mutex_);
@@ -250,34 +260,51 @@ class zmq_link final : public peer_link {
         if (!presence_.farewell(from, head->session)) return;
       } else {
         verdict = presence_.heard(from, head->session, clock_.monotonic_us());
-        if (verdict == peer_presence::verdict::stranger)
-          return void(remotes_.at(from)->stranger = head->session);
+        if (verdict == peer_presence::verdict::stranger) return;
         if (head->kind == frame_kind::envelope) presence_.received(from);
       }
     }
     if (head->kind == frame_kind::farewell) return changed(from, false);
-    if (verdict == peer_presence::verdict::came) changed(from, true);
+    if (verdict == peer_presence::verdict::came) {
+      set_new_addresses(from, {}, {});  // it may be back, and a wildcard is never announced
+      changed(from, true);
+    }
     if (head->kind == frame_kind::addresses)
-      on_addresses(from, head->session, std::string(frame.begin() + frame_head_bytes, frame.end()));
+      on_addresses(from, std::string(frame.begin() + frame_head_bytes, frame.end()));
     if (head->kind != frame_kind::envelope) return;
     const auto& take = bulk ? listener_.bulk : listener_.consensus;
     if (take) take(from, frame.subspan(frame_head_bytes));
   }
 
+  /// A new node may have the address and the key of a removed one, but never its number.
+  void on_removal_notice(node_number from, bytes_view body) const {
+    auto row = row_reader::open(body, "a notice of removal");
+    if (!row || row->u64() != options_.self) return;
+    const auto generation = row->u32();
+    if (row->ok() && listener_.removed) listener_.removed(from, generation);
+  }
+
   /// A node with a new address still reaches its peers, but gets no response, so it cannot register
   /// that address in the system group. Connections that work are never given up for this.
   /// A clone is not followed, because other nodes may still count the original as that voter.
-  void on_addresses(node_number from, std::uint64_t session, std::string_view both) {
+  void on_addresses(node_number from, std::string_view both) {
+    const auto& peer = book_.peers().at(from);
+    const auto& old_consensus = peer.may_move ? peer.consensus : peer.registered_consensus;
+    const auto& old_bulk = peer.may_move ? peer.bulk : peer.registered_bulk;
+    const auto space = both.find(' ');
+    if (space == std::string_view::npos || old_consensus.empty()) return;
+    const auto consensus = both.substr(0, space), bulk = both.substr(space + 1);
+    if ((consensus == old_consensus && bulk == old_bulk) ||
+        (consensus == peer.consensus && bulk == peer.bulk))
+      return;
+    if (remotes_.at(from)->reached() || presence_.is_clone(from)) return;
+    if (is_connectable(consensus) && is_connectable(bulk)) set_new_addresses(from, consensus, bulk);
+  }
+
+  /// Empty: the peer is at its registered addresses.
+  void set_new_addresses(node_number from, std::string_view consensus, std::string_view bulk) {
     auto& way = *remotes_.at(from);
     const auto& peer = book_.peers().at(from);
-    if (session == way.clone && both != peer.consensus + ' ' + peer.bulk) return;
-    if (const auto other = std::exchange(way.stranger, 0); other != 0 && other != session)
-      way.clone = other;
-    const auto space = both.find(' ');
-    if (way.reached() || space == std::string_view::npos) return;
-    auto consensus = both.substr(0, space), bulk = both.substr(space + 1);
-    if (!is_connectable(consensus) || !is_connectable(bulk)) return;
-    if (consensus == peer.consensus && bulk == peer.bulk) consensus = bulk = std::string_view();
     if (consensus == way.new_consensus && bulk == way.new_bulk) return;
     if (!consensus.empty())
       spdlog::warn("node {} listens on {} and {}, not on {} and {}. {}", from, consensus, bulk,
@@ -327,6 +354,7 @@ class zmq_link final : public peer_link {
     next_beacon_us_ = now + options_.limits.beacon_us;
     look_at_all_ = true;  // what is done to a socket here may take its news
     announce_addresses(now);
+    removals_.send(options_.key, now);
     for (auto& [node, way] : remotes_) {
       const auto& peer = book_.peers().at(node);
       if (!way->consensus.connected() && way->consensus_at.refresh())
@@ -403,6 +431,7 @@ class zmq_link final : public peer_link {
     }
     consensus_.close();
     bulk_.close();
+    removals_.close();
     zap_.reset();
   }
 
@@ -415,6 +444,7 @@ class zmq_link final : public peer_link {
   std::optional<zap_handler> zap_;
   peer_inlet consensus_{context_, options_.consensus, false};
   peer_inlet bulk_{context_, options_.bulk, true};
+  removal_notices removals_{context_, options_.limits, head_};
   peer_book book_;  // the thread's own
   std::vector<pollfd> items_;
   bool look_at_all_ = true;  // sockets, whatever their descriptors say

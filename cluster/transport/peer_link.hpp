@@ -40,6 +40,9 @@ class peer_link : public peer_transport {
   /// fit stay; what comes under a key that is not listed any more is refused from now on. Returns
   /// when it is in force. Errors: config.invalid (nothing has changed).
   [[nodiscard]] virtual result<void> reload(curve_key own, std::vector<peer_entry> peers) = 0;
+  /// Nodes that get a notice of their removal if they try to connect.
+  virtual void set_removed(std::vector<peer_entry> /*nodes*/, std::uint32_t /*system_generation*/) {
+  }
   /// Where it listens, with the ports that were chosen.
   [[nodiscard]] virtual std::string consensus_address() const = 0;
   [[nodiscard]] virtual std::string bulk_address() const = 0;

@@ -17,15 +17,18 @@ peer_presence::verdict peer_presence::heard(node_number node, std::uint64_t sess
   const bool alive = p.status.up && now_us - p.status.heard_us <= silence_us_max_;
   if (alive && p.session != session) {
     ++p.status.doubled;
-    p.stranger_spoke = true;
+    p.stranger = session;
     p.stranger_us = now_us;
     return verdict::stranger;
   }
   const bool same = p.session == session;
   // A process that was killed and started again is a stranger too, but the old one says no more.
-  if (same && p.stranger_spoke) p.doubled = true;
+  if (same && p.stranger) {
+    p.doubled = true;
+    p.clone = p.stranger;
+  }
   if (!same) p.doubled = p.told = false;
-  p.stranger_spoke = false;
+  p.stranger.reset();
   p.session = session;
   p.status.heard_us = now_us;
   return std::exchange(p.status.up, true) && same ? verdict::known : verdict::came;
@@ -51,6 +54,11 @@ std::vector<node_number> peer_presence::doubled() {
   for (auto& [node, p] : peers_)
     if (p.doubled && !std::exchange(p.told, true)) out.push_back(node);
   return out;
+}
+
+bool peer_presence::is_clone(node_number node) const {
+  const auto found = peers_.find(node);
+  return found != peers_.end() && found->second.clone == found->second.session;
 }
 
 peer_status peer_presence::status(node_number node) const {

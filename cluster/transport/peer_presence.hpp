@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <vector>
 
 #include "cluster/transport/peer_transport.hpp"
@@ -28,6 +29,8 @@ class peer_presence {
   [[nodiscard]] std::vector<node_number> fallen_silent(std::int64_t now_us);
   /// Peers of which two processes were heard side by side since the last call.
   [[nodiscard]] std::vector<node_number> doubled();
+  /// The peer's present session was once refused beside another that lived on, so it is no restart.
+  [[nodiscard]] bool is_clone(node_number node) const;
   void refused(node_number node) { ++at(node).status.refused; }
   void received(node_number node) { ++at(node).status.received; }
   void forget(node_number node) { peers_.erase(node); }
@@ -37,7 +40,8 @@ class peer_presence {
   struct peer {
     peer_status status;
     std::uint64_t session = 0;
-    bool stranger_spoke = false;  // since `session` was heard last
+    std::optional<std::uint64_t> stranger;  // the session refused since `session` was heard last
+    std::optional<std::uint64_t> clone;     // the last stranger that `session` has outlived
     std::int64_t stranger_us = 0;
     bool doubled = false;  // and `session` after it: both live
     bool told = false;

@@ -27,7 +27,7 @@ struct peer_status {
   std::uint64_t refused = 0;  // from it: malformed, another cluster's, a revoked key
   std::uint64_t doubled = 0;  // from a second process under its number, all refused
   bool twice = false;         // both were heard in the last seconds
-  /// Where it says that it listens, if that is not where it is listed and it is not reached.
+  /// Where it says that it listens, if that is not where it is registered and it is not reached.
   std::string new_consensus = {}, new_bulk = {};
 };
 
@@ -38,6 +38,9 @@ struct peer_listener {
   std::function<void(node_number from, bytes_view envelope)> consensus;
   std::function<void(node_number from, bytes_view envelope)> bulk;
   std::function<void(node_number peer, bool up)> changed;  // may be empty
+  /// That peer says that this node was removed from the cluster. `generation` is that of its system
+  /// group, or 0 if it has no replica. May be empty.
+  std::function<void(node_number peer, std::uint32_t generation)> removed = {};
 };
 
 /// Thread-safe.

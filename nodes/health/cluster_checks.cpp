@@ -246,8 +246,8 @@ void find_in_node(const json_value& n, const json_value& cluster, std::vector<st
     if (why.empty() && integer(cluster, "generation") > 1 &&
         std::ranges::count_if(items(cluster, "nodes"), is_down) > 1)
       out.back() +=
-          ". After a failover, erase its data first: removed nodes that start again can form a "
-          "second cluster";
+          ". After a failover, erase its data if you can: removed nodes that start again stop only "
+          "when they reach a node that they know";
   }
   if (const auto why = n.text("refused"); !why.empty())
     out.push_back("node " + number + " is refused: " + why);
@@ -275,6 +275,28 @@ void find_alone(const json_value& cluster, std::vector<std::string>& out) {
                 "`millrace cluster invite` and an empty data directory");
 }
 
+/// Plants that have no majority without the `lost` nodes, and a copy that could take over.
+std::vector<std::string> plants_to_fail_over(const json_value& cluster,
+                                             const std::vector<std::string>& lost) {
+  std::vector<std::string> out;
+  for (const auto& p : items(cluster, "plants")) {
+    const auto& voters = carriers(p);
+    const auto missing =
+        std::ranges::count_if(lost, [&](const auto& n) { return has_node(voters, n); });
+    if (p.text("leader").empty() && has_copy(p) && missing > 0 &&
+        static_cast<std::size_t>(missing) * 2 >= voters.size())
+      out.push_back(p.text("plant"));
+  }
+  return out;
+}
+
+std::string urls_of_survivors(const json_value& cluster) {
+  std::string out;
+  for (const auto& n : items(cluster, "nodes"))
+    if (truth(n, "up")) out += " --url URL_OF_NODE_" + n.text("node");
+  return out;
+}
+
 /// A region of which no node is left, with the majority of plants that others have copies of.
 /// Returns those plants.
 std::set<std::string> find_in_regions(const json_value& cluster, std::vector<std::string>& out) {
@@ -290,23 +312,13 @@ std::set<std::string> find_in_regions(const json_value& cluster, std::vector<std
       return std::ranges::find(nodes, n) != nodes.end();
     };
     if (up.empty() || std::ranges::any_of(up, here)) continue;
-    std::vector<std::string> plants;
-    for (const auto& p : items(cluster, "plants")) {
-      const auto& voters = carriers(p);
-      const auto lost =
-          std::ranges::count_if(voters, [&](const auto& v) { return here(v.text()); });
-      if (p.text("leader").empty() && has_copy(p) &&
-          static_cast<std::size_t>(lost) * 2 >= voters.size())
-        plants.push_back(p.text("plant"));
-    }
+    const auto plants = plants_to_fail_over(cluster, nodes);
     if (plants.empty()) continue;
     covered.insert(plants.begin(), plants.end());
-    std::string urls;
-    for (const auto& n : up) urls += " --url URL_OF_NODE_" + n;
     out.push_back("region " + region + " is down, and with it the majority of " + listed(plants) +
                   ": start " + nodes_named(listed(nodes)) +
                   " again. When the region is lost for good, `millrace region failover " + region +
-                  urls +
+                  urls_of_survivors(cluster) +
                   " --reason 'region lost' --dry-run` shows what the surviving nodes have; without "
                   "--dry-run they take over");
   }
@@ -316,27 +328,18 @@ std::set<std::string> find_in_regions(const json_value& cluster, std::vector<std
 /// Plants that have lost their majority and still have a copy, apart from those in `covered`.
 void find_lost_majority(const json_value& cluster, const std::set<std::string>& covered,
                         std::vector<std::string>& out) {
-  std::vector<std::string> down, plants;
-  std::string urls;
+  std::vector<std::string> down;
   for (const auto& n : items(cluster, "nodes")) {
     if (n.has("new_consensus")) return;  // the nodes may only be unable to connect
-    if (truth(n, "up"))
-      urls += " --url URL_OF_NODE_" + n.text("node");
-    else
-      down.push_back(n.text("node"));
+    if (!truth(n, "up")) down.push_back(n.text("node"));
   }
-  for (const auto& p : items(cluster, "plants")) {
-    const auto& voters = carriers(p);
-    const auto lost =
-        std::ranges::count_if(down, [&](const auto& n) { return has_node(voters, n); });
-    if (p.text("leader").empty() && has_copy(p) && !covered.contains(p.text("plant")) && lost > 0 &&
-        static_cast<std::size_t>(lost) * 2 >= voters.size())
-      plants.push_back(p.text("plant"));
-  }
+  auto plants = plants_to_fail_over(cluster, down);
+  std::erase_if(plants, [&](const auto& p) { return covered.contains(p); });
   if (plants.empty()) return;
   out.push_back(
       "the majority of " + listed(plants) + " is down: start " + nodes_named(listed(down)) +
-      " again. If that is impossible, `millrace cluster failover --lost " + listed(down) + urls +
+      " again. If that is impossible, `millrace cluster failover --lost " + listed(down) +
+      urls_of_survivors(cluster) +
       " --reason 'nodes lost' --dry-run` shows how the surviving nodes can take over, and what may "
       "be lost");
 }

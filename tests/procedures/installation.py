@@ -138,6 +138,8 @@ class Installation:
                 machine.signal(signal.SIGCONT)
                 machine.paused_until = 0.0
             if machine.process and (code := machine.process.poll()) is not None:
+                if machine.leaving and (machine.data / "removed").exists():
+                    continue  # it has missed its removal, and was told of it
                 tail = "\n".join(machine.log.read_text(errors="replace").splitlines()[-5:])
                 raise Failure("a node exited", f"node {machine.number}, with {code}:\n{tail}")
 

@@ -5,7 +5,7 @@ import sys
 import unittest
 
 from gaps import close_gaps, close_machine_gaps
-from millrace_cluster import ROOT, Cluster, eventually, run
+from millrace_cluster import PATIENCE_S, ROOT, Cluster, eventually, run
 from stocked_plant import LOT, stock
 
 sys.path.append(str(ROOT / "tests/e2e"))
@@ -48,7 +48,7 @@ class Guide(Machines):
         third.type(f"millrace kind batch receive hamburg/AFTER material=M quantity=5 unit=EA {client}")
         close_machine_gaps(third)
         fourth, _ = self.join(third, 4), self.join(third, 5)
-        eventually("the doctor warns", lambda: "erase its data first" in third.shell("millrace cluster doctor").stdout)
+        eventually("the doctor warns", lambda: "erase its data if you can" in third.shell("millrace cluster doctor").stdout)
         third.type(remove)
         third.type("millrace cluster doctor")
         self.assertEqual(voters(third.json("millrace cluster status")), {(3, 4, 5)})
@@ -142,6 +142,51 @@ class Takeover(unittest.TestCase):
         eventually("the plants have moved", lambda: voters(self.cluster.get("/v1/cluster")) == {(3, 4, 5)})
         self.cli("cluster", "drain", 3, "--reason", "test").check_returncode()
         self.return_together()
+
+    def test_removed_nodes_that_return_exit_and_never_start_again(self):
+        self.take_over_without_a_hold()
+        for _ in range(2):
+            self.cluster.join()
+        for node in self.lost:
+            self.cli("cluster", "remove-node", node.number, "--reason", "test").check_returncode()
+        eventually("they are removed", lambda: [n["node"] for n in self.cluster.get("/v1/cluster")["nodes"]] == [3, 4, 5])
+
+        def start_lost_nodes():
+            for node in self.lost:
+                node.log.write_text("")
+                node.start()
+
+        def both_exit():
+            for node in self.lost:
+                self.assertGreater(node.process.wait(PATIENCE_S), 0)
+                self.assertIn("was removed from the cluster", node.log.read_text())
+
+        self.survivor.kill()
+        start_lost_nodes()
+        eventually("they form a second cluster", lambda: self.lost[0].request("GET", "/readyz").status == 200)
+        self.survivor.start()
+        both_exit()
+        self.cluster.must("erp", "hamburg", "batches/LATER/receive", LOT)
+        self.assertTrue(self.cluster.state("hamburg", "batches/AFTER"))
+        self.survivor.kill()
+        start_lost_nodes()
+        both_exit()
+
+    def test_the_replaced_side_cannot_remove_the_survivor(self):
+        self.take_over_without_a_hold()
+        self.survivor.kill()
+        for node in self.lost:
+            node.start()
+        for node in self.lost:
+            node.wait_ready()
+        self.cluster.join()
+        run("cluster", "remove-node", 3, "--reason", "test", "--url", self.cluster.url).check_returncode()
+        eventually("it is removed", lambda: all([n["node"] for n in node.request("GET", "/v1/cluster").json["nodes"]] == [1, 2, 4]
+                                                for node in self.lost))
+        self.survivor.start()
+        eventually("it ignores the notice", lambda: "second cluster" in self.survivor.log.read_text())
+        eventually("it works", lambda: self.survivor.request("GET", "/v1/plants/hamburg/batches/AFTER").status == 200)
+        self.assertFalse((self.survivor.data / "removed").exists())
 
 
 if __name__ == "__main__":

@@ -1,11 +1,14 @@
-"""A node returns at another address."""
+"""A node returns at another address, or with its newest directory after a start from an older copy."""
 
+import os
 import re
+import shutil
+import signal
 import sys
 import unittest
 
 from millrace_cluster import ROOT, Cluster, eventually, free_port, run
-from stocked_plant import stock
+from stocked_plant import LOT, stock
 
 sys.path.append(str(ROOT / "tests/e2e"))
 from machines import SUBNET, Machines, until_done  # noqa: E402
@@ -58,6 +61,83 @@ class NewAddress(Machines):
         correct(first)
         correct(second)
         eventually("the cluster is healthy", lambda: doctor(third).returncode == 0)
+
+    def test_a_proxy_that_is_down_is_no_change_of_address(self):
+        cluster = self.enterContext(Cluster(3))
+        first, second, third = cluster.nodes
+        eventually("the cluster is healthy", lambda: doctor(first).returncode == 0)
+        second_at, third_at = (re.findall(r'(?m)^consensus = "(.*)"', node.config.read_text())[0] for node in (second, third))
+        first.stop()
+        first.config.write_text(first.config.read_text().replace(third_at, f"tcp://127.0.0.1:{free_port()}"))
+        first.start()
+        eventually("it hears node 3", lambda: [n["up"] for n in cluster.get("/v1/cluster")["nodes"]] == [True] * 3)
+        # A real change, which is announced later than the address of node 3.
+        second.stop()
+        second.config.write_text(second.config.read_text().replace(second_at, f"tcp://127.0.0.1:{free_port()}"))
+        second.start()
+        eventually("the real change is named", lambda: "node 2 listens on" in first.log.read_text())
+        self.assertNotIn("node 3 has changed", doctor(first).stdout)
+        self.assertNotIn("node 3 listens on", first.log.read_text())
+
+
+class OlderCopy(unittest.TestCase):
+    def test_the_newest_directory_is_accepted_although_the_copy_has_committed_more(self):
+        cluster = self.enterContext(Cluster(3))
+        first, second, third = cluster.nodes
+        older, newest = cluster.directory / "older", cluster.directory / "newest"
+        for plant in ("hamburg", "lyon", "porto"):
+            stock(cluster, plant, 1)
+
+        def plants():
+            return {p["plant"]: p for p in cluster.get("/v1/cluster")["plants"]}
+
+        def replicate(lot, *names):
+            for name in names:
+                cluster.must("erp", name, f"batches/{lot}/receive", LOT)
+                cluster.head(name, third)
+
+        def refusal():
+            return cluster.get("/v1/cluster")["nodes"][2].get("refused", "")
+
+        def pause(node):
+            node.process.send_signal(signal.SIGSTOP)
+            os.waitpid(node.process.pid, os.WUNTRACED)
+
+        def swap(keep_as, use):
+            third.kill()
+            third.data.rename(keep_as)
+            use.rename(third.data)
+            third.start()
+
+        # Only node 2 can recognize the copy. While it is down, lyon commits with the copy alone.
+        for plant in sorted(plants().keys() - {"lyon"}):
+            voters, standbys = {"hamburg": ([2], [3]), "porto": ([1], [3])}.get(plant, ([1], []))
+            cluster.request("POST", f"/v1/cluster/plants/{plant}/move", {"voters": voters, "standbys": standbys, "reason": "test"})
+            eventually(f"{plant} has moved", lambda: "move" not in (p := plants()[plant]) and p["voters"] == voters)
+        for node in (second, third):
+            run("cluster", "drain", node.number, "--reason", "test", "--url", first.url).check_returncode()
+        eventually("node 1 leads lyon", lambda: cluster.leader("lyon") is first)
+        replicate("COPIED", "lyon", "porto")
+        pause(third)
+        shutil.copytree(third.data, older)
+        third.process.send_signal(signal.SIGCONT)
+        for lot in ("NEWEST-1", "NEWEST-2", "NEWEST-3"):
+            replicate(lot, "hamburg")
+        third.kill()
+        second.stop()
+        swap(newest, older)
+        eventually("node 1 leads lyon", lambda: cluster.leader("lyon") is first)
+        replicate("OLDER", "lyon", "porto")
+        second.start()
+        eventually("the copy is refused", lambda: "older copy" in refusal())
+        eventually("node 1 has the notice", lambda: "alarm=node.rolled_back" in first.log.read_text())
+        cluster.head("lyon", second)
+        swap(older, newest)
+        replicate("AFTER", "hamburg", "lyon", "porto")
+        eventually("the refusal ends", lambda: not refusal())
+        second.kill()
+        cluster.must("erp", "lyon", "batches/COUNTED/receive", LOT)
+        self.assertTrue(cluster.state("lyon", "batches/OLDER"))
 
 
 if __name__ == "__main__":

@@ -417,7 +417,8 @@ BOOST_AUTO_TEST_CASE(of_two_processes_with_one_number_the_second_is_refused_and_
 }
 
 BOOST_AUTO_TEST_CASE(a_restarted_peer_may_change_its_address_but_a_clone_may_not) {
-  const town t(2);
+  town t(2);
+  t.entries[1].may_move = true;
   node a(t.options(1));
   raw r(&t.keys[1], t.keys[0].public_key);
   r.socket.connect(a.link->consensus_address());
@@ -440,6 +441,41 @@ BOOST_AUTO_TEST_CASE(a_restarted_peer_may_change_its_address_but_a_clone_may_not
   send(original, frame_kind::addresses, t.entries[1].consensus + ' ' + t.entries[1].bulk);
   BOOST_TEST(succeed(original, clone).empty());
   BOOST_TEST(succeed(clone, restarted) == elsewhere);
+}
+
+BOOST_AUTO_TEST_CASE(a_peer_that_returns_to_its_registered_address_is_followed_unannounced) {
+  town t(2);
+  t.entries[1].may_move = true;
+  node a(t.options(1));
+  auto moved = t.options(2);
+  moved.consensus = free_address();
+  moved.bulk = free_address();
+  {
+    node elsewhere(moved);
+    BOOST_REQUIRE(elsewhere.in.is_up(1));
+  }
+  auto back = t.options(2);
+  back.bulk = "tcp://127.0.0.1:0";  // like a wildcard, this is not announced
+  node home(back);
+  BOOST_TEST(home.in.is_up(1));
+}
+
+BOOST_AUTO_TEST_CASE(a_removed_node_is_told_so_and_stays_refused) {
+  const town t(2);
+  auto alone = t.options(1);
+  alone.peers.clear();
+  node a(alone);
+  a.link->set_removed({t.entries[1]}, 7);
+  inbox told;
+  peer_listener listener;
+  listener.removed = [note = told.listener().changed](node_number by, std::uint32_t generation) {
+    note(by, generation == 7);
+  };
+  const auto removed = peer_link::start(t.options(2), listener, a.time);
+  BOOST_REQUIRE(removed);
+  BOOST_TEST(told.is_up(1));
+  BOOST_TEST(!(*removed)->peers().front().reached);
+  BOOST_TEST(a.link->peers().empty());
 }
 
 BOOST_AUTO_TEST_CASE(another_cluster_is_refused_though_its_key_is_listed) {
