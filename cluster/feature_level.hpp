@@ -68,6 +68,7 @@ enum class feature : level_number {
   whole_holds = 6,
   time_set_back = 6,
   fact_keys = 6,
+  kept_gaps = 6,
 };
 
 struct feature_note {
@@ -143,6 +144,7 @@ inline constexpr std::array features{
                  "a hold covers its orders, and the products of its pallets and locations"},
     feature_note{feature::time_set_back,
                  "a plant's time can be set back, and a jump of it keeps the idempotency keys"},
+    feature_note{feature::kept_gaps, "checkpoints keep the cause and the times of each gap"},
     feature_note{feature::fact_keys, "a posting that is repeated after a restore keeps its key"},
 };
 

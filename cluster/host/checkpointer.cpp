@@ -37,7 +37,8 @@ void checkpointer::begin(timestamp now, std::function<void()> done_cb) {
     send_slice(false);
     return *cut_->slice;
   };
-  tables_.save(slice, *cut_->last, port_->allows(feature::compression));
+  tables_.save(slice, *cut_->last, port_->allows(feature::compression),
+               port_->allows(feature::kept_gaps));
   auto& wanted = cut_->to_ask;
   for (const auto slot : actors_.take_dirty()) {
     auto& s = actors_[slot];

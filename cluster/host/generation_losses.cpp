@@ -2,23 +2,12 @@
 // versions write, so nodes of different versions can still restore the same backup.
 #include "cluster/host/generation_losses.hpp"
 
+#include "cluster/journal/command_stamp.hpp"
 #include "cluster/journal/entry.hpp"
 #include "cluster/journal/journal_reader.hpp"
 
 namespace millrace {
 namespace {
-
-/// The stamp of the entry with records that is nearest to `start` in the direction of `bound`.
-timestamp nearest_stamp(journal_reader& log, journal_index start, journal_index bound) {
-  for (auto index = start; index != bound;) {
-    index = index < bound ? index + 1 : index - 1;
-    const auto entries = log.read(index, index, 0);
-    if (!entries || entries->empty()) break;
-    if (entries->front().type == entry_type::command)
-      return entry_view::trusted(*entries->front().payload).stamp();
-  }
-  return {};
-}
 
 result<std::optional<lost_time>> loss_before(const generations::founding& start,
                                              journal_reader& log) {
@@ -31,10 +20,18 @@ result<std::optional<lost_time>> loss_before(const generations::founding& start,
                  .statement = flatbuffers::GetString((*view.begin())->detail())};
   if (lost.by == growth_principal && lost.statement.starts_with(growth_statement))
     return std::optional<lost_time>();
-  lost.from = nearest_stamp(log, start.index, 1);
+  if (const auto stamp = next_command_stamp(log, start.index, 1)) lost.from = *stamp;
   // A restore repeats the backup's last stamp, because all nodes must write the same entry.
   if (lost.from.given() && view.stamp() > lost.from) lost.until = view.stamp();
   return std::optional(std::move(lost));
+}
+
+lost_time loss_without_entry(std::uint32_t generation, const error& why) {
+  if (why.code != "cursor.expired")
+    return {.generation = generation, .statement = "its first entry cannot be read: " + why.code};
+  return {.generation = generation,
+          .statement = "its first entry is no longer in the journal, so its cause is unknown",
+          .entry = founding_entry::removed};
 }
 
 }  // namespace
@@ -45,22 +42,34 @@ std::vector<lost_time> generation_losses::update(const generations& founded, jou
   for (const auto& start : founded.all()) {
     if (start.generation == chain_generation) continue;
     if (!known_.contains(start.generation)) {
+      if (log.awaits(start.index)) {
+        out.push_back({.generation = start.generation,
+                       .statement = "its first entry has not been fetched yet",
+                       .entry = founding_entry::awaited});
+        continue;
+      }
       const auto found = loss_before(start, log);
       if (!found) {
-        // Only an earlier version lets retention remove an entry that has not been examined.
-        if (found.error().code != "cursor.expired")
-          out.push_back({.generation = start.generation,
-                         .statement = "its first entry cannot be read: " + found.error().code});
+        out.push_back(loss_without_entry(start.generation, found.error()));
         continue;
       }
       known_[start.generation] = *found;
     }
     auto& lost = known_[start.generation];
     if (!lost) continue;
-    if (!lost->until.given()) lost->until = nearest_stamp(log, start.index, applied);
+    if (!lost->until.given())
+      if (const auto stamp = next_command_stamp(log, start.index, applied)) lost->until = *stamp;
     out.push_back(*lost);
   }
+  examined_ = founded.last().generation;
+  any_ = !out.empty();
   return out;
+}
+
+bool generation_losses::any(const generations& founded, journal_reader& log,
+                            journal_index applied) {
+  if (examined_ != founded.last().generation) update(founded, log, applied);
+  return any_;
 }
 
 void generation_losses::save(row_writer& to) const {
@@ -71,7 +80,7 @@ void generation_losses::save(row_writer& to) const {
 }
 
 void generation_losses::load(row_reader& from) {
-  known_.clear();
+  *this = {};
   while (!from.at_end()) {
     auto& lost = known_[from.u32()];
     if (from.u8() != 0) lost = lost_time::load(from);

@@ -215,7 +215,7 @@ void plant_host::start_attempts(timestamp now) {
   tables_.deliveries().expire(now, ended);
   for (auto& a : tables_.deliveries().poll(now, tables_.fetcher(), attempts_turn_max, ended)) {
     // The growth from one voter starts a generation too, but loses nothing.
-    a.after_restore = a.after_restore && !tables_.lost_times().empty();
+    a.after_restore = a.after_restore && tables_.has_lost_time();
     port_->attempt_delivery(std::move(a));
   }
   for (auto& d : ended) end_delivery(std::move(d));

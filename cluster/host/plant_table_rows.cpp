@@ -10,7 +10,7 @@ namespace millrace {
 namespace {
 
 // plants: version:u8=3 cut:u64 stamp outbox_next:u64 horizon
-// pauses:u32 (system:u8 until reason drain_per_s:u32)* journal_size generations generation_losses
+// pauses:u32 (system:u8 until reason drain_per_s:u32)* journal_size generations generation_losses?
 // Version 2 has pauses without a rate and no generations, version 1 ends before journal_size.
 constexpr std::uint8_t meta_version = 3;
 
@@ -42,8 +42,8 @@ bytes exception_row(const OpenException& e) {
 
 }  // namespace
 
-void plant_tables::save(const std::function<write_batch&()>& slice, write_batch& last,
-                        bool compact) {
+void plant_tables::save(const std::function<write_batch&()>& slice, write_batch& last, bool compact,
+                        bool with_losses) {
   const auto plant = plant_prefix(options_.plant);
   const auto numbered = [&](std::uint64_t n) {
     auto key = plant;
@@ -102,7 +102,7 @@ void plant_tables::save(const std::function<write_batch&()>& slice, write_batch&
   journal_size_.save(meta);
   generations_.save(meta);
   losses_.update(generations_, *journal_, applied_);
-  losses_.save(meta);
+  if (with_losses) losses_.save(meta);
   put(last, state_table::plants, plant, meta.seal());
 }
 

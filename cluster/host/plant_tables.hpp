@@ -71,7 +71,9 @@ class plant_tables {
   [[nodiscard]] result<void> load(store_snapshot& from);
   /// Writes the changes since the last call. Rows that may be stored ahead of the checkpoint go to
   /// `slice()`, the others to its `last` transaction. `compact` needs feature::compression.
-  void save(const std::function<write_batch&()>& slice, write_batch& last, bool compact);
+  /// `with_losses` needs feature::kept_gaps.
+  void save(const std::function<write_batch&()>& slice, write_batch& last, bool compact,
+            bool with_losses = false);
   /// The checkpoint, with the deliveries below `outbox_next`, is on disk.
   void saved(std::uint64_t outbox_next);
 
@@ -83,6 +85,7 @@ class plant_tables {
   [[nodiscard]] std::vector<lost_time> lost_times() {
     return losses_.update(generations_, *journal_, applied_);
   }
+  [[nodiscard]] bool has_lost_time() { return losses_.any(generations_, *journal_, applied_); }
   /// Of messages within the plant. It goes through all generations.
   [[nodiscard]] in_stream& own_stream(Lane lane) {
     return streams_.in(options_.plant, chain_generation, lane);

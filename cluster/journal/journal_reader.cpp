@@ -26,6 +26,14 @@ result<std::vector<log_entry>> stored_journal::read(journal_index from, journal_
   return out;
 }
 
+bool stored_journal::awaits(journal_index index) {
+  auto snapshot = store_.snapshot();
+  if (!snapshot) return false;
+  const auto group = journal_rows::read_group(**snapshot, group_);
+  return group && group->lacks_history() && group->history_from <= index &&
+         index <= group->anchor.index;
+}
+
 result<journal_index> stored_journal::oldest() {
   auto snapshot = store_.snapshot();
   if (!snapshot) return std::move(snapshot).error();

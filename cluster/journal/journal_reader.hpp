@@ -20,6 +20,8 @@ class journal_reader {
   /// cursor.expired (from is behind retention).
   [[nodiscard]] virtual result<std::vector<log_entry>> read(journal_index from, journal_index to,
                                                             std::size_t bytes_max) = 0;
+  /// True if the entry precedes a snapshot, and is still to be fetched from other replicas.
+  [[nodiscard]] virtual bool awaits(journal_index) { return false; }
 };
 
 /// Reads a group's entries in the journal environment.
@@ -29,6 +31,7 @@ class stored_journal final : public journal_reader {
   stored_journal(store& on, group_number group) : store_(on), group_(group) {}
   [[nodiscard]] result<std::vector<log_entry>> read(journal_index from, journal_index to,
                                                     std::size_t bytes_max) override;
+  [[nodiscard]] bool awaits(journal_index index) override;
   /// The first entry that retention has left. Errors: journal.damaged, disk.failed.
   [[nodiscard]] result<journal_index> oldest();
 

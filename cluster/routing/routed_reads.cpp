@@ -4,6 +4,7 @@
 #include <tuple>
 
 #include "cluster/api/exception_page.hpp"
+#include "cluster/api/lost_time.hpp"
 #include "cluster/control/placement_keeper.hpp"
 #include "cluster/routing/routed_engine.hpp"
 
@@ -241,7 +242,7 @@ void routed_engine::queued_deliveries(const std::string& plant, const std::strin
   a.limit = limit;
   ask(std::move(a), false, [key, cb = std::move(cb)](result<route_content> r) {
     if (!r) return cb(r.error());
-    if (!key.starts_with(subject_key))
+    if (!key.starts_with(subject_key) && key != withheld_key)
       std::erase_if(r->deliveries, [&](const auto& one) { return one.key != key; });
     cb(std::move(r->deliveries));
   });

@@ -69,6 +69,10 @@ class late_journal final : public journal_reader {
   /// Error besides those of journal_reader: node.not_ready.
   [[nodiscard]] result<std::vector<log_entry>> read(journal_index from, journal_index to,
                                                     std::size_t bytes_max) override;
+  [[nodiscard]] bool awaits(journal_index index) override {
+    const auto group = group_.load(std::memory_order_acquire);
+    return group == 0 || stored_journal(store_, group).awaits(index);
+  }
 
  private:
   store& store_;

@@ -60,6 +60,7 @@ std::uint64_t outbox::file(filing f) {
   i.booking = bookings_.number_of(f.system, f.booking);
   i.keeps_booking = f.keeps_booking;
   bookings_.set_refused(i.booking, false);
+  if (i.size == 0) note_wait_of_hold(i);
   const auto system = f.system;
   auto shared = std::make_shared<const filing>(std::move(f));
   keep(i, shared);
@@ -103,6 +104,12 @@ void outbox::enqueue(std::uint64_t number, System system, std::string_view key, 
     e.items.find(q.back)->second.behind = number;
     q.back = number;
     wake(q.front);  // it may have to give way
+    auto& front = e.items.find(q.front)->second;
+    if (front.withheld && front.state == phase::waiting) {  // likewise
+      unready(e, q.front, front);
+      front.withheld = false;
+      make_ready(e, q.front, front, front.due_from);
+    }
   } else {
     q.front = q.back = number;
     if (placed.state == phase::waiting) make_ready(e, number, placed, placed.due_from);
@@ -110,7 +117,8 @@ void outbox::enqueue(std::uint64_t number, System system, std::string_view key, 
 }
 
 outbox::ready_set& outbox::ready_of(endpoint& e, const item& i) {
-  if (i.lane == Lane::hold) return e.ready_holds;
+  // Withheld deliveries are offered again and again, and would use up the attempts for holds.
+  if (i.lane == Lane::hold && (!i.withheld || i.behind != 0)) return e.ready_holds;
   return e.gate.has_waited(std::max(i.due_from, i.retried_at)) ? e.ready_waited : e.ready;
 }
 
@@ -283,6 +291,8 @@ attempt outbox::begin(System system, endpoint& e, std::uint64_t number, item& i,
                       std::shared_ptr<const filing> f, timestamp now) {
   e.holds_in_outage.erase(number);
   i.state = phase::sending;
+  // It may have waited for a withheld delivery, and that time is no outage.
+  if (i.attempts == 0) i.due_from = std::max(i.due_from, std::min(e.withheld_at, now));
   i.others_pass = i.attempts == 0 || e.success_started > i.last_attempt;
   i.last_attempt = now;
   ++i.attempts;
@@ -333,6 +343,7 @@ void outbox::verdict(std::uint64_t number, std::uint32_t attempt, const attempt_
   if (p.what == nullptr || p.what->state != phase::sending || p.what->attempts != attempt) return;
   auto& e = *p.where;
   e.under_way.erase(number);
+  p.what->withheld = r.withheld;
   if (r.unknown) {
     p.what->in_doubt = true;
     p.what->unknown_at = now;
@@ -366,12 +377,8 @@ void outbox::fail(endpoint& e, std::uint64_t number, const attempt_result& r, ti
   if (r.withheld) {
     e.gate.give_back();
     --i.attempts;
-    // The wait is no outage, for this delivery or for those behind it.
-    for (auto next = number; next != 0;) {
-      auto& queued = e.items.find(next)->second;
-      queued.due_from = now;
-      next = queued.behind;
-    }
+    i.due_from = e.withheld_at = now;  // the wait is no outage
+    wake_passing_holds(now);
     i.last_error = r.detail;
     return make_ready(e, number, i, now.plus_ms(r.retry_after_ms));
   }
@@ -479,6 +486,7 @@ void outbox::restart() {
   took_over_ = {};
   held_back_.clear();
   yielding_.clear();
+  repeated_holds_.clear();
   for (auto& [system, e] : endpoints_) {
     e.under_way.clear();
     e.holds_in_outage.clear();
@@ -495,6 +503,7 @@ void outbox::restart() {
     if (q.front == 0) continue;
     auto& e = at(q.system);
     auto& i = e.items.find(q.front)->second;
+    i.withheld = false;
     if (i.state == phase::dead) continue;
     i.attempts = i.answered = 0;
     i.in_doubt = true;  // the previous leader may have sent it

@@ -211,6 +211,7 @@ class outbox {
     bool damaged = false;     // its content is lost: `what` says only where it belongs
     bool others_pass = true;  // something was acknowledged there since its last attempt
     bool in_doubt = false;    // an earlier attempt may have been booked
+    bool withheld = false;    // its last attempt was, see attempt_result
     bool keeps_booking = false;
     bool overtook = false;       // when one of its attempts began
     std::uint16_t attempts = 0;  // all of this leader
@@ -247,6 +248,7 @@ class outbox {
     timestamp success_started;                     // the latest start of an acknowledged attempt
     /// Holds that back off because the endpoint was down, with the time that its Retry-After named.
     std::map<std::uint64_t, timestamp> holds_in_outage;
+    timestamp withheld_at;  // when a delivery was last withheld
     timestamp configured_until;
     std::uint32_t timeout_ms = 0;  // 0 = attempt_timeout_ms
     endpoint_gate gate;
@@ -302,6 +304,11 @@ class outbox {
   [[nodiscard]] bool hold_back(endpoint& e, std::uint64_t number, item& i);
   void wake(std::uint64_t number);
   void wake_yielding();
+  /// Whether it is a hold, or a hold's wait for postings, that a withheld delivery would delay.
+  [[nodiscard]] bool passes_withheld(std::uint64_t number, const item& i) const;
+  void wake_passing_holds(timestamp now);
+  void note_wait_of_hold(const item& i);
+  [[nodiscard]] std::vector<std::uint64_t> withheld(std::size_t limit) const;
   void close_booking(std::uint64_t number);
   void end_booking(std::uint64_t number, const item& i);
   void name_blocker(std::uint64_t number, const fetch& load, delivery_view& out) const;
@@ -331,6 +338,11 @@ class outbox {
   std::vector<engine::MessageT> notices_;
   std::set<std::uint64_t> held_back_;  // fronts of keys that wait for a booking
   std::set<std::uint64_t> yielding_;   // of those, the ones that a refusal lets go
+  /// By subject, the holds whose wait has passed a withheld delivery since the last booked change.
+  /// The wait that follows the repeat must stay, or the hold would be repeated without end. The
+  /// value is true until that wait is filed.
+  std::map<std::string, std::map<std::string, bool>> repeated_holds_;
+  timestamp holds_woken_at_;
   std::size_t resident_bytes_ = 0;
   set_hash hash_;
 };

@@ -7,7 +7,8 @@
 namespace millrace {
 
 namespace {
-constexpr int chain_steps_max = 64;  // keeps the search for a cause short
+constexpr int chain_steps_max = 64;          // keeps the search for a cause short
+constexpr std::int64_t wake_holds_ms = 500;  // each time goes through all that is held back
 
 engine::MessageT closing_notice(const bookings::booking& b) {
   engine::BookingT closed;
@@ -44,6 +45,8 @@ void outbox::close_booking(std::uint64_t number) {
   for (; bookings_.find(number) != nullptr; number = bookings_.next_to_close()) {
     if (const auto& b = *bookings_.find(number); !b.what().also_at.empty())
       notices_.push_back(closing_notice(b));
+    for (const auto& part : bookings_.find(number)->parts)
+      if (!part.what.changes.empty()) repeated_holds_.erase(part.what.subject);
     for (const auto delivery : bookings_.close(number))
       if (const auto* i = item_of(delivery)) wake(queues_[i->queue].front);
   }
@@ -112,8 +115,58 @@ bool outbox::must_wait(std::uint64_t number, const item& i) const {
   return i.behind == 0 && !is_refused(cause);
 }
 
+bool outbox::passes_withheld(std::uint64_t number, const item& i) const {
+  const auto* own = bookings_.find(i.booking);
+  if (own == nullptr || i.lane != Lane::hold) return false;
+  if (own->what().overtakes.empty()) {
+    if (i.size != 0) return false;  // a posting or a release
+    const auto repeated = repeated_holds_.find(own->what().subject);
+    if (repeated != repeated_holds_.end() && repeated->second.contains(own->parts.front().actor))
+      return false;
+  }
+  const auto* cause = item_of(cause_of(number));
+  return cause != nullptr && cause->withheld;
+}
+
+/// Any wait but the one that follows a repeat means that the hold has more to block.
+void outbox::note_wait_of_hold(const item& i) {
+  const auto* own = bookings_.find(i.booking);
+  if (own == nullptr) return;
+  const auto repeated = repeated_holds_.find(own->what().subject);
+  if (repeated == repeated_holds_.end()) return;
+  const auto& actor = own->parts.front().actor;
+  if (!std::exchange(repeated->second[actor], false)) repeated->second.erase(actor);
+}
+
+std::vector<std::uint64_t> outbox::withheld(std::size_t limit) const {
+  std::vector<std::uint64_t> out;
+  for (const auto& [system, e] : endpoints_)
+    for (const auto& [number, i] : e.items) {
+      if (out.size() == limit) return out;
+      if (!e.withheld_at.given()) break;
+      const auto* cause = item_of(cause_of(number));
+      if (i.size != 0 && cause != nullptr && cause->withheld) out.push_back(number);
+    }
+  return out;
+}
+
+void outbox::wake_passing_holds(timestamp now) {
+  if (holds_woken_at_ <= now && now < holds_woken_at_.plus_ms(wake_holds_ms)) return;
+  holds_woken_at_ = now;
+  for (auto next = held_back_.begin(); next != held_back_.end();) {
+    const auto number = *next++;
+    if (const auto* i = item_of(number); i != nullptr && passes_withheld(number, *i)) wake(number);
+  }
+}
+
 bool outbox::hold_back(endpoint& e, std::uint64_t number, item& i) {
   if (!must_wait(number, i)) return false;
+  if (passes_withheld(number, i)) {
+    const auto& own = bookings_.find(i.booking)->parts.front();
+    if (i.size == 0) repeated_holds_[own.what.subject][own.actor] = true;
+    i.overtook = true;  // so the hold is sent again after the withheld delivery
+    return false;
+  }
   unready(e, number, i);
   held_back_.insert(number);
   if (bookings_.find(i.booking)->what().yields) yielding_.insert(number);

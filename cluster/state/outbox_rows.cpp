@@ -5,6 +5,7 @@
 // flags: 1 dead, 2 damaged; version 1 ends with the body
 #include <algorithm>
 
+#include "cluster/api/lost_time.hpp"
 #include "cluster/state/outbox.hpp"
 
 #define XXH_INLINE_ALL
@@ -351,6 +352,7 @@ bool outbox::view(std::uint64_t number, const fetch& load, delivery_view& out) c
 }
 
 std::vector<std::uint64_t> outbox::queued(std::string_view key, std::size_t limit) const {
+  if (key == withheld_key) return withheld(limit);
   if (key.starts_with(subject_key)) return of_subject(key.substr(subject_key.size()), limit);
   std::vector<std::uint64_t> out;
   for (const auto& [system, e] : endpoints_) {

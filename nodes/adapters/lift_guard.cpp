@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "nodes/adapters/gap_wait.hpp"
 #include "nodes/adapters/kit/deliveries.hpp"
 #include "nodes/adapters/mapping_rules.hpp"
 
@@ -34,9 +35,7 @@ result<void> check_no_hold_is_lost(plant_reader& plant, const json_value* holds)
       if (!process) return process.error();
       if (!process->text("status").starts_with("enforced")) return withheld_lift();
     }
-  return error{
-      "node.not_ready",
-      "The units may have a lost hold, so their release waits until the plant's gaps are closed."};
+  return error{gap_open_code, "The released units may have a lost hold."};
 }
 
 }  // namespace

@@ -317,12 +317,19 @@ void examination::read_open_holds(const std::string&, const json_value& response
 void examination::read_gaps(const std::string& name, const json_value& response) {
   const auto blocks = items(response, "blocks").size();
   for (const auto& item : items(response, "items")) {
-    auto detail = name + ": a restore or a failover has left gap " + item.text("generation");
+    const bool is_old = item.has("entry_removed");
+    auto detail =
+        name +
+        (is_old ? ": the journal no longer shows whether a restore or a failover left gap "
+                : ": a restore or a failover has left gap ") +
+        item.text("generation");
     for (const std::string end : {"from", "until"})
       if (item.has(end)) detail += ' ' + end + ' ' + item.text(end);
     detail +=
         ". Holds of that time may be lost and must be placed again. Recalls are incomplete and "
         "releases wait until you close the gap";
+    if (response.has("upgrade_needed"))
+      detail += ", which first needs `millrace cluster upgrade --finish`";
     if (blocks > 0) detail += ". Blocks that only external systems have: " + std::to_string(blocks);
     found_.push_back(diagnose("gap_open", name, detail, "millrace plant gaps " + name));
   }

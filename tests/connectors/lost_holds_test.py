@@ -47,7 +47,10 @@ def lose_a_hold(test, cluster, blocked, while_open=lambda: None):
 
 
 def scrap_under_a_lost_hold(test, cluster, blocked):
-    """Lot L has 10 pieces, and the lost hold has 4. The first posting fits the free stock, and the second does not."""
+    """Lot L has 10 pieces, and the lost hold has 4. The first posting fits the free stock, and the second does not.
+
+    A new hold then blocks the free piece while that posting waits.
+    """
     def waiting():
         found = cluster.get(f"/v1/deliveries?plant={PLANT}&batch=L")["items"]
         return len(found) == 1 and "gaps are closed" in str(found) and not found[0].get("attempts")
@@ -61,8 +64,11 @@ def scrap_under_a_lost_hold(test, cluster, blocked):
         cluster.must("wms", PLANT, "batches/L/post-movement", {"posting": quantity, "movement": "551", "quantity": quantity, "unit": "EA"})
     eventually("the second posting waits without using an attempt", lambda: blocked() != 4 or waiting())
     test.assertEqual(blocked(), 4)
+    cluster.must("qms", PLANT, "batches/L/place-hold", {"hold": "NEW", "reason": "test"})
+    eventually("the new hold blocks all that is left", lambda: blocked() == 5)
+    eventually("the posting still waits", waiting)
     close_cluster_gaps(cluster)
-    eventually("it is booked", lambda: blocked() < 4)
+    eventually("it is booked", lambda: blocked() == 2)
 
 
 class SapIssue(Connected, unittest.TestCase):
@@ -93,6 +99,18 @@ class Tryton(unittest.TestCase):
         lot = erp.clerk.create("stock.lot", number="L", product=erp.products["PUMP"]["product"])
         erp.move("PUMP", lot, 10, "SUP", "STO")
         scrap_under_a_lost_hold(self, plant.cluster, lambda: erp.stock(lot, "HOLD"))
+
+    def test_a_posting_that_waits_for_stock_uses_attempts_while_a_gap_is_open(self):
+        plant = self.enterContext(connected_plant(1))
+        plant.erp.receive(("HOUSING", "L", 10))
+        plant.wait_for("batches/L", arrived="10")
+        back_up(plant.cluster, "backup")
+        plant.send("wms", "batches/L/post-movement", posting="LOST", movement="551", quantity="8", unit="EA")
+        eventually("it is booked", plant.erp.posted_by_millrace)
+        restore(plant.cluster, "backup", 2)
+        plant.send("wms", "batches/L/post-movement", posting="NEW", movement="551", quantity="5", unit="EA")
+        eventually("its attempts count", lambda: any(int(one.get("attempts", 0)) > 1 and "posting needs 5" in str(one)
+                                                     for one in plant.cluster.items(f"/v1/deliveries?plant={PLANT}&batch=L")))
 
 
 if __name__ == "__main__":

@@ -13,6 +13,7 @@ from connector_contract import FaultProxy, OutputContract, QuietInputContract
 from erp_catch_up import CatchUp
 from erp_life_cycle import LifeCycle
 from erp_plant import PLANT
+from lost_holds_test import lose_a_hold, scrap_under_a_lost_hold
 from millrace_cluster import eventually
 from odoo_company import Company, children
 from odoo_erp import MARK, OdooErp
@@ -974,6 +975,19 @@ class Contract(OutputContract, QuietInputContract, unittest.TestCase):
     def version(self, name):
         description = self.cluster.state(self.plant, f"materials/{name}").get("description", "")
         return int(description) if description.isdigit() else None
+
+
+class LostHolds(unittest.TestCase):
+    def check(self, story):
+        plant = self.enterContext(connected_plant(1))
+        lot, = plant.erp.receive(("PUMP", "L", 10))
+        story(self, plant.cluster, lambda: plant.erp.stock(lot, "HOLD"))
+
+    def test_another_hold_does_not_reduce_the_block(self):
+        self.check(lose_a_hold)
+
+    def test_an_issue_does_not_reduce_the_block(self):
+        self.check(scrap_under_a_lost_hold)
 
 
 class CatchUps(CatchUp, unittest.TestCase):

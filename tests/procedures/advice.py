@@ -119,6 +119,8 @@ class Advice:
             return None
         if workload.lost_nodes_return and workload.missing(workload.lost):
             return None
+        if json.loads(self.site.run("plant", "gaps", finding["plant"], "-o", "json"))["conflicts"]:
+            return None
         return finding["command"], lambda: self.close_gaps(finding["plant"])
 
     def close_gaps(self, plant: str) -> None:

@@ -2,11 +2,12 @@
 
 import datetime
 import json
+import os
 import shutil
 import unittest
 
 from gaps import back_up, close_cluster_gaps, restore
-from millrace_cluster import Cluster, Stub, eventually, run
+from millrace_cluster import LEVEL_1, PREVIOUS, PROGRAM, Cluster, Stub, eventually, run
 from stocked_plant import LOT, SHORT_JOURNAL, prefer, stock, wait_truncated
 
 PLANT = "hamburg"
@@ -31,6 +32,54 @@ class Steps(unittest.TestCase):
         found = self.cluster.get(f"/v1/views/{view}")
         self.assertEqual(found["complete"], not found["doubts"])
         return sorted((one["plant"], int(one["subject"])) for one in found["doubts"] if one["cause"] == "lost_time")
+
+    def restore_and_outlast_retention(self):
+        self.cluster.commission("enterprise")  # a message that waits for it would stop retention
+        back_up(self.cluster, "backup")
+        restore(self.cluster, "backup", 2)
+        start = int(self.cluster.head(PLANT).split(".")[1])
+        for lot in range(200):
+            self.cluster.must("erp", PLANT, f"batches/N-{lot}/receive", LOT)
+        for node in self.cluster.nodes:
+            path = f"/v1/events?plant={PLANT}&after=2.{start + 5}.0"
+            eventually("retention passes the restore", lambda: (
+                wait_truncated(node, PLANT) and node.request("GET", path).json.get("code") == "cursor.expired"))
+
+    def move_east(self):
+        east = self.cluster.join("east")
+        self.move([4], [3])
+        return east
+
+    def lose_a_hold(self, east, before_return=lambda: None):
+        standby = self.cluster.nodes[2]
+        standby.stop()
+        self.cluster.must("qms", PLANT, "batches/B-0/place-hold", {"hold": "LOST", "reason": "cracks"})
+        east.stop()
+        standby.start()
+        self.fail_over()
+        before_return()
+        east.start()
+        eventually("the hold is a conflict", self.conflicts)
+
+    def conflicts(self):
+        return self.cluster.get(f"/v1/plants/{PLANT}/conflicts")["items"]
+
+    def discard_conflicts(self):
+        for one in self.conflicts():
+            self.cli("plant", "conflicts", PLANT, "--discard", one["id"], "--reason", "a mistake").check_returncode()
+
+    def fail_over(self):
+        urls = [word for node in self.cluster.nodes[:3] for word in ("--url", node.url)]
+        failover = ["region", "failover", "east", *urls, "--reason", "fire", "--site-stopped", "tester"]
+        eventually("the failover succeeds", lambda: run(*failover).returncode == 0)
+
+    def move(self, voters, standbys=()):
+        def is_done():
+            (one,) = (one for one in self.cluster.get("/v1/cluster")["plants"] if one["plant"] == PLANT)
+            return "move" not in one and {r["node"]: r["lag"] for r in one["replicas"]} == dict.fromkeys([*voters, *standbys], 0)
+
+        self.cluster.request("POST", f"/v1/cluster/plants/{PLANT}/move", {"voters": voters, "standbys": standbys, "reason": "test"})
+        eventually("the move ends", is_done)
 
 
 class Evidence(Steps):
@@ -88,16 +137,7 @@ class Evidence(Steps):
 
     def test_a_gap_outlasts_retention_and_reaches_a_new_node_in_a_snapshot(self):
         self.start(3, SHORT_JOURNAL)
-        self.cluster.commission("enterprise")  # a message that waits for it would stop retention
-        back_up(self.cluster, "backup")
-        restore(self.cluster, "backup", 2)
-        start = int(self.cluster.head(PLANT).split(".")[1])
-        for lot in range(200):
-            self.cluster.must("erp", PLANT, f"batches/N-{lot}/receive", LOT)
-        for node in self.cluster.nodes:
-            path = f"/v1/events?plant={PLANT}&after=2.{start + 5}.0"
-            eventually("retention passes the restore", lambda: (
-                wait_truncated(node, PLANT) and node.request("GET", path).json.get("code") == "cursor.expired"))
+        self.restore_and_outlast_retention()
         wanted, new = self.gaps()["items"], self.cluster.join()
         self.cli("plant", "move", PLANT, "--to", "2,3,4", "--reason", "test").check_returncode()
         prefer(self.cluster, new)
@@ -106,26 +146,122 @@ class Evidence(Steps):
 
     def test_a_failover_leaves_a_gap_and_growth_from_one_voter_does_not(self):
         self.start(3)
-
-        def move(voters, standbys=()):
-            def is_done():
-                (one,) = (one for one in self.cluster.get("/v1/cluster")["plants"] if one["plant"] == PLANT)
-                return "move" not in one and {r["node"]: r["lag"] for r in one["replicas"]} == dict.fromkeys([*voters, *standbys], 0)
-
-            self.cluster.request("POST", f"/v1/cluster/plants/{PLANT}/move", {"voters": voters, "standbys": standbys, "reason": "test"})
-            eventually("the move ends", is_done)
-
         east = self.cluster.join("east")
-        move([4], [1])
+        self.move([4], [1])
         east.kill()
-        urls = [word for node in self.cluster.nodes[:3] for word in ("--url", node.url)]
-        failover = ["region", "failover", "east", *urls, "--reason", "fire", "--site-stopped", "tester"]
-        eventually("the failover succeeds", lambda: run(*failover).returncode == 0)
+        self.fail_over()
         (gap,) = self.gaps()["items"]
         self.assertIn("fire", gap["statement"])
-        move([1, 2, 3])
+        self.move([1, 2, 3])
         self.assertGreater(int(self.cluster.head(PLANT).split(".")[0]), gap["generation"])
         self.assertEqual(self.doubts(), [(PLANT, gap["generation"])])
+
+    def test_an_open_conflict_keeps_the_gap_open(self):
+        self.start(3)
+        self.lose_a_hold(self.move_east())
+        eventually("the conflict is named", lambda: "millrace plant conflicts hamburg" in self.cli("plant", "gaps", PLANT).stdout)
+        closing = f"gaps/{self.gaps()['items'][0]['generation']}/close"
+        self.assertEqual(self.cluster.command("ops", PLANT, closing, {"reason": "early"}).json["code"], "gap.unresolved")
+        self.discard_conflicts()
+        self.assertNotIn("despite", self.cluster.must("ops", PLANT, closing, {"reason": "checked"})["closed"])
+
+    def test_a_conflict_after_the_closing_is_a_doubt(self):
+        self.start(3)
+        self.lose_a_hold(self.move_east(), lambda: close_cluster_gaps(self.cluster, PLANT))
+        for view in (f"recall?plant={PLANT}&batch=X", "holds/H"):
+            (doubt,) = (one for one in self.cluster.get(f"/v1/views/{view}")["doubts"] if one["cause"] == "lost_time")
+            self.assertIn("millrace plant conflicts hamburg", doubt["remedy"])
+        self.discard_conflicts()
+        self.assertEqual(self.doubts(), [])
+
+
+class LowerLevels(Steps):
+    """MILLRACE_PREVIOUS may name a released binary."""
+
+    def start_upgraded(self, older, settings=""):
+        self.start(3, settings, os.environ.get("MILLRACE_PREVIOUS", older))
+        for node in self.cluster.nodes:
+            node.stop()
+            node.program = PROGRAM
+        self.cluster.start()
+
+    def test_a_generation_whose_entry_is_gone_is_a_gap(self):
+        erp = self.enterContext(Stub())
+        self.start_upgraded(PREVIOUS, f'{SHORT_JOURNAL}[[endpoints]]\nplant = "{PLANT}"\nsystem = "erp"\nurl = "{erp.url}"')
+        self.restore_and_outlast_retention()
+        for node in self.cluster.nodes:
+            node.stop()
+        self.cluster.start()
+        self.assertEqual([one.get("entry_removed") for one in self.gaps()["items"]], [True])  # the checkpoint has not kept it
+        self.assertEqual(self.doubts(), [(PLANT, 2)])
+        eventually("the doctor reports it", lambda: "hamburg: the journal no longer shows" in self.cli("cluster", "doctor").stdout)
+        self.cluster.must("qms", PLANT, "batches/X/release-hold", {"hold": "H", "reason": "fine"})
+        eventually("the release waits", lambda: self.gaps()["waiting"])
+        self.assertFalse(any(one.json["data"].get("last") for one in erp.requests))
+        close_cluster_gaps(self.cluster)
+        eventually("the ERP frees the lot", lambda: any(one.json["data"].get("last") for one in erp.requests))
+        self.assertEqual(self.doubts(), [])
+
+    def test_a_growth_is_no_gap_at_a_node_that_joins_or_returns(self):
+        self.start_upgraded(PREVIOUS)
+        self.move([1])
+        self.move([1, 2, 3])
+        self.assertEqual(self.cluster.head(PLANT).split(".")[0], "2")
+        east = self.move_east()
+        self.assertEqual((self.gaps()["items"], self.doubts()), ([], []))
+        self.lose_a_hold(east)
+        (failover,) = self.gaps()["items"]
+        self.move([4])
+        self.assertIs(self.cluster.leader(PLANT), east)
+        self.assertEqual(self.gaps()["items"], [failover])
+
+    def test_messages_name_the_upgrade_where_a_gap_cannot_be_closed(self):
+        self.start_upgraded(LEVEL_1)
+        back_up(self.cluster, "backup")
+        restore(self.cluster, "backup", 2)
+        finish = "millrace cluster upgrade --finish"
+        self.assertIn(finish, self.cluster.command("ops", PLANT, "gaps/2/close", {"reason": "checked"}).json["detail"])
+        self.assertIn(finish, self.cli("plant", "gaps", PLANT).stdout)
+        eventually("the doctor names it", lambda: f"first needs `{finish}`" in self.cli("cluster", "doctor").stdout)
+        eventually("the upgrade ends", lambda: self.cli(*finish.split()[1:], "--reason", "test").returncode == 0)
+        close_cluster_gaps(self.cluster)
+        self.assertEqual(self.doubts(), [])
+
+
+class Held(Steps):
+    def test_stock_that_a_held_lot_receives_is_blocked_while_another_arrival_waits_for_the_gap(self):
+        """The split of X into PART follows the release of X, which waits. The ERP blocks only the stock that it has."""
+        there = {"free": 0, "blocked": 0}
+
+        def respond(request):
+            data = request.json["data"]
+            if request.json["type"] == "quality.hold.place.v1" and data["batch"] == "PART":
+                there.update(free=0, blocked=sum(there.values()))
+            elif "movement" in data and "PART" in (data["batch"], data.get("to_batch")):
+                if not accepts_postings:
+                    return 503, {}
+                there["free"] += int(data["quantity"])
+            return 200, {"document": "D"}
+
+        accepts_postings = False
+        erp = self.enterContext(Stub(respond))
+        self.start(1, f'[[endpoints]]\nplant = "{PLANT}"\nsystem = "erp"\nurl = "{erp.url}"')
+        back_up(self.cluster, "backup")
+        restore(self.cluster, "backup", 2)
+        self.cluster.must("qms", PLANT, "batches/X/release-hold", {"hold": "H", "reason": "fine"})
+        eventually("the release waits", lambda: "gaps are closed" in str(self.cluster.get(f"/v1/deliveries?plant={PLANT}&key=batch/X")))
+        self.cluster.must("wms", PLANT, "batches/X/split", {"posting": "S", "batch": "PART", "quantity": "1", "unit": "EA"})
+        eventually("the part exists", lambda: self.cluster.state(PLANT, "batches/PART"))
+        self.cluster.must("wms", PLANT, "batches/PART/receive", LOT | {"quantity": "5"})
+        self.cluster.must("qms", PLANT, "batches/PART/place-hold", {"hold": "NEW", "reason": "cracks"})
+        eventually("the hold has overtaken the receipt", lambda: "hold/NEW/PART" in str(
+            self.cluster.get(f"/v1/deliveries?plant={PLANT}&batch=PART")))
+        accepts_postings = True
+        eventually("the receipt is blocked", lambda: there == {"free": 0, "blocked": 5})
+        self.assertNotEqual(self.cluster.state(PLANT, "holds/NEW")["status"], "enforced")
+        close_cluster_gaps(self.cluster)
+        eventually("the hold is enforced", lambda: self.cluster.state(PLANT, "holds/NEW")["status"] == "enforced")
+        self.assertEqual(there, {"free": 0, "blocked": 6})
 
 
 class Blocks(Steps):
@@ -164,6 +300,7 @@ class Blocks(Steps):
 
     def test_a_release_waits_until_the_gap_is_closed(self):
         self.release()
+        self.assertRegex(self.cli("plant", "gaps", PLANT).stdout, r"closing sends delivery \S+ of hold/H \(batch/X\) to erp")
         close_cluster_gaps(self.cluster)
         self.wait_for("H", "released")
         self.assertEqual(self.blocked, {"B-0"})
@@ -210,7 +347,14 @@ class Blocks(Steps):
         self.assertIn("erp blocks 1 EA of lot B-0 that Millrace does not", self.cli("plant", "gaps", PLANT).stdout)
         self.place("B-0")
         self.wait_for("LOST-B-0", "enforced")
+        self.assertEqual([one["batch"] for one in self.gaps()["blocks"]], ["UNKNOWN"])
         self.assertEqual((listed(2), self.freed), (["UNKNOWN"], []))
+        closing = ("plant", "gaps", PLANT, "--close", 2, "--reason", "blocked by a clerk")
+        self.assertIn("lot UNKNOWN", self.cli(*closing).stderr)
+        self.cli(*advice.split()).check_returncode()
+        self.assertIn("lot UNKNOWN; a stock reconciliation is still running", self.cli(*closing).stderr)
+        self.assertEqual(self.doubts(), [(PLANT, 2)])
+        self.assertRegex(self.cli(*closing, "--force").stdout, "despite .* lot UNKNOWN")
 
 
 class Units(Steps):

@@ -59,6 +59,11 @@ std::string filled(std::string_view text, const reason& one) {
   return out;
 }
 
+std::string remedy_of_reason(const reason& one) {
+  const auto own = one.words.find("remedy");
+  return own != one.words.end() ? own->second : filled(one.why->remedy, one);
+}
+
 void add_reason(doubt& to, const reason& one) {
   if (!to.texts.insert(text_of(one)).second) return;  // a report can be met at several stages
   to.lots.insert(one.lots.begin(), one.lots.end());
@@ -96,7 +101,7 @@ lot_id signed_at(const reason& one) {
 
 std::string text_of(const reason& one) {
   if (!one.text.empty()) return one.text;
-  const auto remedy = filled(one.why->remedy, one);
+  const auto remedy = remedy_of_reason(one);
   return filled(one.why->finding, one) + (remedy.empty() ? "" : "; " + remedy);
 }
 
@@ -122,7 +127,7 @@ std::vector<doubt> doubts_of(const reasons& all) {
                                                          one.when,
                                                          {},
                                                          {},
-                                                         filled(one.why->remedy, one),
+                                                         remedy_of_reason(one),
                                                          signed_at(one)})
                   .first;
     add_reason(known->second, one);

@@ -18,6 +18,11 @@ bool concerns(System system, question asked) {
 
 reasons uncovered(const plant_systems& seen, question asked) {
   reasons out;
+  if (seen.has_late_conflicts && asked != question::blocks) {
+    out.push_back({.why = "lost_time", .plant = seen.plant});
+    out.back().words["remedy"] =
+        "resolve the open conflicts with `millrace plant conflicts " + seen.plant + '`';
+  }
   // A gap does not concern the blocks of known holds, because a new generation sends them again.
   if (asked != question::blocks)
     for (const auto& [generation, when] : seen.open_gaps) {

@@ -35,6 +35,7 @@ struct plant_systems {
   std::vector<connection> connections = {};
   history_start history = {};
   std::map<std::uint32_t, period> open_gaps = {};  // by the generation that started after each
+  bool has_late_conflicts = false;                 // open ones, although all gaps are closed
 
   /// False only if the plant has declared its systems without this one, and has no trace of it.
   [[nodiscard]] bool may_have(System system) const;

@@ -3,6 +3,7 @@
 
 #include <netdb.h>
 
+#include "nodes/adapters/gap_wait.hpp"
 #include "nodes/adapters/kit/endpoint_guard.hpp"
 #include "nodes/adapters/lift_guard.hpp"
 #include "nodes/adapters/mapping_rules.hpp"
@@ -40,11 +41,8 @@ attempt_result attempt_deferred(std::string detail, bool may_be_booked) {
 }
 
 attempt_result attempt_unmapped(const error& why, const attempt& a) {
-  if (!why.code.starts_with("mapping.")) {
-    auto waiting = attempt_deferred(why.detail);
-    waiting.withheld = why.code == "node.not_ready";  // as while a gap is open
-    return waiting;
-  }
+  if (why.code == gap_open_code) return attempt_awaiting_gaps(a.plant, why.detail);
+  if (!why.code.starts_with("mapping.")) return attempt_deferred(why.detail);
   if (why.code == "mapping.ignored") {
     // The system has this hold, so the hold must not list it as not notified.
     const bool is_withheld = why.detail == withheld_lift().detail;

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "actors/common/written_off_inputs.hpp"
+#include "nodes/adapters/gap_wait.hpp"
 #include "nodes/adapters/kit/erp_commands.hpp"
 #include "nodes/adapters/kit/erp_keys.hpp"
 #include "schemas/json.hpp"
@@ -50,10 +51,9 @@ result<typed_delivery> read_delivery(const attempt& a, const std::string& erp_na
       {*std::move(data), a.reference.empty() ? a.id : a.reference, a.overtakes, a.after_restore}};
 }
 
-attempt_result result_of(const failure& failed, bool may_have_booked) {
+attempt_result result_of(const failure& failed, const std::string& plant, bool may_have_booked) {
   attempt_result out;
   out.detail = failed.detail;
-  out.unknown = may_have_booked;
   switch (failed.what) {
     case fault::rejected:
       out.what = attempt_result::verdict::dead;
@@ -71,7 +71,11 @@ attempt_result result_of(const failure& failed, bool may_have_booked) {
     case fault::setup:
       out.endpoint_failure = true;
       break;
+    case fault::gap_open:
+      out = attempt_awaiting_gaps(plant, failed.detail, gap_stock_retry_ms);
+      break;
   }
+  out.unknown = may_have_booked;
   return out;
 }
 
@@ -133,21 +137,13 @@ erp_output::erp_output(const erp_session& opened, std::string path, std::string_
 
 attempt_result erp_output::deliver(const attempt& a) {
   const auto read = read_delivery(a, erp_name_);
-  if (!read) return result_of({fault::rejected, read.error().detail}, false);
+  if (!read) return result_of({fault::rejected, read.error().detail}, a.plant, false);
   auto& s = connection();
   s.begin();
   s.may_have_booked = a.may_repeat;
   attempt_result out;
   out.document = dispatch(read->type, read->content);
-  if (const auto& failed = s.failed()) {
-    out = result_of(*failed, s.may_have_booked);
-    // The stock may be under a lost hold, so the wait has no limit while a gap is open.
-    if (failed->what == fault::not_yet && a.kind != "hold") {
-      const auto has_open_gap = s.endpoint().reader->may_lack_holds();
-      out.withheld = has_open_gap && *has_open_gap;
-    }
-    return out;
-  }
+  if (const auto& failed = s.failed()) return result_of(*failed, a.plant, s.may_have_booked);
   out.what = attempt_result::verdict::acknowledged;
   out.answered = true;
   out.not_sent = out.document.empty();

@@ -92,7 +92,7 @@ std::optional<std::string> erp_session::take_rejection() {
 
 bool erp_session::clear_failure() {
   const auto last = std::exchange(failure_, std::nullopt);
-  if (last && last->what != fault::not_yet) ++*failures_of_copies_;
+  if (last && last->what != fault::not_yet && last->what != fault::gap_open) ++*failures_of_copies_;
   const auto failures = failures_of_copies_->load();
   return std::exchange(failures_seen_, failures) != failures;
 }

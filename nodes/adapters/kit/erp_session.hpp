@@ -25,7 +25,8 @@ enum class fault : std::uint8_t {
   not_yet,      // depends on another posting, or collided with another transaction
   server,       // an internal error of the ERP
   unreachable,  // no usable response
-  setup         // credentials, URL or settings: concerns every request
+  setup,        // credentials, URL or settings: concerns every request
+  gap_open      // needs stock that a lost hold may block: waits until the gaps are closed
 };
 
 struct failure {

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "nodes/adapters/gap_wait.hpp"
 #include "schemas/time_zone.hpp"
 
 namespace millrace::connectors::erp::odoo {
@@ -142,9 +143,7 @@ rows sources_of(session& s, const linked_lot& lot, decimal quantity, bool from_b
   for (const auto& quant : quants)
     if (id_of(quant, "location_id") == s.site().hold) available -= s.quantity(quant);
   if (!from_blocked && available < quantity && !s.may_unblock())
-    s.fail(fault::not_yet,
-           "Odoo blocks lot " + lot.ours.number +
-               ", perhaps for a lost hold. The posting waits until the plant's gaps are closed.");
+    s.fail(fault::gap_open, lost_hold_reason(s.erp_name(), lot.ours.number));
   std::ranges::stable_sort(quants, std::greater(), [&](const json_value& quant) {
     return std::tuple((id_of(quant, "location_id") == s.site().hold) == from_blocked,
                       id_of(quant, "location_id") == preferred,

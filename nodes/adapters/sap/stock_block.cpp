@@ -2,6 +2,7 @@
 // what a release may free.
 #include "nodes/adapters/sap/stock_block.hpp"
 
+#include "nodes/adapters/gap_wait.hpp"
 #include "nodes/adapters/kit/erp_hold_location.hpp"
 #include "nodes/adapters/kit/snapshots.hpp"
 
@@ -235,14 +236,9 @@ void stock_block::make_available(const std::string& location, const std::string&
   const auto here = positions_[{location, type}];
   const auto missing = amount - here.in_sap;
   if (!missing.is_positive() || missing > here.blocked_by_us) return;
-  if (session_.need(session_.endpoint().reader->may_lack_holds())) {
-    auto waiting = attempt_deferred(
-        "SAP blocks lot " + lot_.id +
-        ", perhaps for a lost hold. The posting waits until the plant's gaps are closed.");
-    waiting.withheld = true;
-    waiting.retry_after_ms = 5'000;  // each try reads SAP's stock
-    session_.fail(std::move(waiting));
-  }
+  if (session_.need(session_.endpoint().reader->may_lack_holds()))
+    session_.fail(attempt_awaiting_gaps(session_.endpoint().plant, lost_hold_reason("SAP", lot_.id),
+                                        gap_stock_retry_ms));
   transfer({location, type}, -missing);
 }
 

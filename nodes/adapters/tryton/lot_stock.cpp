@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <set>
 
+#include "nodes/adapters/gap_wait.hpp"
 #include "nodes/adapters/kit/erp_keys.hpp"
 #include "schemas/time_zone.hpp"
 
@@ -103,11 +104,7 @@ stock_place source_of(session& s, const linked_lot& lot, decimal quantity, bool 
       std::erase_if(places, [&](const auto& entry) {
         return is_blocked(entry) || totals[entry.first.lot] < quantity;
       });
-      if (places.empty())
-        s.fail(
-            fault::not_yet,
-            "Tryton blocks lot " + lot.ours.number +
-                ", perhaps for a lost hold. The posting waits until the plant's gaps are closed.");
+      if (places.empty()) s.fail(fault::gap_open, lost_hold_reason(s.erp_name(), lot.ours.number));
       if (!s.ok()) break;
     }
     for (const auto& [place, there] : places)

@@ -6,6 +6,7 @@
 #include "cluster/api/bindings.hpp"
 #include "nodes/gateway/upkeep/upkeep.hpp"
 #include "nodes/services/endpoints/endpoint_factory.hpp"
+#include "schemas/platform/branch_generated.h"
 
 namespace millrace::gateway {
 namespace {
@@ -115,10 +116,17 @@ void input_freshness::read_ledgers(const std::shared_ptr<round>& r) {
     systems = {.plant = site, .history = systems.history};
     asked = question_of(r->what);
     read_systems(*reads, systems);
-    reads->gaps(site, [&open = entry->second.first.open_gaps](const endpoints::plant_gaps& all) {
-      for (const auto& one : all)
-        if (one.is_open()) open[one.lost.generation] = {one.lost.from, one.lost.until};
-    });
+    reads->gaps(
+        site, [&group = *reads, &into = entry->second.first](const endpoints::plant_gaps& all) {
+          for (const auto& one : all)
+            if (one.is_open())
+              into.open_gaps[one.lost.generation] = {one.lost.from, one.lost.until};
+          if (all.empty() || !into.open_gaps.empty()) return;
+          // Lost nodes can return after the closing.
+          group.list({into.plant, "branch", {}, {}}, [&into](const actor_view& v) {
+            into.has_late_conflicts |= unpack_table<millrace::branch::StateT>(v.state).open > 0;
+          });
+        });
     if (is_new && set.revision != 0) read_history_start(*reads, systems);
   }
   reads->run([self = shared_from_this(), r] {

@@ -171,7 +171,8 @@ class engine_plant_reader final : public bulk_reader {
   }
 
   result<bool> may_lack_holds() override {
-    return engine_.call<bool>([&](engine_api& api, auto cb) { find_open_gap(api, plant_, cb); });
+    return engine_.call<bool>(
+        [&](engine_api& api, auto cb) { find_possible_gap(api, plant_, cb); });
   }
 
  private:

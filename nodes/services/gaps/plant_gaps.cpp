@@ -33,7 +33,7 @@ address gap_ledger(const std::string& plant, std::uint32_t generation) {
   return {plant, bindings::input_kind, "(gap " + std::to_string(generation) + ')'};
 }
 
-void read_gaps(engine_api& from, const std::string& plant, const done<plant_gaps>& cb) {
+void read_possible_gaps(engine_api& from, const std::string& plant, const done<plant_gaps>& cb) {
   auto take = [&from, plant, then = cb](const result<std::vector<row_view>>& rows) {
     if (!rows)
       return rows.error().code == "actor.unknown" ? then(plant_gaps()) : then(rows.error());
@@ -46,6 +46,28 @@ void read_gaps(engine_api& from, const std::string& plant, const done<plant_gaps
     read_gap_closings(from, plant, std::move(all), 0, then);
   };
   from.rows({plant, "plant", plant}, lost_time_table, {}, 1, std::move(take));
+}
+
+void find_possible_gap(engine_api& from, const std::string& plant, done<bool> cb) {
+  read_possible_gaps(from, plant, [then = std::move(cb)](const result<plant_gaps>& all) {
+    if (!all) return then(all.error());
+    then(std::ranges::any_of(*all, &plant_gap::is_open));
+  });
+}
+
+void read_gaps(engine_api& from, const std::string& plant, const done<plant_gaps>& cb) {
+  read_possible_gaps(from, plant, [plant, then = cb](const result<plant_gaps>& all) {
+    if (!all) return then(all.error());
+    const auto unknown = std::ranges::find_if(*all, [](const plant_gap& one) {
+      return one.is_open() && one.lost.entry == founding_entry::awaited;
+    });
+    if (unknown == all->end()) return then(all);
+    then(error{"node.not_ready",
+               "The leader of " + plant +
+                   " is still fetching the history that shows whether the plant has a gap. Retry "
+                   "later. If no node has that history, close gap " +
+                   std::to_string(unknown->lost.generation) + " (operations/gaps.md)."});
+  });
 }
 
 void find_open_gap(engine_api& from, const std::string& plant, done<bool> cb) {

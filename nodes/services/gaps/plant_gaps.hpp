@@ -18,7 +18,12 @@ using plant_gaps = std::vector<plant_gap>;
 
 [[nodiscard]] address gap_ledger(const std::string& plant, std::uint32_t generation);
 
-/// Oldest first. Does not block, and calls `cb` on any thread.
+/// Oldest first, including generations whose first entry is awaited. Does not block, and calls `cb`
+/// on any thread.
+void read_possible_gaps(engine_api& from, const std::string& plant, const done<plant_gaps>& cb);
+/// Likewise, whether any of them is open.
+void find_possible_gap(engine_api& from, const std::string& plant, done<bool> cb);
+/// Likewise, for display. Error: node.not_ready while an open one's first entry is awaited.
 void read_gaps(engine_api& from, const std::string& plant, const done<plant_gaps>& cb);
 /// Likewise, whether any gap is open.
 void find_open_gap(engine_api& from, const std::string& plant, done<bool> cb);

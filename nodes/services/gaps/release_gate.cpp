@@ -5,7 +5,9 @@
 
 #include "actors/inventory/stock.hpp"
 #include "cluster/decision.hpp"
+#include "nodes/adapters/gap_wait.hpp"
 #include "nodes/adapters/kit/connector_support.hpp"
+#include "nodes/common/wall_clock.hpp"
 #include "nodes/services/gaps/plant_gaps.hpp"
 #include "schemas/quality/hold_generated.h"
 
@@ -28,7 +30,8 @@ attempt keeping_other_holds(attempt a) {
 bool was_closed_before(const plant_gap& gap, timestamp time) {
   if (gap.is_open()) return false;
   const auto closed_at = timestamp::parse(gap.closed.text("at"));
-  return closed_at && *closed_at < time;
+  // A time in the future comes from a wrong clock, and may stand for any earlier moment.
+  return closed_at && *closed_at < time && time <= gateway::wall_clock().plus_ms(60'000);
 }
 
 }  // namespace
@@ -37,7 +40,7 @@ void release_gate::attempt_delivery(attempt a, std::function<void(attempt_result
   if (!lifts_last_hold(a)) return next_.attempt_delivery(std::move(a), std::move(cb));
   auto* source = engine_.load();
   if (source == nullptr) return cb(connectors::attempt_deferred("The node is starting."));
-  read_gaps(*source, a.plant, [this, a, cb](const result<plant_gaps>& all) {
+  read_possible_gaps(*source, a.plant, [this, a, cb](const result<plant_gaps>& all) {
     if (!all) return cb(connectors::attempt_deferred(all.error().detail));
     // Such a release has never waited, and its retries must have the same body.
     if (std::ranges::all_of(*all,
@@ -56,12 +59,7 @@ void release_gate::check_lot(const attempt& a, bool has_open_gap,
     if (actors::any_hold(millrace::unpack_table<millrace::batch::StateT>(view->state)))
       return next_.attempt_delivery(keeping_other_holds(a), cb);
     if (!has_open_gap) return next_.attempt_delivery(a, cb);
-    auto waiting = connectors::attempt_deferred(
-        "The lot may have a lost hold, so its release waits until the plant's gaps are closed. "
-        "Run `millrace plant gaps " +
-        a.plant + "`.");
-    waiting.withheld = true;
-    cb(std::move(waiting));
+    cb(connectors::attempt_awaiting_gaps(a.plant, "The released lot may have a lost hold."));
   };
   const auto lift = millrace::unpack_table<millrace::hold::LiftT>(*a.body);
   engine_.load()->read({a.plant, "batch", lift.batch}, consistency::local, decide);

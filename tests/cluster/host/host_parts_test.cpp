@@ -246,3 +246,33 @@ BOOST_AUTO_TEST_CASE(backlog_policy_rejects_only_the_commands_that_feed_a_full_o
     f.tables.deliveries().end(n, engine::DeliveryEnd::acknowledged, {}, {}, nullptr, start);
   BOOST_TEST(policy.admit("counter", 3).has_value());
 }
+
+BOOST_AUTO_TEST_CASE(a_generation_has_lost_time_until_its_entry_shows_a_growth) {
+  struct growth_journal final : journal_reader {
+    result<std::vector<log_entry>> read(journal_index from, journal_index, std::size_t) override {
+      if (entry != founding_entry::kept) return error{"cursor.expired", "it begins later"};
+      engine::RecordT r;
+      r.principal = growth_principal;
+      r.detail = growth_statement;
+      entry_builder built;
+      built.add(pack_table(r));
+      return std::vector<log_entry>{log_entry{from, 1, entry_type::command, built.finish(start)}};
+    }
+    bool awaits(journal_index) override { return entry == founding_entry::awaited; }
+    founding_entry entry = founding_entry::kept;
+  } entries;
+  generations founded;
+  generation_losses losses;
+  BOOST_TEST(!losses.any(founded, entries, 4));
+  founded.found({2, 5, 1});
+  for (const auto where : {founding_entry::removed, founding_entry::awaited}) {
+    entries.entry = where;
+    BOOST_TEST(losses.any(founded, entries, 9));
+    BOOST_TEST((losses.update(founded, entries, 9).at(0).entry == where));
+  }
+  for (const auto where : {founding_entry::kept, founding_entry::removed}) {
+    entries.entry = where;
+    BOOST_TEST(losses.update(founded, entries, 9).empty());
+    BOOST_TEST(!losses.any(founded, entries, 9));
+  }
+}

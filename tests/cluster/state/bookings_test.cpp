@@ -5,6 +5,7 @@
 
 #include <map>
 
+#include "cluster/api/lost_time.hpp"
 #include "cluster/state/outbox.hpp"
 
 using namespace millrace;
@@ -295,4 +296,83 @@ BOOST_FIXTURE_TEST_CASE(a_hold_learns_that_it_overtook_and_can_wait_without_send
   booked.what = attempt_result::verdict::acknowledged;
   box->verdict(numbers.at("place"), 1, booked, now, ended);
   BOOST_TEST(ended.back().overtook);
+}
+
+namespace {
+
+/// The posting "move" adds to the account "store", and waits for a gap.
+struct ledger_with_gap : ledger {
+  ledger_with_gap() {
+    post(booking("move", 10));
+    BOOST_TEST(sent() == keys{"move"});
+  }
+  void withhold() {
+    attempt_result waiting;
+    waiting.withheld = true;
+    box->verdict(numbers.at("move"), 1, waiting, now, ended);
+    now = now.plus_ms(1000);
+  }
+  void follow(const std::string& name, bool is_hold, bool has_body = true) {
+    auto b = booking(name);
+    b.follows = {"store"};
+    b.yields = has_body;
+    if (is_hold) b.overtakes = "in";
+    open(b);
+    auto f = filing_of(name);
+    f.lane = Lane::hold;
+    if (!has_body) {
+      f.member = 0;
+      f.body = std::make_shared<const bytes>();
+    }
+    file(f);
+  }
+};
+
+}  // namespace
+
+BOOST_FIXTURE_TEST_CASE(a_hold_passes_a_withheld_posting_and_a_release_does_not, ledger_with_gap) {
+  follow("place", true);
+  follow("lift", false);
+  BOOST_TEST(sent().empty());
+  withhold();
+  BOOST_TEST(sent() == (keys{"move", "place"}));
+  BOOST_TEST(attempts.at("place").overtakes);
+  BOOST_TEST(box->queued(withheld_key, 10) ==
+             (std::vector{numbers.at("move"), numbers.at("lift")}));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_hold_is_repeated_once_for_each_change_during_a_gap, ledger_with_gap) {
+  const auto repeats = [this] {
+    withhold();
+    BOOST_TEST(!sent().empty());
+    return ended.size();
+  };
+  post(booking("receipt", 5));
+  follow("first", false, false);
+  BOOST_TEST(repeats() == 1u);
+  end("first");
+  follow("second", false, false);
+  BOOST_TEST(repeats() == 1u);
+  end("receipt");
+  BOOST_TEST(repeats() == 2u);
+  end("second");
+  follow("third", false, false);
+  BOOST_TEST(repeats() == 2u);
+  follow("extended", false, false);  // no repeat has caused this one
+  BOOST_TEST(repeats() == 3u);
+}
+
+BOOST_FIXTURE_TEST_CASE(the_wait_for_a_withheld_booking_is_no_outage, ledger_with_gap) {
+  const auto outage_ms = outbox_limits().outage_us_max / 1000 + 1;
+  post(booking("issue", -10));
+  BOOST_TEST(sent().empty());
+  now = now.plus_ms(outage_ms);
+  withhold();
+  end("move");
+  for (std::uint32_t tried = 1; tried <= 2; ++tried) {
+    BOOST_TEST(sent() == keys{"issue"});
+    box->verdict(numbers.at("issue"), tried, {}, now, ended);
+    BOOST_TEST(ended.size() == tried - 1);
+    now = now.plus_ms(outage_ms);
+  }
 }

@@ -632,3 +632,19 @@ BOOST_FIXTURE_TEST_CASE(a_hold_waits_for_its_retry_after_when_its_endpoint_retur
   finish(give(both.at(1), verdict_kind::acknowledged));
   BOOST_TEST((box->next_wake(now) == now.plus_ms(5'000)));
 }
+
+BOOST_FIXTURE_TEST_CASE(a_new_hold_goes_before_withheld_deliveries, fixture) {
+  attempt_result waiting;
+  waiting.withheld = true;
+  waiting.retry_after_ms = 500;
+  for (int lot = 1; lot <= 200; ++lot) {
+    file("batch/" + std::to_string(lot), System::erp, Lane::hold);
+    box->verdict(poll().at(0).number, 1, waiting, now, lost);
+  }
+  pass(second);
+  const auto hold = file("batch/new", System::erp, Lane::hold);
+  file("batch/200", System::erp, Lane::hold);  // the release before it must give way
+  const auto offered = poll();
+  BOOST_TEST(offered.at(0).number == 200u);
+  BOOST_TEST(offered.at(1).number == hold);
+}
