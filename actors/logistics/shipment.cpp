@@ -6,6 +6,7 @@
 #include <set>
 
 #include "actors/common/custom_fields.hpp"
+#include "actors/logistics/ship_identity.hpp"
 #include "actors/logistics/shipment_parts.hpp"
 #include "actors/policy/wrong_times.hpp"
 #include "cluster/approval.hpp"
@@ -199,7 +200,8 @@ made ship(step& s, const goods::ShipT& c) {
   event.document = c.document;
   if (in_force(s.ctx, feature::plant_data)) event.occurred_at = c.occurred_at;
   lot::ShipT ask;
-  if (in_force(s.ctx, feature::fact_keys)) ask.command = s.ctx.command_id();
+  if (in_force(s.ctx, feature::fact_keys))
+    ask.command = ship_identity(s.ctx, c.document, s.ctx.command_id());
   ask.customer = s.next.customer;
   if (facts) {
     ask.occurred_at = c.occurred_at;

@@ -129,10 +129,11 @@ class PostingKeys(unittest.TestCase):
             self.send("wms", "handling-units/PAL/pack", location="A", lines=[{"batch": lot} | each(5) for lot in "LK"])
             for number, location in enumerate("CAC"):
                 self.send("wms", "handling-units/PAL/move", 2, f"pallet-{number}", to_location=location)
-            self.send("wms", "batches/NEW/receive", 1, material="M", stock="quality_inspection", **each(1))
+            self.send("wms", "batches/NEW/receive", 1, material="M", stock="quality_inspection", **each(2))
             self.send("qms", "inspections/I/create", batch="NEW", characteristics=[{"name": "t"}])
             self.send("qms", "inspections/I/record-result", characteristic="t", value="1")
-            self.send("qms", "inspections/I/decide-usage", 1, decision="accept")
+            self.send("qms", "inspections/I/decide-usage", 2, decision="accept",
+                      quantities=[{"stock": one} | each(1) for one in ("unrestricted", "blocked")])
 
         self.start()
         self.assert_booked_once(work)
@@ -224,20 +225,32 @@ class PostingKeys(unittest.TestCase):
         self.assertRegex(" ".join(self.reports("261")), r"^presumed~1~1( presumed~\d{15}~1){2}$")
         self.assertEqual(self.reports("262"), self.reports("261")[::-1])
 
-    def test_departures_without_a_report_are_booked_once_in_any_order(self):
-        def ship(key):
-            self.send("wms", "shipments/S/allocate", key=f"allocate-{key}", item="1", batch="L", **each(2))
-            self.send("wms", "shipments/S/pick", key=f"pick-{key}")
-            self.send("wms", "shipments/S/ship", 1, key, fact=key.startswith("fact"))
-            self.send("wms", "shipments/S/reverse", 1, f"reverse-{key}", reason="test")
+    def ship_and_reverse(self, key, **fields):
+        self.send("wms", "shipments/S/allocate", key=f"allocate-{key}", item="1", batch="L", **each(2))
+        self.send("wms", "shipments/S/pick", key=f"pick-{key}")
+        self.send("wms", "shipments/S/ship", 1, key, fact=key.startswith("fact"), **fields)
+        self.send("wms", "shipments/S/reverse", 1, f"reverse-{key}", reason="test")
 
+    def test_a_document_identifies_a_departure_and_its_reversal_under_new_keys(self):
+        self.start()
+        self.send("wms", "shipments/S/plan", customer="C", items=[{"item": "1", "material": "M"} | each(2)])
+        with lost_time(self.cluster):
+            for key in ("first", "second"):
+                self.ship_and_reverse(key, document="DN")
+        self.ship_and_reverse("other", document="OTHER")
+        self.assertEqual(len(self.booked), 6)
+        for key in ("again", "fact-again"):
+            self.ship_and_reverse(key, document="DN")
+        self.assertEqual(len(self.booked), 6)
+
+    def test_departures_without_a_report_are_booked_once_in_any_order(self):
         self.start()
         self.send("wms", "shipments/S/plan", customer="C", items=[{"item": "1", "material": "M"} | each(2)])
         with lost_time(self.cluster):
             for key in ("first", "fact"):
-                ship(key)
+                self.ship_and_reverse(key)
         for key in ("fact", "new", "fact-new", "first"):
-            ship(key)
+            self.ship_and_reverse(key)
         self.assertEqual(len(self.booked), 8)
 
     def test_corrections_after_the_erp_has_reported_a_rejection(self):

@@ -46,8 +46,9 @@ fact_key command_cause(const context& ctx, const lot::CommandUnion& command) {
       .add(units != nullptr && units->command.given() ? units->command : ctx.command_id());
 }
 
+/// A move between two stopped types is none: booking it again would stop no free stock.
 bool is_stopping_move(lot::StockType from, lot::StockType to) {
-  return from != to && to != lot::StockType::unrestricted;
+  return from == lot::StockType::unrestricted && to != from;
 }
 
 bool stops_all_lines(const lot::MovementPostedT& e) {
@@ -95,16 +96,35 @@ hash128 command_behind_departure(const lot::CommandUnion* command) {
   return {};
 }
 
+/// Starts the rows that list the causes of an item's departures by `ship`. The key continues with
+/// the event's sequence in hexadecimal digits, and the cause's id.
+template <class Event>
+std::string ship_causes_prefix(const Event& e) {
+  return key_of("ship", e.shipment, e.item, e.report) + '\x1f';
+}
+
 /// Without a sender's report, only the client's command tells a repeat from a second departure.
 template <class Event>
-fact_key identify_departure(step& s, std::string_view type, Event& e,
-                            const lot::CommandUnion* command) {
-  auto cause = fact_key(s.ctx, type).add(e.shipment, e.item);
-  if (movement_key::is_senders_report(e.report))
-    cause.add(e.report);
-  else
-    cause.add(command_behind_departure(command));
-  return count_cause(s, std::move(cause), e.cause);
+fact_key departure_cause(const context& ctx, std::string_view type, const Event& e,
+                         const lot::CommandUnion* command) {
+  auto cause = fact_key(ctx, type).add(e.shipment, e.item);
+  if (movement_key::is_senders_report(e.report)) return cause.add(e.report);
+  return cause.add(command_behind_departure(command), e.quantity);
+}
+
+/// The reversal of a `ship` is a repeat exactly if that `ship` is one.
+fact_key departure_reversal_cause(context& ctx, const lot::ShipmentReversedT& e,
+                                  const lot::CommandUnion* command) {
+  const auto prefix = ship_causes_prefix(e);
+  keyed_rows<lot::PostingCauseRowT> last;
+  for (std::string after;; after = last.back().first) {
+    auto page = ctx.rows<lot::PostingCauseRowT>(posting_causes_table, prefix, after, 100);
+    if (page.empty()) break;
+    last = std::move(page);
+  }
+  if (last.empty()) return departure_cause(ctx, "departure reversal", e, command);
+  const auto& [key, row] = last.back();
+  return fact_key(ctx, "ship reversal").add(key.substr(key.rfind('\x1f') + 1), row.movements);
 }
 
 }  // namespace
@@ -112,9 +132,9 @@ fact_key identify_departure(step& s, std::string_view type, Event& e,
 std::optional<fact_key> identify_movement(step& s, lot::EventUnion& event,
                                           const lot::CommandUnion* command) {
   if (auto* e = event.AsShipped(); e && !e->taken.empty())
-    return identify_departure(s, "departure", *e, command);
+    return count_cause(s, departure_cause(s.ctx, "departure", *e, command), e->cause);
   if (auto* e = event.AsShipmentReversed())
-    return identify_departure(s, "departure reversal", *e, command);
+    return count_cause(s, departure_reversal_cause(s.ctx, *e, command), e->cause);
   if (auto* e = event.AsUsageDecided(); e && !e->moves.empty())
     return count_cause(s, fact_key(s.ctx, "usage").add(e->inspection), e->cause);
   if (command == nullptr || s.ctx.from().speaks_for(System::erp))
@@ -151,6 +171,11 @@ void put_posting_cause(const lot::EventUnion& event, evolution& evo) {
   row.movements = cause->earlier + 1;
   row.at = evo.stamp();
   evo.put_row(posting_causes_table, to_hex(cause->id), row);
+  if (const auto* e = event.AsShipped(); e && !movement_key::is_senders_report(e->report))
+    evo.put_row(
+        posting_causes_table,
+        ship_causes_prefix(*e) + to_hex(hash128{0, evo.sequence()}) + '\x1f' + to_hex(cause->id),
+        row);
 }
 
 }  // namespace millrace::actors::batches
