@@ -8,6 +8,7 @@
 #include "actors/common/row_keys.hpp"
 #include "actors/common/unit_rows.hpp"
 #include "actors/inventory/records/movement_keys.hpp"
+#include "actors/logistics/ship_identity.hpp"
 #include "actors/logistics/shipment_parts.hpp"
 #include "actors/masterdata/material.hpp"
 
@@ -270,7 +271,7 @@ void depart(step& s, goods::DepartureReportedT event) {
   ask.pieces = std::move(pieces);
   ask.occurred_at = gone.occurred_at;
   if (!movement_key::is_senders_report(ask.report) && in_force(s.ctx, feature::fact_keys))
-    ask.command = gone.command;
+    ask.command = ship_identity(s.ctx, gone.document, gone.command);
   const auto batch = gone.batch;
   const auto position = std::to_string(s.next.departures.size());
   const auto number = requests::open(s, std::move(event));
