@@ -65,7 +65,8 @@ bool is_positive(const std::string& quantity) {
 std::string quantity_of(const json_value& hold) {
   if (is_positive(hold.text("quantity"))) return hold.text("quantity");
   const auto* units = hold.find("serials");
-  return units == nullptr ? std::string() : std::to_string(units->items().size());
+  return units == nullptr || units->items().empty() ? std::string()
+                                                    : std::to_string(units->items().size());
 }
 
 void take_holds(list& out, const std::string& subject, const json_value& state) {
