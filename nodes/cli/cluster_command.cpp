@@ -21,7 +21,9 @@
 #include "nodes/cli/plant_parts.hpp"
 #include "nodes/cli/region_command.hpp"
 #include "nodes/common/exit_codes.hpp"
+#include "nodes/common/wall_clock.hpp"
 #include "nodes/demo/dev_cluster.hpp"
+#include "nodes/health/clock_checks.hpp"
 #include "nodes/health/cluster_json.hpp"
 #include "nodes/health/doctor.hpp"
 
@@ -82,6 +84,9 @@ int doctor(const asked_node& at) {
     response ? exam.take(response->status, response->body) : exam.take(0, {});
   }
   const auto& findings = exam.findings();
+  const auto clock_warning = health::compare_with_own_clock(exam.report(), gateway::wall_clock());
+  if (!clock_warning.empty())
+    std::fprintf(at.output == "json" ? stderr : stdout, "warning: %s\n", clock_warning.c_str());
   if (at.output == "json") {
     std::puts(exam.to_json().dump().c_str());
   } else {
@@ -92,7 +97,7 @@ int doctor(const asked_node& at) {
         std::printf("%s%s\n", level == health::severity::warning ? "warning: " : "",
                     (named ? f.detail : f.detail + ". Next: `" + f.command + '`').c_str());
       }
-    if (findings.empty()) std::puts("all is well");
+    if (findings.empty() && clock_warning.empty()) std::puts("all is well");
   }
   return exam.healthy() ? exit_fine : exit_failed;
 }

@@ -49,18 +49,29 @@ std::vector<diagnosis> check_clock(const json_value& node) {
                  show_clock, number));
   for (const auto& one : items(*report, "plants_ahead")) {
     const auto ahead_s = integer(one, "ahead_s");
-    out.push_back(diagnose("plant_time_ahead", one.text("plant"),
-                           one.text("plant") + ": the plant's time is " + ahead_or_behind(ahead_s) +
-                               "that of node " + number +
-                               ". If the node's clock is wrong, correct it and restart the node. "
-                               "Otherwise set the plant's time back, or events get future times "
-                               "and lots expire early for another " +
-                               rounded_span(2 * ahead_s),
-                           "millrace kind plant set-time-back " + one.text("plant") + '/' +
-                               one.text("plant") + " now=TIME reason=TEXT",
-                           number));
+    out.push_back(diagnose(
+        "plant_time_ahead", one.text("plant"),
+        one.text("plant") + ": the plant's time is " + ahead_or_behind(ahead_s) + "that of node " +
+            number +
+            ". If the node's clock is wrong, lots expire late: correct it and restart the node. "
+            "Otherwise set the plant's time back, or events get future times "
+            "and lots expire early for another " +
+            rounded_span(2 * ahead_s),
+        "millrace kind plant set-time-back " + one.text("plant") + '/' + one.text("plant") +
+            " now=TIME reason=TEXT",
+        number));
   }
   return out;
+}
+
+std::string compare_with_own_clock(const json_value& report, timestamp own) {
+  constexpr std::int64_t difference_s_max = 600;  // also covers the duration of the checks
+  const auto reported = timestamp::parse(report.text("now"));
+  if (!reported) return {};
+  const auto ahead_s = (reported->micros() - own.micros()) / 1'000'000;
+  if (std::abs(ahead_s) <= difference_s_max) return {};
+  return "the node's clock is " + ahead_or_behind(ahead_s) +
+         "that of this machine. Correct the one that is wrong (operations/clocks.md)";
 }
 
 }  // namespace millrace::health

@@ -334,6 +334,22 @@ class LaterCommands(InTheFuture):
         eventually("A expires", lambda: self.free("A") == "0")
         self.assertEqual(self.free("B"), "1")
 
+    def test_the_manuals_holds_stop_the_lots_of_the_wrong_time_and_their_parts(self):
+        self.receive("A", quantity="2")
+        self.come_back()
+        self.send("wms", "batches/A/split", posting="S", batch="part", **ONE)
+        self.receive("B")
+        wrong, = self.cluster.get("/v1/plants/p")["state"]["wrong_times"]
+        for field in "received", "made":
+            done = run("hold", "place", f"p/{field}", f"{field}={wrong['from']}..{wrong['until']}", "reason=x", "--url", self.cluster.url)
+            self.assertEqual(done.returncode, 0, done.stderr)
+        eventually("only those are held", lambda: [self.free(lot) for lot in ("A", "part", "B")] == ["0", "0", "1"])
+
+    def test_the_command_line_compares_the_clock_with_its_own(self):
+        self.assertIn("31 days ahead of that of this machine", run("cluster", "doctor", "--url", self.cluster.url).stdout)
+        self.boot(0)
+        self.assertNotIn("this machine", run("cluster", "doctor", "--url", self.cluster.url).stdout)
+
     def test_several_jumps_lose_no_key(self):
         for days in 0, 3, 30, 35:
             self.boot(MONTH_S + days * DAY_S)

@@ -77,13 +77,15 @@ struct scope {
   template <class WrongTimes>
   void add_wrong_dates(const std::vector<WrongTimes>& all) {
     for (auto* periods : {&made, &received}) {
-      const auto stated = std::ssize(*periods);
+      const auto stated = *periods;
       for (const auto& wrong : all)
-        if (std::any_of(periods->begin(), periods->begin() + stated, [&](const span& one) {
-              return one.from <= wrong.set_back_to &&
-                     (!one.until.given() || wrong.happened_after <= one.until);
-            }))
-          periods->push_back(span_of(wrong.from, wrong.until));
+        for (const auto& one : stated) {
+          const auto until = one.until.given() ? std::min(one.until, wrong.until) : wrong.until;
+          if (one.from <= wrong.set_back_to && wrong.happened_after <= until)
+            periods->push_back(span_of(wrong.from, wrong.until));
+          else if (const auto from = std::max(one.from, wrong.from); from <= until)
+            periods->push_back(span_of(from, until));  // or the search would end at the present
+        }
     }
   }
 
