@@ -40,7 +40,7 @@ class local_node : public engine_api {
                           const std::set<node_number>& gone) = 0;
   /// Removed nodes, which are told to stop if they return. `is_leaving`: this node knows of its own
   /// removal, so it hands its plants over and needs no such notice.
-  virtual void know_removed(std::vector<peer_entry> nodes, bool is_leaving) = 0;
+  virtual void know_removed(std::vector<peer_entry> /*nodes*/, bool /*is_leaving*/) {}
   /// Who leads a plant that is here, in which term; 0 and 0 when it is not here.
   [[nodiscard]] virtual std::pair<node_number, term_number> leadership(
       std::string_view plant) const = 0;

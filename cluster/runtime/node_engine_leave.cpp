@@ -156,8 +156,9 @@ void node_engine::on_removed(node_number told_by, std::uint32_t generation) {
   loop->call([this, told_by, generation](loop_core& core) {
     // The side that a failover has replaced cannot remove the survivor.
     const auto* own = core.log().find(std::string(system_plant));
-    if (own != nullptr && generation != 0 && generation < own->generation) {
-      if (stale_removers_.insert(told_by).second)
+    if (own != nullptr && generation < own->generation) {
+      // A sender without a replica of the system group knows no generation.
+      if (generation != 0 && stale_removers_.insert(told_by).second)
         spdlog::error(
             "node {} has removed this node in an older generation, and runs as a second cluster. "
             "Stop that node",
