@@ -101,6 +101,13 @@ void take_lot(list& out, const std::string& id, const json_value& state) {
       if (is_positive(r.text("quantity"))) line(r.text("quantity"), r.text("order"));
 }
 
+/// Also true if the node cannot say, because a list with a warning is better than none.
+bool has_lost_work(node_client& node, const std::string& plant_path) {
+  const auto gaps = node.must("ops", "GET", plant_path + "/gaps");
+  if (!gaps) return gaps.error().code != "route.unknown";  // version 0.4 has no such route
+  return gaps->at("/items/0") != nullptr || is_positive(gaps->text("conflicts"));
+}
+
 /// A table of text: columns as wide as their widest cell.
 class table {
  public:
@@ -153,16 +160,13 @@ result<list> read_list(node_client& node, const std::string& plant) {
                        [&](const auto& id, const auto& state) { take_lot(out, id, state); });
       !read)
     return read.error();
-  const auto gaps =
-      node.each_item(base + "/gaps?", [&](const json_value&) { out.has_open_gap = true; });
-  // A node of version 0.4 or earlier has no such route.
-  if (!gaps && gaps.error().code != "route.unknown") return gaps.error();
+  out.may_lack_holds = has_lost_work(node, base);
   return out;
 }
 
 std::string as_text(const list& of) {
   std::string out = "Plant " + of.plant + ", as of " + of.as_of + '\n';
-  if (of.has_open_gap) out += std::string("\nWARNING: ") + lost_holds_warning + '\n';
+  if (of.may_lack_holds) out += std::string("\nWARNING: ") + lost_holds_warning + '\n';
   out += "\nHELD: neither use nor ship\n";
   table held({"what", "hold", "type", "quantity", "place", "since", "by", "reason"});
   for (const auto& h : of.held)
@@ -186,7 +190,7 @@ std::string as_csv(const list& of) {
   std::string out;
   add_row(out, {"section", "id", "material", "operation", "place", "quantity", "done", "unit",
                 "status", "reason", "by", "since"});
-  if (of.has_open_gap)
+  if (of.may_lack_holds)
     add_row(out, {"warning", {}, {}, {}, {}, {}, {}, {}, "gap_open", lost_holds_warning, {}, {}});
   for (const auto& h : of.held)
     add_row(out, {"held",

@@ -28,7 +28,7 @@ struct list {
   std::vector<order_line> orders;
   std::vector<held_line> held;
   std::vector<usable_line> usable;
-  bool has_open_gap = false;  // so `held` may be incomplete
+  bool may_lack_holds = false;  // the plant has an open gap or open conflicts
 };
 
 /// Reads all open orders and all lots of the plant, page by page. Errors: those of node_client.

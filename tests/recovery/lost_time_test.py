@@ -171,6 +171,7 @@ class Evidence(Steps):
         for view in (f"recall?plant={PLANT}&batch=X", "holds/H"):
             (doubt,) = (one for one in self.cluster.get(f"/v1/views/{view}")["doubts"] if one["cause"] == "lost_time")
             self.assertIn("millrace plant conflicts hamburg", doubt["remedy"])
+        self.assertIn("Holds may be missing", self.cli("plant", "fallback-list", PLANT).stdout)
         self.discard_conflicts()
         self.assertEqual(self.doubts(), [])
 

@@ -40,10 +40,11 @@ class gap_listing {
                  bool with_closed) {
     for (const auto& one : all)
       if (with_closed || one.is_open()) items_.push_back(plant_gap_json(one));
-    if (std::ranges::none_of(all, &endpoints::plant_gap::is_open)) return;
+    if (all.empty()) return;
     reads.list({site, "branch", {}, {}}, [this](const actor_view& v) {
       conflicts_ += unpack_table<millrace::branch::StateT>(v.state).open;
     });
+    if (std::ranges::none_of(all, &endpoints::plant_gap::is_open)) return;
     reads.queued_deliveries(
         site, withheld_key, gap_deliveries_max + 1,
         [this](const std::vector<delivery_view>& found) { take_waiting(found); });
