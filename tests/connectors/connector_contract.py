@@ -14,7 +14,7 @@ import threading
 import time
 import urllib.parse
 
-from millrace_cluster import PATIENCE_S, Cluster, Stub, eventually, run
+from millrace_cluster import PROGRAM, PATIENCE_S, Cluster, Stub, eventually, run
 
 
 class FaultProxy(Stub):
@@ -47,6 +47,7 @@ class FaultProxy(Stub):
 
 class Contract:
     plant, system, endpoint = "hamburg", "erp", "contract"
+    program = PROGRAM
     env = {}  # for the nodes, such as MILLRACE_SECRET_<NAME>
     names = (f"K{n}" for n in itertools.count(1))
 
@@ -57,7 +58,7 @@ class Contract:
 
     @classmethod
     def setUpClass(cls):
-        cls.cluster = Cluster(nodes=3, env=cls.env)
+        cls.cluster = Cluster(nodes=3, program=cls.program, env=cls.env)
         cls.addClassCleanup(cls.cluster.close)
         cls.cluster.start().commission(cls.plant)
         cls.connect()

@@ -8,7 +8,7 @@ from decimal import Decimal
 from plant_steps import PlantSteps
 from connector_contract import FaultProxy, OutputContract, QuietInputContract
 from lost_time import drain, lost_time
-from millrace_cluster import eventually
+from millrace_cluster import PREVIOUS, eventually
 from odata_server import PASSWORD, USER, odata_time
 from s4_erp import BLOCKED, FREE, INSPECTION, HEADERS, ITEMS, ORDERS, S4
 
@@ -71,19 +71,33 @@ class RestoredPlant(Connected, unittest.TestCase):
         self.assertEqual((len(self.sap.rows(HEADERS)), int(self.state("production-confirmations/O")["posted"])), (4, 1))
 
 
-class RestoredPresumptions(Connected, unittest.TestCase):
+class Presumptions(Connected):
     def produce(self, report, postings):
         self.must("mes", "orders/O/report-production", report=report, batch=report, quantity="1", unit="EA")
         eventually("all are posted", lambda: int(self.state("production-confirmations/O").get("posted", 0)) == postings)
         return [one["GoodsMovementType"] for one in self.sap.rows(ITEMS)].count("261")
 
-    def test_each_output_has_one_presumed_backflush(self):
+    def lose_an_output(self):
         self.order("O")
         self.must("erp", "orders/O/change", components=[{"material": "M", "issue": "backflush_platform", "quantity": "1", "unit": "EA"}])
         with lost_time(self.cluster):
             self.assertEqual(self.produce("A", 2), 1)
+
+
+class RestoredPresumptions(Presumptions, unittest.TestCase):
+    def test_each_output_has_one_presumed_backflush(self):
+        self.lose_an_output()
         self.assertEqual(self.produce("B", 2), 2)
         self.assertEqual(self.produce("A", 4), 2)
+
+
+class RestoredPresumptionsAtLevel5(Presumptions, unittest.TestCase):
+    program = PREVIOUS
+
+    def test_a_new_backflush_is_not_taken_for_the_lost_one_with_its_number(self):
+        self.lose_an_output()
+        self.must("mes", "orders/O/report-production", report="B", batch="B", quantity="1", unit="EA")
+        self.assertRegex(self.dead_letter("another output")["last_error"], "^outcome unknown: ")
 
 
 class Shadow(Connected, unittest.TestCase):

@@ -58,6 +58,23 @@ class Restore(unittest.TestCase):
         self.assertIn("another lot or quantity", str(eventually("a dead letter", plant.problems)))
         self.assertEqual(erp.posted_by_millrace(), booked)
 
+    def test_a_counted_backflush_whose_number_tryton_knows_has_an_unknown_outcome(self):
+        plant = self.enterContext(connected_plant(1))
+        plant.erp.receive(("HOUSING", "H-1", 100), ("OIL", "O-1", 100))
+        for lot in ("H-1", "O-1"):
+            plant.wait_for(f"batches/{lot}", arrived="100")
+        _, order = plant.release_pumps(10)
+        report = {"report": "presumed~1~1", "material": "HOUSING", "batch": "H-1"} | each(1)
+        with lost_time(plant.cluster):
+            plant.send("mes", f"orders/{order}/report-consumption", **report)
+            plant.wait_for_postings(order, 1)
+        plant.send("mes", f"orders/{order}/report-consumption", **report)
+        letter, = eventually("a dead letter", plant.problems)
+        self.assertRegex(letter["last_error"], "^outcome unknown: .*another output")
+        self.assertEqual(plant.cluster.request("POST", f"/v1/deadletters/{letter['id']}/retry", {}).status, 200)
+        plant.wait_for_postings(order, 1)
+        self.assertEqual(plant.erp.posted_by_millrace(), [("H-1", 1, "STO", "PROD")])
+
     def test_each_output_has_one_presumed_backflush_and_its_reversal_finds_it(self):
         def produce(report, postings):
             plant.send("mes", f"orders/{order}/report-production", report=report, batch=report, **each(1))

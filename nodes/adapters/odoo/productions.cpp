@@ -8,6 +8,7 @@
 #include "nodes/adapters/kit/erp_keys.hpp"
 #include "nodes/adapters/odoo/holds.hpp"
 #include "nodes/adapters/odoo/transfers.hpp"
+#include "nodes/adapters/presumed_backflush.hpp"
 
 namespace millrace::connectors::erp::odoo {
 namespace {
@@ -225,11 +226,20 @@ adoptions adoptions_on(session& s, const json_value& production) {
   return out;
 }
 
+/// Call it when Odoo has the posting's reference. Returns whether the posting was rejected.
+bool reject_reused_number(session& s, const order_posting& posting) {
+  if (!s.ok() || s.may_have_booked || !is_counted_backflush(posting.report)) return false;
+  s.may_have_booked = true;
+  s.fail(fault::rejected, presumed_before_restore);
+  return true;
+}
+
 /// Settles a posting whose product a user has booked on the order. Returns its document.
 std::string adopt(session& s, const json_value& production, const linked_lot& lot,
                   const order_posting& posting, const rows& by_users) {
   auto adopted = adoptions_on(s, production);
-  if (adopted.documents.contains(posting.reference)) return adopted.documents[posting.reference];
+  if (adopted.documents.contains(posting.reference))
+    return reject_reused_number(s, posting) ? std::string() : adopted.documents[posting.reference];
   s.may_have_booked = s.may_have_booked && !s.ok();
   const auto quantity = in_product_unit(s, lot.product, posting);
   const auto rest_of = [&](const json_value& line) {
@@ -308,6 +318,8 @@ std::string post_goods_movement(session& s, const delivery& d, const order_posti
       return adopt(s, production, lot, posting, by_users);
     s.may_have_booked = s.may_have_booked && !s.ok();
     confirm_if_draft(s, production);
+  } else if (reject_reused_number(s, posting)) {
+    return {};
   }
   const auto transfer = post_on(s, production, lot, posting);
   const auto& move = move_of(transfer);

@@ -1,4 +1,5 @@
 // Holds, movements of lots and the stock report.
+#include "nodes/adapters/presumed_backflush.hpp"
 #include "nodes/adapters/sap/postings.hpp"
 
 namespace millrace::connectors::sap {
@@ -115,6 +116,10 @@ std::string post_movement(odata_session& s, posting& p, const json_value& moveme
     s.fail(
         attempt_refused("SAP has booked this report with another batch or quantity in document " +
                         document + ". Correct the stock in SAP, then discard this delivery."));
+  } else if (!p.may_be_booked && item.has("ManufacturingOrder") &&
+             is_counted_backflush(movement.text("report"))) {
+    p.may_be_booked = true;
+    s.fail(attempt_refused(presumed_before_restore));
   }
   if (!stock.involves_holds()) return document;
   // Whatever became of the posting, it must leave no held stock free.

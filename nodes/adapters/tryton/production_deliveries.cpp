@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "nodes/adapters/kit/erp_keys.hpp"
+#include "nodes/adapters/presumed_backflush.hpp"
 #include "nodes/adapters/tryton/change_feed.hpp"
 #include "nodes/adapters/tryton/deliveries.hpp"
 #include "nodes/adapters/tryton/holds.hpp"
@@ -254,8 +255,12 @@ std::string post_goods_movement(session& s, const delivery& d, const order_posti
     if (own_moves(s, by_users).size() < by_users.size() ||
         std::ranges::any_of(by_users, is_partly_adopted))
       reject_posted_by_hand(s);
-  } else if (s.ok() && d.after_restore) {
-    reject_other_stock(s, original, lot, posting);
+  } else if (s.ok()) {
+    if (d.after_restore) reject_other_stock(s, original, lot, posting);
+    if (s.ok() && !s.may_have_booked && is_counted_backflush(posting.report)) {
+      s.may_have_booked = true;
+      s.fail(fault::rejected, presumed_before_restore);
+    }
   }
   const auto move = post_stock(s, lot, posting, id_of(production, "location"),
                                input ? s.site().storage : s.site().output);
