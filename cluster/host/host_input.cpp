@@ -11,6 +11,15 @@ namespace millrace {
 
 namespace {
 
+/// While the plant's time is ahead, the window's horizon can lie in the future, and every new key
+/// would seem older. The key's age is then compared with the period that the window covers.
+bool key_has_expired(const idempotency_window& window, std::string_view key, timestamp real,
+                     timestamp plant_time) {
+  if (!window.expired(key, real)) return false;
+  return window.horizon() <= real ||
+         real.micros() - uuid7_time(key).micros() > plant_time.micros() - window.horizon().micros();
+}
+
 constexpr std::size_t pending_callers_max = 64;  // who wait for the answer of one pending command
 
 System acting_system(const request& r, system_set owners, bool any) {
@@ -160,9 +169,10 @@ void plant_host::take(request& r, const std::shared_ptr<reply_sink>& sink, times
     id = command_key(r.from.name, options_.plant, r.key);
     fingerprint = command_fingerprint(local, r.command, r.body) + static_cast<std::uint64_t>(r.op);
     if (answer_from_window(r, id, fingerprint, sink, now)) return;
-    // A wrong clock can expire all new keys. A hold and the remedy are safe to repeat.
-    if (tables_.window().expired(r.key, real_time(now)) && !sets_time_back(r) &&
-        (command == nullptr || command->wire_name != "place-hold"))
+    // Until it is corrected, a wrong clock can expire all new keys. A hold and the remedy are safe
+    // to repeat.
+    if (key_has_expired(tables_.window(), r.key, real_time(now), decision_time(now)) &&
+        !sets_time_back(r) && (command == nullptr || command->wire_name != "place-hold"))
       return refuse_request(
           r, sink, "command.expired",
           "The idempotency key is older than the deduplication window, so this request was not "

@@ -472,6 +472,24 @@ class ThreeNodes(Case):
             leader.wait_ready()
         self.assertEqual(self.findings("plant_time_ahead") + self.findings("replica_differs"), [])
 
+    def test_only_forgotten_keys_expire_when_the_whole_window_lies_in_the_future(self):
+        def receive(lot, made_s):
+            key = uuid.UUID(f"{int(made_s * 1000):012x}70008{0:015x}")
+            return self.cluster.request("POST", f"/v1/plants/p/batches/{lot}/receive", LOT, "erp", {"Idempotency-Key": str(key)})
+
+        self.start(MONTH_S, MONTH_S, MONTH_S, limits="[limits]\nwindow_ids = 16\n")
+        self.boot(0)
+        first_s = time.time()
+        self.assertEqual(receive("A", first_s).status, 200)
+        for number in range(20):
+            self.receive(f"L{number}")
+        # The horizon is rounded up to a second, and this window is shorter at first.
+        eventually("a new key works", lambda: receive("B", time.time()).status == 200)
+        eventually("the node's own key works",
+                   lambda: self.cluster.live.request("POST", "/v1/plants/p/batches/C/receive", LOT, "erp").status == 200)
+        self.assertEqual(receive("A", first_s).json["code"], "command.expired")
+        self.assertEqual([self.free(lot) for lot in "ABC"], ["1"] * 3)
+
     def test_it_needs_a_finished_upgrade(self):
         with Cluster(program=PREVIOUS) as cluster:
             cluster.commission("p")

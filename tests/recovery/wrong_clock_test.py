@@ -34,10 +34,10 @@ def restart(node, ahead_s):
 
 
 class Case(unittest.TestCase):
-    def start(self, *ahead_s, timeout_s=1):
+    def start(self, *ahead_s, timeout_s=1, limits=""):
         self.erp = self.enterContext(Stub(lambda _: (200, {"document": "1"})))
         settings = f'[rules]\n"hold.enforce_timeout_s" = {timeout_s}\n[[endpoints]]\nsystem = "erp"\nurl = "{self.erp.url}"\n'
-        self.cluster = self.enterContext(contextlib.closing(Cluster(len(ahead_s), settings)))
+        self.cluster = self.enterContext(contextlib.closing(Cluster(len(ahead_s), settings + limits)))
         library = self.cluster.directory / "faulty.so"
         subprocess.run(["cc", "-shared", "-fPIC", "-o", library, ROOT / "tests/chaos/faulty.c", "-ldl"], check=True)
         for node, seconds in zip(self.cluster.nodes, ahead_s):
