@@ -172,6 +172,7 @@ class Evidence(Steps):
             (doubt,) = (one for one in self.cluster.get(f"/v1/views/{view}")["doubts"] if one["cause"] == "lost_time")
             self.assertIn("millrace plant conflicts hamburg", doubt["remedy"])
         self.assertIn("Holds may be missing", self.cli("plant", "fallback-list", PLANT).stdout)
+        self.assertIn("millrace plant conflicts hamburg", self.cli("plant", "gaps", PLANT).stdout)
         self.discard_conflicts()
         self.assertEqual(self.doubts(), [])
 

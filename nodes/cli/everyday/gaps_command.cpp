@@ -37,6 +37,9 @@ std::string gap_list_text(const std::string& site, const json_value& found) {
       closings += "  millrace plant gaps " + site + " --close " + one.text("generation") +
                   " --reason TEXT\n";
   }
+  if (health::integer(found, "conflicts") > 0)
+    out += "Open conflicts: " + found.text("conflicts") +
+           ". Resolve them with:\n  millrace plant conflicts " + site + '\n';
   if (closings.empty()) return out + site + " has no open gap\n";
   if (found.has("upgrade_needed"))
     closings.insert(
@@ -57,9 +60,6 @@ std::string gap_list_text(const std::string& site, const json_value& found) {
            ": check that its lot had no lost hold\n";
   if (health::truth(found, "more_waiting"))
     out += "further deliveries wait, which are not listed\n";
-  if (health::integer(found, "conflicts") > 0)
-    out += "Open conflicts: " + found.text("conflicts") +
-           ". Resolve them with:\n  millrace plant conflicts " + site + '\n';
   if (health::items(found, "compared").empty() && site != "enterprise")
     out +=
         "No system's stock has been compared since. To list the blocks of lost holds, run:\n"

@@ -269,7 +269,7 @@ void add_gap_routes(route_table& routes) {
               .query = "all?: boolean",
               .response = R"({items: Gap[],
                 upgrade_needed?: boolean "Gaps cannot be closed until the upgrade is finished",
-                conflicts: integer "Open ones, counted while a gap is open",
+                conflicts: integer "Open ones, also after their gap is closed",
                 waiting: {id, system, actor, key}[] "Deliveries that closing the gaps will send",
                 more_waiting: boolean "There are more than the 500 that are listed",
                 compared: {system, at: Time}[] "The last full stock reconciliations since the gaps",
