@@ -2,6 +2,7 @@
 // What becomes of them is decided turn by turn (host_turn.cpp).
 #include <algorithm>
 #include <bit>
+#include <cstdlib>
 
 #include "cluster/base/check.hpp"
 #include "cluster/base/traced_correlation.hpp"
@@ -12,12 +13,15 @@ namespace millrace {
 namespace {
 
 /// While the plant's time is ahead, the window's horizon can lie in the future, and every new key
-/// would seem older. The key's age is then compared with the period that the window covers.
+/// would seem older. A key that was just made is then valid, if the window covers its age. Other
+/// keys still expire, because a jump of the clock makes the window seem longer than it is.
 bool key_has_expired(const idempotency_window& window, std::string_view key, timestamp real,
                      timestamp plant_time) {
+  constexpr std::int64_t new_key_us_max = 60'000'000;
   if (!window.expired(key, real)) return false;
-  return window.horizon() <= real ||
-         real.micros() - uuid7_time(key).micros() > plant_time.micros() - window.horizon().micros();
+  if (window.horizon() <= real) return true;
+  const auto covered_us = plant_time.micros() - window.horizon().micros();
+  return std::abs(real.micros() - uuid7_time(key).micros()) > std::min(new_key_us_max, covered_us);
 }
 
 constexpr std::size_t pending_callers_max = 64;  // who wait for the answer of one pending command

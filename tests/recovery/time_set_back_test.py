@@ -477,18 +477,26 @@ class ThreeNodes(Case):
             key = uuid.UUID(f"{int(made_s * 1000):012x}70008{0:015x}")
             return self.cluster.request("POST", f"/v1/plants/p/batches/{lot}/receive", LOT, "erp", {"Idempotency-Key": str(key)})
 
-        self.start(MONTH_S, MONTH_S, MONTH_S, limits="[limits]\nwindow_ids = 16\n")
+        def fill_window(prefix, count):
+            for number in range(count):
+                self.receive(f"{prefix}{number}")
+
+        def assert_expired(lot, made_s):
+            self.assertEqual((receive(lot, made_s).json["code"], self.free(lot)), ("command.expired", "1"))
+
+        self.start(0, 0, 0, limits="[limits]\nwindow_ids = 64\n")
+        self.assertEqual(receive("EARLY", early_s := time.time() - HOUR_S).status, 200)
+        fill_window("A", 64)
+        self.boot(MONTH_S)
+        self.assertEqual(receive("AHEAD", ahead_s := time.time() + MONTH_S - HOUR_S).status, 200)
         self.boot(0)
-        first_s = time.time()
-        self.assertEqual(receive("A", first_s).status, 200)
-        for number in range(20):
-            self.receive(f"L{number}")
+        assert_expired("EARLY", early_s)
+        fill_window("B", 70)
         # The horizon is rounded up to a second, and this window is shorter at first.
-        eventually("a new key works", lambda: receive("B", time.time()).status == 200)
+        eventually("a new key works", lambda: receive("NEW", time.time()).status == 200)
         eventually("the node's own key works",
-                   lambda: self.cluster.live.request("POST", "/v1/plants/p/batches/C/receive", LOT, "erp").status == 200)
-        self.assertEqual(receive("A", first_s).json["code"], "command.expired")
-        self.assertEqual([self.free(lot) for lot in "ABC"], ["1"] * 3)
+                   lambda: self.cluster.live.request("POST", "/v1/plants/p/batches/OWN/receive", LOT, "erp").status == 200)
+        assert_expired("AHEAD", ahead_s)
 
     def test_it_needs_a_finished_upgrade(self):
         with Cluster(program=PREVIOUS) as cluster:
