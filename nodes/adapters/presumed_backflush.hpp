@@ -16,7 +16,7 @@ namespace millrace::connectors {
 
 inline constexpr const char* presumed_before_restore =
     "The ERP already has a backflush with this number. After a restore, it may belong to another "
-    "output. Compare the order's consumption there with its output, book what is missing, then "
-    "retry.";
+    "output. A retry accepts that booking and books nothing. When all lost reports have been "
+    "repeated, reconcile the stock.";
 
 }  // namespace millrace::connectors
