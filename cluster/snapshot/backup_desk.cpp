@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <utility>
 
 #include <spdlog/spdlog.h>
 
@@ -12,6 +13,10 @@
 namespace millrace {
 
 namespace {
+
+/// After this share of the idle limit, 90 s by default, a backup gives way to a new one. A client
+/// that is alive asks more often.
+constexpr int abandoned_after_percent = 15;
 
 std::string new_id() {
   bytes raw(8);
@@ -57,8 +62,18 @@ void backup_desk::stop() {
 
 result<std::string> backup_desk::begin(std::vector<std::string> plants, backup_scope scope) {
   std::unique_lock lock(mutex_);
-  if (open_ || ending_) return error{"backup.under_way", "this node makes one backup at a time"};
-  open_ = true;
+  if (open_ && !asked_ && !now_.id.empty()) {
+    spdlog::warn("backup {} gives way to a new one, because its client is silent", now_.id);
+    now_.id.clear();
+    cv_.notify_all();
+    // Large files take longer to remove, and the caller's thread serves other requests too.
+    cv_.wait_for(lock, std::chrono::seconds(1), [this] { return !open_; });
+  }
+  if (open_ || ending_)
+    return error{"backup.under_way",
+                 "this node makes one backup at a time. If the other was interrupted, retry in a "
+                 "few minutes"};
+  open_ = asked_ = true;
   lock.unlock();
   if (thread_.joinable()) thread_.join();  // of the last backup, which has ended
   lock.lock();
@@ -67,7 +82,6 @@ result<std::string> backup_desk::begin(std::vector<std::string> plants, backup_s
   ahead_.clear();
   cut_.clear();
   names_.clear();
-  asked_ = false;
   std::vector<item> items;
   for (auto& p : plants) {
     auto file = "part-" + std::to_string(items.size());
@@ -80,8 +94,12 @@ result<std::string> backup_desk::begin(std::vector<std::string> plants, backup_s
 
 /// With the lock. Whoever asks keeps the backup.
 result<void> backup_desk::known(const std::string& id) {
-  if (!open_ || now_.id != id) return error{"backup.unknown", "There is no backup " + id};
+  if (!open_ || now_.id != id)
+    return error{"backup.unknown",
+                 "There is no backup " + id +
+                     ". It may have expired or given way to another. Run the backup again"};
   asked_ = true;
+  cv_.notify_all();  // restarts the wait in await_next()
   return {};
 }
 
@@ -144,18 +162,19 @@ bool backup_desk::pause(std::uint32_t ms) {
                        [this] { return ending_ || now_.id.empty(); });
 }
 
-/// Waits for the next phase as long as somebody asks.
+/// Waits for the next phase as long as somebody asks. Clears `asked_` when the client seems gone.
 bool backup_desk::await_next() {
   std::unique_lock lock(mutex_);
   const auto at = now_.at;
   if (at == phase::finishing) return true;  // the cut arrived before this thread began to wait
-  do {
-    asked_ = false;
-    cv_.wait_for(lock, std::chrono::milliseconds(limits_.idle_ms_max),
-                 [&] { return ending_ || now_.id.empty() || now_.at != at; });
-    if (ending_ || now_.id.empty()) return false;
-  } while (now_.at == at && asked_);
-  return now_.at != at;
+  const std::chrono::milliseconds idle(limits_.idle_ms_max);
+  const auto abandoned = idle * abandoned_after_percent / 100;
+  while (!ending_ && !now_.id.empty()) {
+    if (now_.at != at) return true;
+    const auto woken = cv_.wait_for(lock, asked_ ? abandoned : idle - abandoned);
+    if (woken == std::cv_status::timeout && now_.at == at && !std::exchange(asked_, false)) break;
+  }
+  return false;
 }
 
 void backup_desk::settle(phase at) {
@@ -245,6 +264,7 @@ void backup_desk::run(std::vector<item> items) {
     if (auto gone = files_->remove(i.file); !gone) spdlog::warn("backup: {}", gone.error().detail);
   const std::scoped_lock lock(mutex_);
   open_ = false;
+  cv_.notify_all();
 }
 
 }  // namespace millrace

@@ -54,10 +54,10 @@ class source {
     id_ = begun->text("backup");
     return {};
   }
-  /// A node discards a backup that nobody has asked about for ten minutes.
+  /// A backup that nobody has asked about for 90 seconds gives way to a new one.
   void keep_alive() {
     const auto now = std::chrono::steady_clock::now();
-    if (now - kept_alive_ < std::chrono::minutes(1)) return;
+    if (now - kept_alive_ < std::chrono::seconds(15)) return;
     kept_alive_ = now;
     (void)ask("GET", "/v1/cluster/backups/" + id_);
   }

@@ -79,6 +79,23 @@ BOOST_AUTO_TEST_CASE(a_backup_goes_through_its_phases) {
   BOOST_TEST(n.platter->all.empty());
 }
 
+BOOST_AUTO_TEST_CASE(an_abandoned_backup_gives_way_to_a_new_one) {
+  backup_limits limits;
+  limits.idle_ms_max = 40'000;
+  node n(limits);
+  const auto abandoned = n.desk->begin({"hamburg"});
+  BOOST_REQUIRE(abandoned);
+  auto next = n.desk->begin({"hamburg"});
+  for (int refused_after_end = 0; !next; refused_after_end += n.closed) {
+    BOOST_REQUIRE_MESSAGE(refused_after_end < 200, "it has expired instead of giving way");
+    std::this_thread::sleep_for(std::chrono::milliseconds(50));
+    next = n.desk->begin({"hamburg"});
+  }
+  (void)n.until(*next, phase::made);
+  BOOST_TEST(n.closed == 1);
+  BOOST_TEST(n.desk->look(*abandoned).error().code == "backup.unknown");
+}
+
 BOOST_AUTO_TEST_CASE(one_that_nobody_asks_for_ends_and_one_that_cannot_be_made_says_why) {
   backup_limits limits;
   limits.idle_ms_max = 1;
