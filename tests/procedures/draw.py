@@ -46,6 +46,7 @@ class Draw:
             self.regions = {number: machine.region for number, machine in sorted(self.site.machines.items())}
             self.nodes = list(self.regions)
             self.involved: list[int] = []  # nodes that earlier steps of the line affect
+            self.secret_in_files = self.operator.secret_in_files
             yield self.line()
 
     def line(self) -> str:
@@ -234,8 +235,9 @@ class Draw:
         return f"restore disks={'kept' if kept else 'lost'}"
 
     def rotate_secret(self) -> str:
-        files = not self.site.offers("secret") or (self.operator.secret_in_files and self.random.random() < 0.3)
-        return f"rotate-secret store={'files' if files else 'cluster'}"
+        """A secret of the cluster hides the files, also if an earlier step of this line stores it."""
+        self.secret_in_files = not self.site.offers("secret") or (self.secret_in_files and self.random.random() < 0.3)
+        return f"rotate-secret store={'files' if self.secret_in_files else 'cluster'}"
 
     def rotate_ca(self) -> str | None:
         return "rotate-ca" if self.site.offers("rotate-ca", "certificate") else None
