@@ -269,9 +269,12 @@ class Operator:
         """Lose these nodes, and take over with the others. The survivor `behind` was down during the last shift."""
         def unnamed() -> str | None:
             findings = self.site.doctor()[1]
-            named = any(finding["command"].startswith(f"millrace cluster failover --lost {nodes} ") for finding in findings)
+            named = any(finding["command"].startswith(f"millrace {' '.join(command)} ") for finding in findings)
             return None if named else "; ".join(f"{finding['detail']} ({finding['command']})" for finding in findings)
 
+        region = self.machine(numbers(nodes)[0]).region
+        is_whole_region = {number for number, machine in self.site.machines.items() if machine.region == region} == set(numbers(nodes))
+        command = ["region", "failover", region] if is_whole_region else ["cluster", "failover", "--lost", nodes]
         checks.check_replicas(self.site, self.workload)
         late = [self.machine(node) for node in numbers(behind)]
         for machine in late:
@@ -281,7 +284,7 @@ class Operator:
             self.site.destroy(machine) if site == "lost" else machine.kill()
         self.site.start(*late)
         self.site.wait("the doctor names no way to take over", unnamed)
-        self.take_over(["cluster", "failover", "--lost", nodes], site)
+        self.take_over(command, site)
 
     def take_over(self, command: list[str], site: str) -> None:
         command = [*command, *self.urls(), *REASON]
