@@ -16,9 +16,9 @@ def favouring_parents(lots):
     return lots + [lot for lot in lots if any(part.pieces for part in lot.parts)] * 5
 
 
-def relatives(h, lot):
+def relatives(h, lot, repacked=False):
     """The lots that a decision may reach. Merged and regraded stock is among them."""
-    return [one for one in h.floor.lots.values() if one is lot or h.site.level >= 5 and one in h.floor.receivers(lot)]
+    return [one for one in h.floor.lots.values() if one is lot or h.site.level >= 5 and one in h.floor.receivers(lot, repacked)]
 
 
 async def stop(h, kind, lot):
@@ -50,13 +50,13 @@ async def set_expiry(h, c):
 async def restrict(h, c):
     """Starts or ends restricted use of a whole lot."""
     lot = pick_lot(h, c, favouring_parents([lot for lot in settled_lots(h) if not lot.conceded()]))
-    await h.catch_up(*relatives(h, lot))
+    await h.catch_up(*relatives(h, lot, repacked=True))
     restricted = not lot.restricted
     if not await h.ask("qms", lot.plant, f"batches/{lot.name}/set-restriction", {"restricted": restricted}):
         return
     old, new = (FREE, RESTRICTED) if restricted else (RESTRICTED, FREE)
-    for one in relatives(h, lot):
-        if one is lot or one in lot.family() and not h.limits.is_origin(RESTRICTION, one):
+    for one in relatives(h, lot, repacked=True):
+        if one is lot or one in lot.followers() and not h.limits.is_origin(RESTRICTION, one):
             h.floor.relabel([piece for piece in one.pieces if piece.line.stock == old], new)
             one.restricted = restricted
         one.irregular = one.misplaced = True

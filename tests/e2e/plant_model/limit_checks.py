@@ -20,7 +20,7 @@ async def state_of(h, lot):
 def free_limited(h, lots, stops):
     """A lot must not offer more than its books have beyond the stopped pieces."""
     for stop in stops:
-        for lot in stop.origin.family():
+        for lot in stop.lots():
             if stopped := sum(map(stop.covers, lot.pieces)):
                 h.tally.judges(tally.LIMITS, lot)
                 state = lots.get(key_of(lot), {})
@@ -33,7 +33,7 @@ def free_limited(h, lots, stops):
 
 async def takes_effect(h, stop):
     """A decision reaches the parts of its lot a moment after the response."""
-    lots, states = [lot for lot in stop.origin.family() if any(map(stop.covers, lot.pieces))], {}
+    lots, states = [lot for lot in stop.lots() if any(map(stop.covers, lot.pieces))], {}
 
     async def has_arrived():
         states.update({key_of(lot): await state_of(h, lot) for lot in lots})

@@ -9,14 +9,19 @@ EXPIRY, RESTRICTION, OPEN_INSPECTION, CONCESSION = "expiry", "restriction", "ope
 
 @thing
 class Stop:
-    """Covers the pieces of a lot, also those that were split off or transferred."""
+    """Covers the pieces of a lot, also those that were split off or transferred. A restriction also covers repacked lots."""
 
     kind: str
     origin: object
     lifted: set = dataclasses.field(default_factory=set)  # lots that have their own, later decision
 
+    def lots(self):
+        return self.origin.followers() if self.kind == RESTRICTION else self.origin.family()
+
     def covers(self, piece):
-        return self.origin in piece.trail and self.lifted.isdisjoint(piece.trail) and piece.lot in self.origin.family()
+        sources = self.origin.followers(self.lifted) if self.kind == RESTRICTION else ()
+        roots = self.origin, *(lot for source in sources for lot in source.repacked)
+        return self.lifted.isdisjoint(piece.trail) and any(root in piece.trail and piece.lot in root.family() for root in roots)
 
 
 class Limits:
@@ -42,7 +47,7 @@ class Limits:
         return any((stop.kind, stop.origin) == (kind, lot) for stop in self.stops)
 
     def reaches(self, lot):
-        return any(lot in stop.origin.family() for stop in self.stops)
+        return any(lot in stop.lots() for stop in self.stops)
 
     def against(self, piece, **use):
         """The kind of decision that forbids the use by an `order` or a `customer`, or None."""

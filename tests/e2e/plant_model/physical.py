@@ -45,6 +45,7 @@ class Lot:
     expired: bool = False
     restricted: bool = False
     parts: list = dataclasses.field(default_factory=list)  # the lots that began as a split or a transfer of this one
+    repacked: list = dataclasses.field(default_factory=list)  # the lots of the same material that were repacked from this one
     sent_untested: set = dataclasses.field(default_factory=set)  # pieces that left for a part as inspection stock, and have no result
     inspection: object = None  # the open one; it may have begun in the lot that this one is a part of
     mixed: bool = False  # it has had conceded pieces beside others
@@ -72,6 +73,10 @@ class Lot:
 
     def family(self):
         return [self, *(lot for part in self.parts for lot in part.family())]
+
+    def followers(self, without=()):
+        """The lots that follow this one's restriction: itself, its parts, what was repacked from them, and so on."""
+        return [self, *(lot for one in self.parts + self.repacked if one not in without for lot in one.followers(without))]
 
     def conceded(self):
         return {piece.concession for piece in self.pieces} - {None}
@@ -195,9 +200,10 @@ class Floor:
     def stocked(self):
         return [lot for lot in self.lots.values() if lot.pieces]
 
-    def receivers(self, lot):
+    def receivers(self, lot, repacked=False):
         """The lots that have had pieces of this one, and so on."""
         steps = {step for piece in self.pieces for step in zip(piece.trail, piece.trail[1:])}
+        steps |= {(source, target) for source in self.lots.values() for target in source.repacked if repacked}
         found = set(lot.family())
         while more := {target for source, target in steps if source in found} - found:
             found |= more

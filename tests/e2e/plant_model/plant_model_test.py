@@ -186,6 +186,16 @@ class Histories(unittest.TestCase):
         transferred = "setup plants=2\n" + SPLIT + "transfer-plant lot=a/P quantity=10 new=T\n"
         self.check_script(*(f"{transferred}{decision} lot=a/X" for decision in ("set-expiry", "restrict", "audit")))
 
+    def test_a_restriction_reaches_lots_repacked_from_the_same_material(self):
+        repacked = """
+            receive lot=X quantity=100
+            repack lot=a/X quantity=50 new=K made=50
+            repack lot=a/K quantity=30 new=L made=30
+            split lot=a/L quantity=20 new=P
+            repack lot=a/P quantity=10 new=M made=10
+        """
+        self.check_script(*(repacked + "".join(f"restrict lot=a/{lot}\n" for lot in lots) for lots in ("X", "K", "KK", "KL", "LKK")))
+
     def test_a_result_reaches_stock_that_moved_during_its_inspection(self):
         script = """
             setup plants=2

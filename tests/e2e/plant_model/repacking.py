@@ -5,7 +5,7 @@ from actions import action, handled_lots, key_of, new_pieces, pick_lot, pick_pie
 from api import timestamp
 from erp import NUMBER_PREFIX
 from history import amount, serials
-from physical import FREE, LOCATIONS, Line, Use
+from physical import FREE, LOCATIONS, RESTRICTED, Line, Use
 from production import Order, choose_input, take_for
 from script import require
 
@@ -41,6 +41,11 @@ async def repack(h, c):
     for number, piece in enumerate(pieces):
         piece.parts = (uses[number % len(uses)],)
     h.floor.add(pieces, lot, line)
+    if material == source.material and h.site.level >= 6:
+        source.repacked.append(lot)
+        if source.restricted:
+            h.floor.relabel(pieces, RESTRICTED)
+            lot.restricted = lot.misplaced = True  # as in `restrict`
     h.suspicion.arrived(pieces)
     body = {"report": "made", "material": material, "location": line.location, "inputs": [entry | {"output_serials": serials(pieces)}]}
     body |= {"stock": FREE, "expires": timestamp(90 * 86400), "erp_id": NUMBER_PREFIX + name} if h.details else {}
