@@ -27,10 +27,11 @@ class Lot:
     supplier: str = ""
     expires: datetime.date | None = None
     uses: list[Move] = dataclasses.field(default_factory=list)  # and shipments
+    sold_as: str = ""  # the supplier's number, if it is unlike the plant's
 
     @property
     def supplier_lot(self) -> str:
-        return f"S{self.number}"
+        return self.sold_as or f"S{self.number}"
 
     @property
     def unit(self) -> str:
@@ -45,6 +46,8 @@ class Lot:
 
 class Past:
     """With `faults`, stock is lost, used after its expiry and moved while it is blocked."""
+
+    SHIPPED: tuple[int, ...] = (50, 50, 120, 1250)
 
     def __init__(self, seed: int, rounds: int, faults: int = 0) -> None:
         self.random = random.Random(seed)
@@ -97,7 +100,7 @@ class Past:
 
     def ship(self, lot: Lot) -> None:
         for _ in range(self.random.randint(1, 4)):
-            quantity = min(lot.stock, self.random.choice((50, 50, 120, 1250)))  # equal rows are no repeats
+            quantity = min(lot.stock, self.random.choice(self.SHIPPED))  # equal rows are no repeats
             if quantity:
                 lot.stock -= quantity
                 customer = self.random.choice(CUSTOMERS)
