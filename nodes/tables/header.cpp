@@ -48,7 +48,16 @@ std::string separator_name(char c) { return c == '\t' ? "a tab" : std::string{'"
 
 /// Known headings count most. Where there are none, it is the row with the most words.
 std::size_t heading_score(const raw_row& row, const layout& expected) {
-  constexpr std::size_t known_weight = 4;
+  // A form's "Date: 3.11.2025", or a row of data with the word "Batch", has values beside its
+  // words.
+  const bool is_note =
+      std::ranges::any_of(row.cells,
+                          [](const std::string& cell) {
+                            return cell.find_first_of("0123456789") != std::string::npos &&
+                                   cell.find_first_not_of("0123456789.,-/: ") == std::string::npos;
+                          }) &&
+      std::ranges::count_if(row.cells, expected.is_heading) < 3;
+  const std::size_t known_weight = is_note ? 1 : 4;
   std::set<std::string_view> seen;
   std::size_t score = 0;
   for (const auto& cell : row.cells)
@@ -91,6 +100,28 @@ candidate try_separator(std::string_view text, char separator, const layout& exp
     out.missing = std::move(missing);
   }
   return out;
+}
+
+/// `text` starts after `skipped` lines.
+candidate try_line(std::string_view text, char separator, std::size_t skipped,
+                   const layout& expected) {
+  candidate out{separator};
+  for (auto line = skipped + 1; !text.empty() && out.rows.size() < rows_searched;) {
+    const auto& one = out.rows.emplace_back(split_row(text, separator));
+    text.remove_prefix(one.size);
+    if (line == expected.header_line && !one.is_blank()) out.best = out.rows.size() - 1;
+    line += one.lines;
+  }
+  return out;
+}
+
+void keep_top_rows(const candidate& found, header& out) {
+  constexpr std::size_t rows_below = 15;
+  auto line = out.lines + 1;
+  for (std::size_t i = 0; i < found.rows.size() && i <= *found.best + rows_below; ++i) {
+    if (!found.rows[i].is_blank()) out.top_rows.push_back({line, found.rows[i].cells, {}, {}});
+    line += found.rows[i].lines;
+  }
 }
 
 /// Without required columns, the header is the first row that has the most optional ones.
@@ -204,12 +235,19 @@ result<header> find_header(std::string_view text, const layout& given) {
     text.remove_prefix(out.size);
   }
   const auto expected = with_required_columns(text, named, given);
-  auto found = try_separator(text, named != 0 ? named : ',', expected);
+  const auto attempt = [&](char separator) {
+    return expected.header_line != 0 ? try_line(text, separator, out.lines, expected)
+                                     : try_separator(text, separator, expected);
+  };
+  auto found = attempt(named != 0 ? named : ',');
   if (named == 0 || !found.missing.empty())
     for (const char separator : {',', ';', '\t', '|'})
-      if (auto other = try_separator(text, separator, expected); other.beats(found))
-        found = std::move(other);
-  if (!found.best) return bad_header("the file is empty");
+      if (auto other = attempt(separator); other.beats(found)) found = std::move(other);
+  if (!found.best)
+    return bad_header(expected.header_line == 0
+                          ? "the file is empty"
+                          : "the chosen header row is empty, or not among the first 100");
+  if (expected.is_heading != nullptr) keep_top_rows(found, out);
   if (named != 0 && found.separator != named && found.missing.size() < expected.required.size())
     return bad_header("the separator seems to be " + separator_name(found.separator) + ", not " +
                       separator_name(named) + "; correct or remove the `separator` setting");
@@ -220,6 +258,7 @@ result<header> find_header(std::string_view text, const layout& given) {
         looks_like_data(found.rows[i], found, expected))
       return bad_header("line " + std::to_string(out.lines + 1) +
                         " looks like data but is above the header; move or delete it");
+    out.first_line = out.lines + 1;
     out.size += found.rows[i].size;
     out.lines += found.rows[i].lines;
   }

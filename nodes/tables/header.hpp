@@ -11,6 +11,8 @@ struct header {
   std::size_t size = 0, lines = 0;  // bytes and lines up to the first row of data
   /// Rows may end with more empty cells than the header has.
   bool allows_padding = false;
+  std::size_t first_line = 0;
+  std::vector<row> top_rows = {};  // only with `layout::is_heading`
 };
 
 /// Searches `text`, the start of a file. Error: csv.invalid.

@@ -160,6 +160,10 @@ std::optional<std::size_t> reader::find(std::string_view name) const {
 
 char reader::separator() const { return state_->head.separator; }
 
+std::size_t reader::header_line() const { return state_->head.first_line; }
+
+const std::vector<row>& reader::top_rows() const { return state_->head.top_rows; }
+
 std::optional<row> reader::next() {
   auto& s = *state_;
   for (auto rest = s.window(); !rest.empty() && !s.source.failed(); rest = s.window()) {

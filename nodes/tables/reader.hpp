@@ -26,6 +26,7 @@ struct layout {
   bool from_workbook = false;   // the text is that of a sheet, so no cell has shifted
   /// If given, the header is the row with the most such cells, and names may repeat.
   bool (*is_heading)(std::string_view) = nullptr;
+  std::size_t header_line = 0;  // with `is_heading`: the line where the header starts; 0 = detect
 };
 
 struct row {
@@ -52,6 +53,10 @@ class reader {
   /// The position of that column in `row::cells`.
   [[nodiscard]] std::optional<std::size_t> find(std::string_view name) const;
   [[nodiscard]] char separator() const;
+  /// The line where the header starts, from 1.
+  [[nodiscard]] std::size_t header_line() const;
+  /// With `is_heading`: the rows from the top to some below the header. Their cells are unchecked.
+  [[nodiscard]] const std::vector<row>& top_rows() const;
 
   /// The next row that is not blank; nullopt at the end. A read error is a last row with a fault.
   [[nodiscard]] std::optional<row> next();

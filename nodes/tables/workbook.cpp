@@ -120,9 +120,11 @@ class sheet_survey final : public cell_reader {
 
 class sheet_writer final : public cell_reader {
  public:
-  sheet_writer(const workbook_package& package, const sheet_survey& survey, bool decimal_comma)
+  sheet_writer(const workbook_package& package, const sheet_survey& survey, bool decimal_comma,
+               const std::set<std::size_t>& id_columns)
       : package_(package),
         survey_(survey),
+        id_columns_(id_columns),
         notation_{decimal_comma, package.from_1904()},
         columns_(survey.width) {}
 
@@ -140,10 +142,25 @@ class sheet_writer final : public cell_reader {
     bool is_number = false;
   };
 
+  std::string number_cell_text() {
+    const auto format = package_.format_of(style);
+    auto plain = numeric_cell_text(trim_blanks(value), format, notation_);
+    const bool is_id = id_columns_.contains(at.column - 1);
+    if (!is_id && out.formatted_columns.contains(at.column - 1)) return plain;
+    auto shown = displayed_id(trim_blanks(value), format, notation_);
+    // A whole number stays whole where the sheet happens to show "101.00".
+    if (shown.empty() || shown == plain ||
+        (shown.starts_with(plain) && plain.find_first_of(".,") == std::string::npos &&
+         shown.find_first_not_of(".,0 ", plain.size()) == std::string::npos))
+      return plain;
+    if (is_id) return shown;
+    out.formatted_columns.insert(at.column - 1);
+    return plain;
+  }
+
   result<std::string> cell_text() {
     if (type == "b") return std::string(value == "0" || value == "false" ? "false" : "true");
-    if (type.empty() || type == "n")
-      return numeric_cell_text(trim_blanks(value), package_.format_of(style), notation_);
+    if (type.empty() || type == "n") return number_cell_text();
     if (type == "d" && value.substr(std::min<std::size_t>(10, value.size())) == "T00:00:00")
       return value.substr(0, 10);
     if (type != "s") return unescaped_cell_text(value);
@@ -203,6 +220,7 @@ class sheet_writer final : public cell_reader {
 
   const workbook_package& package_;
   const sheet_survey& survey_;
+  const std::set<std::size_t>& id_columns_;
   cell_notation notation_;
   std::vector<column_value> columns_;
   std::size_t rows_written_ = 0, row_bytes_ = 0;
@@ -237,6 +255,11 @@ result<sheet_text> read_sheet(std::string_view bytes, const std::string& name, b
 
 result<sheet_text> read_any_sheet(std::string_view bytes, const std::string& name,
                                   bool decimal_comma) {
+  return read_any_sheet(bytes, name, decimal_comma, {});
+}
+
+result<sheet_text> read_any_sheet(std::string_view bytes, const std::string& name,
+                                  bool decimal_comma, const std::set<std::size_t>& id_columns) {
   auto package = workbook_package::open(bytes);
   if (!package) return package.error();
   std::vector<workbook_package::sheet> chosen;
@@ -256,7 +279,7 @@ result<sheet_text> read_any_sheet(std::string_view bytes, const std::string& nam
     return bad_sheet("the workbook has no sheet \"" + name + "\", only " +
                      sheet_names(package->sheets()) + "; correct `sheet`");
   if (found.width == 0) return sheet_text();
-  sheet_writer writer(*package, found, decimal_comma);
+  sheet_writer writer(*package, found, decimal_comma, id_columns);
   if (const auto read = package->read_part(chosen[0].part, writer); !read) return read.error();
   return std::move(writer.out);
 }

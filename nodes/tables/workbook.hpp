@@ -2,6 +2,7 @@
 // docs/reference/table-files.md says how cells are read.
 #pragma once
 
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -23,6 +24,8 @@ struct sheet_text {
   std::string text;  // UTF-8 with a byte order mark
   /// The lines that continue a row, because a cell has a line break. Ascending.
   std::vector<std::size_t> continued_lines = {};
+  /// The columns, from 0, in which a number format would give an id another spelling.
+  std::set<std::size_t> formatted_columns = {};
 
   /// The sheet's number of the row that starts at that line of the text.
   [[nodiscard]] std::size_t row_at(std::size_t line) const;
@@ -35,6 +38,10 @@ struct sheet_text {
 /// The same, but an empty sheet is no error, and has no text.
 [[nodiscard]] result<sheet_text> read_any_sheet(std::string_view bytes, const std::string& name,
                                                 bool decimal_comma);
+/// The same, with the numbers in `id_columns` as the sheet displays them.
+[[nodiscard]] result<sheet_text> read_any_sheet(std::string_view bytes, const std::string& name,
+                                                bool decimal_comma,
+                                                const std::set<std::size_t>& id_columns);
 /// With the hidden ones.
 [[nodiscard]] result<std::vector<std::string>> sheet_names(std::string_view bytes);
 

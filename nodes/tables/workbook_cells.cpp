@@ -71,12 +71,57 @@ std::string number_text(double value, bool decimal_comma) {
   return text;
 }
 
+constexpr char fixed_digit = '\1', optional_digit = '\2', decimal_mark = '\3';
+
+std::string picture_of(std::string_view code) {
+  constexpr std::size_t code_bytes_max = 80;
+  std::string out;
+  if (code.size() > code_bytes_max) return out;
+  for (std::size_t at = 0; at < code.size() && code[at] != ';'; ++at) {
+    const char c = code[at];
+    if (c == '"' || c == '[') {
+      const auto end = std::min(code.find(c == '"' ? '"' : ']', at + 1), code.size());
+      const auto inner = code.substr(at + 1, end - at - 1);
+      if (c == '[' && inner.find_first_of("<>=") == 0) return {};  // a condition
+      if (c == '"') out += inner;
+      at = end;
+    } else if (c == '\\' || c == '_' || c == '*') {
+      if (c == '\\') out += code.substr(at + 1, 1);
+      ++at;
+    } else if (c == '0' || c == '#') {
+      out += c == '0' ? fixed_digit : optional_digit;
+    } else if (c == 'E' || c == 'e' || c == '?' || c == '@') {
+      return {};
+    } else if (c != ',') {
+      out += c == '.' && out.find(decimal_mark) == std::string::npos ? decimal_mark : c;
+    }
+  }
+  return out;
+}
+
+/// Puts the digits in from the left, and leaves those that have no place. `end` is where they
+/// belong.
+std::string filled_picture(std::string_view picture, std::string& digits, std::size_t& end) {
+  std::string out;
+  for (const char c : picture) {
+    if (c != fixed_digit && c != optional_digit) {
+      out += c;
+      continue;
+    }
+    if (!digits.empty() || c == fixed_digit) out += digits.empty() ? '0' : digits.front();
+    digits.erase(0, 1);
+    end = out.size();
+  }
+  return out;
+}
+
 }  // namespace
 
 cell_format built_in_format(std::size_t id) {
   const auto within = [id](std::size_t first, std::size_t last) {
     return id >= first && id <= last;
   };
+  if (id == 2 || id == 4) return custom_format("0.00");
   if (within(9, 10)) return {meaning::percent};
   if (within(18, 21) || within(32, 33) || within(45, 47)) return {meaning::clock};
   return {within(14, 22) || within(27, 36) || within(50, 58) ? meaning::date : meaning::number};
@@ -115,7 +160,12 @@ cell_format custom_format(std::string_view code) {
   if (has("%")) return {meaning::percent};
   constexpr std::size_t digits_max = 80;
   const bool pads = marks.size() <= digits_max && marks.find_first_not_of('0') == std::string::npos;
-  return {meaning::number, pads ? marks.size() : 0, literals[0], literals[1]};
+  return {meaning::number,
+          pads ? marks.size() : 0,
+          literals[0],
+          literals[1],
+          {},
+          has("0#") ? picture_of(code) : ""};
 }
 
 std::string numeric_cell_text(std::string_view stored, cell_format format, cell_notation notation) {
@@ -145,6 +195,32 @@ std::string numeric_cell_text(std::string_view stored, cell_format format, cell_
   if (text.find_first_not_of("0123456789") == std::string::npos)
     text = zero_padded(std::move(text), format.digits);
   return format.prefix + text + format.suffix;
+}
+
+std::string displayed_id(std::string_view stored, const cell_format& format,
+                         cell_notation notation) {
+  if (!format.compact_date.empty()) {
+    const auto day = numeric_cell_text(stored, {meaning::date}, notation);
+    return day.size() >= 10 && day[4] == '-'
+               ? format.prefix + compact(day, format.compact_date) + format.suffix
+               : "";
+  }
+  if (format.picture.empty()) return {};
+  const std::string number(as_shown(numeric_cell_text(stored, {}, {})));
+  if (number.empty() || number.find_first_not_of("0123456789.") != std::string::npos) return {};
+  const auto point = number.find('.'), mark = format.picture.find(decimal_mark);
+  auto whole = number.substr(0, point), left = format.picture.substr(0, mark);
+  auto decimals = point == std::string::npos ? "" : number.substr(point + 1);
+  std::ranges::reverse(whole);
+  std::ranges::reverse(left);
+  std::size_t end = 0;
+  auto out = filled_picture(left, whole, end);
+  out.insert(end, whole);
+  std::ranges::reverse(out);
+  if (mark != std::string::npos)
+    out += (notation.decimal_comma ? ',' : '.') +
+           filled_picture(format.picture.substr(mark + 1), decimals, end);
+  return decimals.empty() ? out : "";
 }
 
 }  // namespace millrace::tables

@@ -14,6 +14,7 @@ struct cell_format {
   std::size_t digits = 0;                // of a format such as "000000"
   std::string prefix = {}, suffix = {};  // its literal text, if that has a letter
   std::string compact_date = {};         // a format such as "yymmdd", which lot numbers use
+  std::string picture = {};  // for `displayed_id`: the literals, and control characters for digits
 };
 
 /// A format that a workbook names only by its number.
@@ -30,5 +31,10 @@ struct cell_notation {
 /// If its three decimals could be taken for a group of thousands, it ends with "E+00".
 [[nodiscard]] std::string numeric_cell_text(std::string_view stored, cell_format format,
                                             cell_notation notation);
+
+/// The cell as the sheet displays it, such as "25-00412" or "41.20", but without groups of
+/// thousands. Empty if the format has no fixed pattern, or if it would round the number.
+[[nodiscard]] std::string displayed_id(std::string_view stored, const cell_format& format,
+                                       cell_notation notation);
 
 }  // namespace millrace::tables
