@@ -4,7 +4,9 @@
 
 #include <array>
 #include <cstdint>
+#include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -31,6 +33,8 @@ inline constexpr std::array<std::string_view, 11> content_names{
 
 /// In the order in which they take columns, so the specific ones come first.
 enum class field : std::uint8_t {
+  quantity_in,
+  quantity_out,
   input_lot,
   input_quantity,
   input_unit,
@@ -66,6 +70,7 @@ enum class field : std::uint8_t {
   reference,
   location,
   plant,
+  special_stock,
   reason,
   stock_type
 };
@@ -80,9 +85,14 @@ struct field_row {
 [[nodiscard]] const field_row& row_of(field which);
 [[nodiscard]] std::vector<field> fields_of(content what);
 
+/// Why a column or a content is read as it is. `values` is a strong guess, and `guess` a weak one.
+enum class basis : std::uint8_t { heading, values, guess, chosen };
+
 struct column {
   std::string heading;
   std::vector<std::string> samples;  // some of its distinct values
+  bool repeats = false;              // one of them is in several rows
+  basis rests_on = basis::chosen;
 };
 
 /// By field: the position of its column.
@@ -98,8 +108,12 @@ class column_choice {
   /// Empty if the field has no column, or the row is too short.
   [[nodiscard]] std::string_view cell(std::span<const std::string> row, field which) const;
 
-  /// Columns with the lots of further ingredients. The next column has the quantity.
+  /// Columns with the lots of further ingredients. The quantity and the unit may follow.
   std::vector<std::size_t> further_inputs;
+  /// How many columns such an ingredient has: 1 to 3.
+  [[nodiscard]] std::size_t width_of_input(std::size_t lot) const;
+  std::map<std::size_t, std::size_t> input_widths;
+  std::set<std::size_t> declined;  // the columns that the user wants unused
 
  private:
   std::array<std::optional<std::size_t>, field_count> columns_ = {};
@@ -112,11 +126,16 @@ class column_choice {
 /// Whether a status, a location or a heading says that stock may not be used.
 [[nodiscard]] bool means_stopped(std::string_view text);
 [[nodiscard]] bool is_known_heading(std::string_view heading);
+[[nodiscard]] std::vector<std::string_view> words_of_list(std::string_view list);
+/// The column with the earliest of these headings, unless it is taken.
+[[nodiscard]] std::optional<std::size_t> first_named(std::string_view headings,
+                                                     std::span<const column> columns,
+                                                     const column_choice& taken = {});
 
 /// `title` is the name of the sheet or file.
 [[nodiscard]] content propose_content(std::string_view title, std::span<const column> columns);
 [[nodiscard]] column_choice propose_columns(content what, std::span<const column> columns);
-/// Pairs such as "Flour lot" and "Flour kg" among the columns that are not chosen.
+/// Lots such as "Flour lot" among the columns that are not chosen.
 [[nodiscard]] std::vector<std::size_t> further_inputs_in(std::span<const column> columns,
                                                          const column_choice& chosen);
 /// A sentence if the content cannot be read with these columns; else empty.

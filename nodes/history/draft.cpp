@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "nodes/adapters/kit/erp_commands.hpp"
+#include "nodes/history/list_lines.hpp"
 #include "nodes/history/movement_types.hpp"
 #include "nodes/history/row_cells.hpp"
 
@@ -24,6 +24,7 @@ struct typed_row {
 
   /// The sign of its effect on the stock; 0 if only the quantity says that.
   [[nodiscard]] int direction() const {
+    if (type.own_sign != 0) return 0;
     const auto what = type.type->what;
     return (is_arrival(what)   ? 1
             : is_outflow(what) ? -1
@@ -33,12 +34,7 @@ struct typed_row {
 };
 
 typed_movement type_named(std::string_view meaning) {
-  constexpr std::string_view suffix = "_reversal";
-  const bool reverses = meaning.ends_with(suffix);
-  if (reverses) meaning.remove_suffix(suffix.size());
-  const auto types = movement_types();
-  const auto known = std::ranges::find(types, meaning, &movement_type::name);
-  return {known == types.end() ? nullptr : &*known, reverses};
+  return chosen_movement({}, meaning).value_or(typed_movement{nullptr});
 }
 
 class table_reader {
@@ -55,6 +51,9 @@ class table_reader {
     if (cells_.meaning(field::plant) == "ignore") return leave_out("Other plants");
     if (is_sum_row()) return leave_out("Sums");
     if (is_not_done()) return leave_out("Cancelled or not done");
+    if (table_.what == content::stock &&
+        custody_of(cells_.text(field::special_stock)) != history_import::Custody::plant)
+      return leave_out("Stock at a customer or subcontractor");
     read_common();
     read_content();
     if (!cells_.fault.empty())
@@ -69,14 +68,16 @@ class table_reader {
   void finish() {
     std::ptrdiff_t signed_rows = 0;
     for (const auto& one : rows_)
-      if (one.direction() < 0) signed_rows += one.row.quantity.is_negative() ? 1 : -1;
+      if (one.direction() < 0 && !one.row.unweighed)
+        signed_rows += one.row.quantity.is_negative() ? 1 : -1;
     if (table_.what == content::stock) drop_subtotals();
     if (has_inputs()) drop_repeated_outputs();
     if (signed_rows > 0 && table_.what != content::movements) doubt_positive_rows();
-    const bool is_signed = signed_rows > 0 || table_.chosen[field::sign];
-    std::map<std::array<std::string_view, 3>, movement> transfers;  // by document, lot and material
-    const bool has_negative =
-        std::ranges::any_of(rows_, [](const auto& one) { return one.row.quantity.is_negative(); });
+    const bool is_signed = signed_rows > 0 || table_.chosen[field::sign] || has_in_and_out();
+    list_lines lines(texts_, out_);
+    const bool has_negative = has_in_and_out() || std::ranges::any_of(rows_, [](const auto& one) {
+                                return one.row.quantity.is_negative();
+                              });
     for (auto& one : rows_) {
       auto& row = one.row;
       if (!is_signed && one.direction() < 0) row.quantity = -row.quantity;
@@ -85,17 +86,15 @@ class table_reader {
         out_.noted.add(level::unread, number_, row.line,
                        "No quantity has a sign, so the direction of this movement is unknown",
                        row.material);
-      } else if (one.type.type->is != form::transfer) {
-        add_signed(one);
-      } else if (const auto [entry, is_new] = transfers.try_emplace(
-                     {row.document.empty() ? texts_.keep(row.at.to_string()) : row.document,
-                      row.lot, row.material},
-                     row);
-                 !is_new) {
-        entry->second.quantity += row.quantity;
+      } else if (one.type.own_sign != 0 && !is_signed && signed_rows < 0) {
+        out_.noted.add(level::unread, number_, row.line,
+                       "Most outflows have no sign, so the direction of this line is unknown",
+                       row.material);
+      } else {
+        lines.add(row, one.type);
       }
     }
-    for (auto& [key, row] : transfers) add_transfer(row, key[0]);
+    lines.finish();
   }
 
  private:
@@ -104,7 +103,12 @@ class table_reader {
   }
 
   [[nodiscard]] bool has_inputs() const {
-    return table_.chosen[field::input_quantity] || !table_.chosen.further_inputs.empty();
+    return table_.chosen[field::input_lot] || table_.chosen[field::input_material] ||
+           !table_.chosen.further_inputs.empty();
+  }
+
+  [[nodiscard]] bool has_in_and_out() const {
+    return table_.chosen[field::quantity_in].has_value();
   }
 
   [[nodiscard]] bool are_empty(std::initializer_list<field> fields) const {
@@ -201,6 +205,7 @@ class table_reader {
       case content::scrap:
         return add(type_named("scrap"));
       case content::shipments:
+        doubt_unsent();
         return add(type_named("shipment"));
       case content::production:
         read_production();
@@ -212,6 +217,16 @@ class table_reader {
       case content::movements:
         return read_movement();
     }
+  }
+
+  /// Leaving such a row out could hide a customer.
+  void doubt_unsent() {
+    if (const auto status = cells_.text(field::status);
+        !status.empty() && cells_.fault.empty() &&
+        (means_stopped(status) ||
+         is_among(plain_name(status), "backorder backordered pending planned notshipped")))
+      out_.noted.add(level::ambiguous, number_, base_.line,
+                     "The status is " + std::string(status) + ", but the row counts as shipped");
   }
 
   void block_if_stopped() {
@@ -241,12 +256,22 @@ class table_reader {
     if (!address.empty()) known.address = address;
   }
 
+  /// SAP's 101 is posted against an order or a purchase order, even if the export lacks the order.
+  bool is_own_batch() {
+    if (!cells_.id({field::purchase_order}).empty()) return false;
+    if (cells_.has_column(field::order)) return !cells_.id({field::order}).empty();
+    return has_issues_ && cells_.id({field::supplier, field::supplier_lot}).empty() &&
+           (cells_.has_column(field::purchase_order) || cells_.has_column(field::supplier));
+  }
+
   /// The row's own quantity, with the partner and the reference that its type has.
-  void add(typed_movement type, int sign = 1) {
+  void add(typed_movement type, int sign = 1, field amount = field::quantity) {
+    if (has_in_and_out() && amount == field::quantity) return add_in_and_out(type);
     auto row = base_;
     if (cells_.is_merged(field::quantity) && has_inputs()) return;  // the batch of the row above
-    if (cells_.is_merged(field::quantity)) cells_.fail(field::quantity, merged_cause);
-    if (!cells_.amount(field::quantity, field::unit, row)) cells_.fail(field::quantity, "is empty");
+    if (cells_.is_merged(amount)) cells_.fail(amount, merged_cause);
+    row.unweighed = !cells_.has_column(amount);
+    if (!row.unweighed && !cells_.amount(amount, field::unit, row)) cells_.fail(amount, "is empty");
     if (const auto mark = plain_name(cells_.text(field::sign)); !mark.empty()) {
       const bool is_credit = is_among(mark, "h c haben credit cr");
       if (!is_credit && !is_among(mark, "s d soll debit dr"))
@@ -255,13 +280,13 @@ class table_reader {
     }
     if (sign < 0) row.quantity = -row.quantity;
     row.what = type.type->what;
-    if (type.type->is == form::goods_receipt && !cells_.id({field::order}).empty() &&
-        cells_.id({field::purchase_order}).empty())
-      row.what = action::output;
+    if (type.type->is == form::goods_receipt && is_own_batch()) row.what = action::output;
     if (row.what == action::receipt || row.what == action::supplier_return) {
       row.partner = cells_.id({field::supplier, field::partner});
       row.supplier_lot =
           table_.chosen[field::supplier_lot] ? cells_.id({field::supplier_lot}) : row.lot;
+      row.own_number = row.what == action::receipt && !table_.chosen[field::supplier_lot] &&
+                       !table_.chosen[field::from];
       row.reference = table_.what == content::receipts
                           ? cells_.id({field::reference, field::purchase_order})
                           : cells_.id({field::purchase_order, field::reference});
@@ -273,11 +298,18 @@ class table_reader {
       row.reference = table_.chosen[field::order] ? cells_.id({field::order, field::purchase_order})
                                                   : cells_.id({field::reference});
     }
-    if (!row.quantity.is_zero()) found_.push_back({row, type});
+    if (table_.what == content::movements) read_whereabouts(cells_, type, row);
+    if (has_in_and_out() && row.reference.empty()) row.reference = row.document;
+    if (row.unweighed || !row.quantity.is_zero()) found_.push_back({row, type});
   }
 
   void read_production() {
-    if (!cells_.text(field::quantity).empty() || !has_inputs()) add(type_named("output"));
+    // Ingredients with quantities may belong to a batch that another table makes.
+    const bool is_bare = !base_.lot.empty() && !base_.material.empty() &&
+                         !cells_.has_column(field::quantity) &&
+                         !cells_.has_column(field::input_quantity);
+    if (!cells_.text(field::quantity).empty() || !has_inputs() || is_bare)
+      add(type_named("output"));
     // A sheet's only unit is the product's, unless the sheet has only ingredients.
     read_input(table_.chosen[field::quantity] || table_.chosen[field::input_unit]
                    ? field::input_unit
@@ -300,9 +332,10 @@ class table_reader {
     const bool has_input = !row.lot.empty() || !row.material.empty();
     if (cells_.is_merged(field::input_quantity)) cells_.fail(field::input_quantity, merged_cause);
     const bool has_amount = cells_.amount(field::input_quantity, unit, row);
-    if (has_input ? !has_amount : !row.quantity.is_zero())
+    row.unweighed = has_input && !cells_.has_column(field::input_quantity);
+    if (has_input ? !has_amount && !row.unweighed : !row.quantity.is_zero())
       cells_.fail(has_input ? field::input_quantity : field::input_lot, "is empty");
-    if (!row.quantity.is_zero()) found_.push_back({row, type_named("issue")});
+    if (row.unweighed || !row.quantity.is_zero()) found_.push_back({row, type_named("issue")});
   }
 
   void read_stock() {
@@ -346,10 +379,38 @@ class table_reader {
     found_.push_back({row, type_named("count")});
   }
 
+  /// Without a type, what the row names says where the stock came from or went.
+  void add_in_and_out(std::optional<typed_movement> type) {
+    const auto is_blank = [this](field which) {
+      return cells_.text(which).empty() || cells_.text(which) == "-";
+    };
+    const bool has_customer = !are_empty({field::customer, field::customer_name});
+    const bool has_order = !is_blank(field::order);
+    if (is_blank(field::quantity_in) && is_blank(field::quantity_out))
+      cells_.fail(field::quantity_in, "is empty, and so is the quantity out");
+    const bool is_return =
+        has_customer && is_blank(field::supplier) &&
+        cells_.text(field::quantity_out).find_first_of("123456789") == std::string_view::npos;
+    if (!is_blank(field::quantity_in))
+      add(type.value_or(type_named(is_return                                ? "customer_return"
+                                   : has_order && is_blank(field::supplier) ? "output"
+                                                                            : "receipt")),
+          1, field::quantity_in);
+    if (!is_blank(field::quantity_out))
+      add(type.value_or(type_named(
+              has_customer || (!has_order && !is_blank(field::partner)) ? "shipment" : "issue")),
+          table_.is_out_negative ? 1 : -1, field::quantity_out);
+  }
+
   void read_movement() {
+    if (has_in_and_out() && !table_.chosen[field::movement]) return add_in_and_out(std::nullopt);
     if (table_.chosen[field::movement]) {
-      if (!out_.first_stop && stops_stock(cells_.text(field::movement))) out_.first_stop = base_;
-      const auto type = type_named(cells_.meaning(field::movement));
+      if (!out_.first_stop && (stops_stock(cells_.text(field::movement)) ||
+                               stops_stock(cells_.meaning(field::movement))))
+        out_.first_stop = base_;
+      const auto type =
+          chosen_movement(cells_.text(field::movement), cells_.meaning(field::movement))
+              .value_or(typed_movement{nullptr});
       if (type.type == nullptr) return cells_.fail(field::movement, "is no type of movement");
       if (type.type->is != form::ignored) add(type);
       return;
@@ -409,39 +470,33 @@ class table_reader {
     });
   }
 
-  /// `row.quantity` is its effect on the stock.
-  void add_signed(typed_row one) {
-    auto& row = one.row;
-    if (one.type.type->is == form::other_plant) {
-      row.what =
-          row.quantity.is_negative() != one.type.reverses ? action::departure : action::receipt;
-      row.partner = texts_.keep(std::string(connectors::other_site_prefix) + "other");
-    }
-    if (is_outflow(row.what)) row.quantity = -row.quantity;
-    out_.rows.push_back(row);
-  }
-
-  void add_transfer(movement row, std::string_view document) {
-    if (row.quantity.is_zero())
-      return out_.noted.add(level::left_out, number_, row.line, "Transfers within a lot");
-    row.what = row.quantity.is_negative() ? action::issue : action::output;
-    row.quantity = std::max(row.quantity, -row.quantity);
-    row.reference = document;
-    out_.rows.push_back(row);
-  }
-
   const sheet& table_;
   std::uint32_t number_;
   row_cells cells_;
   text_pool& texts_;
   draft& out_;
   movement base_;
+  bool has_issues_ = table_.has_meaning("issue");
   struct {
     movement row;
     std::string date, material;  // as they are written
   } above_;
   std::vector<typed_row> found_, rows_;
 };
+
+/// One table may list a batch's ingredients without quantities, and another what it has made.
+void drop_unweighed_outputs(movements& rows) {
+  const auto is_bare = [](const movement& row) {
+    return row.unweighed && row.what == action::output;
+  };
+  if (std::ranges::none_of(rows, is_bare)) return;
+  std::set<std::pair<std::string_view, std::string_view>> weighed;
+  for (const auto& row : rows)
+    if (row.what == action::output && !row.unweighed) weighed.emplace(row.lot, row.material);
+  std::erase_if(rows, [&](const auto& row) {
+    return is_bare(row) && weighed.contains({row.lot, row.material});
+  });
+}
 
 }  // namespace
 
@@ -465,6 +520,7 @@ void read_rows(const sheet& table, std::uint32_t number, const std::string& zone
     return true;
   }));
   reader.finish();
+  drop_unweighed_outputs(to.rows);
 }
 
 }  // namespace millrace::past

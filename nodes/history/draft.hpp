@@ -29,6 +29,9 @@ class remarks {
   [[nodiscard]] std::size_t count(level is) const {
     return rows_.at(static_cast<std::size_t>(is)).size();
   }
+  [[nodiscard]] std::ptrdiff_t unread_in(std::uint32_t table) const {
+    return std::distance(rows_[0].lower_bound({table, 0}), rows_[0].lower_bound({table + 1, 0}));
+  }
 
   static constexpr std::size_t listed_max = 5'000;
   std::vector<remark> listed;                   // the first unread and ambiguous ones

@@ -3,25 +3,14 @@
 
 #include <algorithm>
 
-#include "nodes/adapters/kit/value_reader.hpp"
+#include "nodes/history/evidence.hpp"
+#include "nodes/history/factors.hpp"
 #include "schemas/text.hpp"
 
 namespace millrace::past {
 namespace {
 
 constexpr decimal amount_max = decimal::from_units(1'000'000'000);
-
-/// The unit in a heading such as "Qty (kg)" or "Flour kg"; else empty.
-std::string unit_in_heading(const std::string& heading) {
-  if (const auto last = fold_case(heading.substr(heading.find_last_of(" _") + 1));
-      is_among(last, "kg g lb lbs l ml pcs"))
-    if (const auto unit = connectors::value_reader().unit(last)) return *unit;
-  const auto bracket = heading.find_last_of("([");
-  if (bracket == std::string::npos) return {};
-  const auto name = heading.substr(bracket + 1, heading.size() - bracket - 2);
-  const auto unit = connectors::value_reader().unit(name);
-  return unit && name.find_first_not_of("0123456789") != std::string::npos ? *unit : "";
-}
 
 }  // namespace
 
@@ -33,8 +22,10 @@ void row_cells::start(const tables::row& row) {
 
 void row_cells::turn_to_input(std::size_t lot_column) {
   chosen_[field::input_lot] = lot_column;
-  chosen_[field::input_quantity] = lot_column + 1;
-  chosen_[field::input_material] = chosen_[field::input_unit] = std::nullopt;
+  chosen_[field::input_material] = chosen_[field::input_quantity] = chosen_[field::input_unit] =
+      std::nullopt;
+  if (chosen_.width_of_input(lot_column) > 1) chosen_[field::input_quantity] = lot_column + 1;
+  if (chosen_.width_of_input(lot_column) > 2) chosen_[field::input_unit] = lot_column + 2;
 }
 
 std::string_view row_cells::text(field which) const { return chosen_.cell(row_->cells, which); }
@@ -50,7 +41,8 @@ std::string_view row_cells::id(std::initializer_list<field> fields) {
     auto value = tables::as_shown(text(which));
     if (value.empty() || is_among(value, "NULL null NaN nan None False -")) continue;
     // A program has written the whole column as floats.
-    if (value.ends_with(".0") && value.find_first_not_of("0123456789") == value.size() - 2)
+    if (value.ends_with(".0") && value.find_first_not_of("0123456789") == value.size() - 2 &&
+        !table_.displayed.contains(*chosen_[which]))
       value.remove_suffix(2);
     if (const auto damage = tables::spreadsheet_damage(value); !damage.empty())
       fail(which, '"' + std::string(value) + "\" " + damage);
@@ -78,19 +70,19 @@ std::string_view row_cells::meaning(field which) {
 }
 
 bool row_cells::amount(field quantity, field unit, movement& to) {
-  auto written = text(quantity);
-  if (written.empty()) return false;
-  std::string code(meaning(unit));
-  if (!code.empty() && !is_unit_code(code)) fail(unit, '"' + code + "\" is no UN/ECE unit code");
-  const auto last_digit = written.find_last_of("0123456789-");
-  if (last_digit != std::string_view::npos && last_digit + 1 < written.size())
-    if (const auto own =
-            connectors::value_reader().unit(trim_blanks(written.substr(last_digit + 1)))) {
-      if (!code.empty() && code != *own) fail(quantity, "has another unit than its row");
-      code = *own;
-      written = trim_blanks(written.substr(0, last_digit + 1));
-    }
-  if (code.empty()) code = unit_in_heading(table_.columns[*chosen_[quantity]].heading);
+  if (text(quantity).empty()) return false;
+  const bool is_further = chosen_[unit] != table_.chosen[unit] && !text(unit).empty();
+  auto code = is_further ? unit_written_as(text(unit)) : std::string(meaning(unit));
+  if (code.empty() ? is_further : !is_unit_code(code) && unit_written_as(code) != code)
+    fail(unit, '"' + (is_further ? std::string(text(unit)) : code) + "\" is no UN/ECE unit code");
+  const auto [written, own] = split_quantity(text(quantity));
+  if (!own.empty() && !code.empty() && code != own) fail(quantity, "has another unit than its row");
+  if (code.empty()) code = own;
+  if (code.empty()) {
+    const auto [entry, is_new] = heading_units_.try_emplace(*chosen_[quantity]);
+    if (is_new) entry->second = unit_in_heading(table_.columns[entry->first].heading);
+    code = entry->second;
+  }
   const auto number = tables::read_rounded_number(written, table_.sign);
   if (!number)
     fail(quantity, number.error().detail);
@@ -136,8 +128,10 @@ timestamp row_cells::time(field which, tables::date_means date_only) {
 bool row_cells::says_stopped() const {
   for (std::size_t i = 0; i < std::min(row_->cells.size(), table_.columns.size()); ++i)
     if (const auto& cell = row_->cells[i];
-        means_stopped(cell) || (!cell.empty() && means_stopped(table_.columns[i].heading) &&
-                                is_among(plain_name(cell), "yes y x true ja")))
+        means_stopped(cell) ||
+        (!cell.empty() && cell.size() <= 4 && is_among(plain_name(cell), "yes y x true ja") &&
+         (means_stopped(table_.columns[i].heading) ||
+          mentions(table_.columns[i].heading, "restr"))))
       return true;
   return false;
 }

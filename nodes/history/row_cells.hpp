@@ -19,6 +19,7 @@ class row_cells {
   void start(const tables::row& row);
   /// Until the next row, the ingredient is that of this column of `further_inputs`.
   void turn_to_input(std::size_t lot_column);
+  [[nodiscard]] bool has_column(field which) const { return chosen_[which].has_value(); }
   [[nodiscard]] std::string_view text(field which) const;
   /// Of the first of these fields that has a value.
   [[nodiscard]] std::string_view id(std::initializer_list<field> fields);
@@ -51,6 +52,7 @@ class row_cells {
   text_pool& texts_;
   const tables::row* row_ = nullptr;
   std::array<std::unordered_map<std::string, timestamp>, 2> days_;  // by `date_means`
+  std::map<std::size_t, std::string> heading_units_;                // by column
 };
 
 }  // namespace millrace::past

@@ -5,36 +5,57 @@
 #include <algorithm>
 #include <boost/interprocess/streams/bufferstream.hpp>
 #include <set>
+#include <utility>
 
-#include "nodes/adapters/kit/value_reader.hpp"
+#include "nodes/history/evidence.hpp"
+#include "nodes/history/factors.hpp"
 #include "nodes/history/movement_types.hpp"
+#include "nodes/history/sheet_choices.hpp"
+#include "nodes/history/sheet_questions.hpp"
 #include "schemas/text.hpp"
 
 namespace millrace::past {
 namespace {
 
 constexpr std::size_t sampled_rows = 200, samples_max = 12, surveyed_values_max = 20'000;
-constexpr std::size_t codes_listed_max = 100, workbook_text_bytes_max = 128U << 20U;
+constexpr std::size_t shown_rows = 8, lot_columns_max = 200, workbook_text_bytes_max = 128U << 20U;
 constexpr std::array coded_fields{field::movement, field::from,       field::to,
                                   field::unit,     field::input_unit, field::plant};
-constexpr std::array<std::string_view, 4> order_names{"", "dmy", "mdy", "ymd"};
 
 result<void> with_reader(const sheet& one, const std::function<void(tables::reader&)>& visit) {
   const bool from_workbook = one.bytes.empty();
   const auto source = from_workbook ? std::string_view(one.text.text) : one.bytes;
+  auto header_line = one.header_row;
+  while (header_line != 0 && one.text.row_at(header_line) < one.header_row) ++header_line;
   boost::interprocess::ibufferstream in(source.data(), source.size());
-  auto table =
-      tables::reader::open(in, {.separator = from_workbook ? tables::sheet_separator : '\0',
-                                .encoding = one.encoding,
-                                .from_workbook = from_workbook,
-                                .is_heading = is_known_heading});
+  auto table = tables::reader::open(
+      in, {.separator = from_workbook ? tables::sheet_separator : one.separator,
+           .encoding = one.encoding,
+           .from_workbook = from_workbook,
+           .is_heading = is_known_heading,
+           .header_line = header_line});
   if (!table) return table.error();
   visit(*table);
   return {};
 }
 
+tables::row for_preview(const sheet& one, tables::row row) {
+  row.line = one.text.row_at(row.line);
+  if (!row.fault.empty() && !row.has_other_cells) row.cells.clear();
+  for (auto& cell : row.cells) cell = preview_text(cell);
+  return row;
+}
+
 void read_columns(sheet& one, tables::reader& table) {
   one.columns.clear();
+  one.top_rows.clear();
+  one.first_rows.clear();
+  one.header_row = one.text.row_at(table.header_line());
+  for (auto row : table.top_rows()) {
+    while (row.cells.back().empty()) row.cells.pop_back();
+    row.cells.shrink_to_fit();
+    one.top_rows.push_back(for_preview(one, std::move(row)));
+  }
   std::map<std::string, int> seen;
   for (auto heading : table.columns()) {
     std::ranges::replace_if(
@@ -43,66 +64,20 @@ void read_columns(sheet& one, tables::reader& table) {
     if (const int count = ++seen[heading]; count > 1) heading += " (" + std::to_string(count) + ')';
     one.columns.push_back({std::move(heading), {}});
   }
+  one.separator = table.separator();
   one.sign = tables::decimal_sign_of(std::nullopt, table.separator());
   for (std::size_t count = 0; count < sampled_rows; ++count) {
     const auto row = table.next();
     if (!row) return;
-    for (std::size_t i = 0; row->fault.empty() && i < one.columns.size(); ++i)
-      if (auto& samples = one.columns[i].samples; !row->cells[i].empty() &&
-                                                  samples.size() < samples_max &&
-                                                  std::ranges::count(samples, row->cells[i]) == 0)
+    if (count < shown_rows) one.first_rows.push_back(for_preview(one, *row));
+    for (std::size_t i = 0; row->fault.empty() && i < one.columns.size(); ++i) {
+      auto& samples = one.columns[i].samples;
+      if (std::ranges::count(samples, row->cells[i]) != 0)
+        one.columns[i].repeats = true;
+      else if (!row->cells[i].empty() && samples.size() < samples_max)
         samples.push_back(row->cells[i]);
+    }
   }
-}
-
-json_value headings_of(const sheet& one) {
-  auto out = json_value::make_array();
-  for (const auto& each : one.columns) out.push(each.heading);
-  return out;
-}
-
-/// Saved choices fit a table of that name, or else the only one with its headings.
-json_value choices_for(const sheet& one, const json_value::array& all) {
-  const auto headings = headings_of(one);
-  json_value::array fitting;
-  for (const auto& saved : all) {
-    if (saved.has("headings") ? *saved.find("headings") != headings
-                              : saved.text("name") != one.name())
-      continue;
-    if (saved.text("name") == one.name()) return saved;
-    fitting.push_back(saved);
-  }
-  if (fitting.size() > 1)
-    std::erase_if(fitting, [&](const auto& saved) {
-      return !saved.text("name").ends_with(", " + one.title);
-    });
-  return fitting.size() == 1 ? fitting.front() : json_value();
-}
-
-void choose_columns(sheet& one, const json_value& given) {
-  const auto named = std::ranges::find(content_names, given.text("content"));
-  one.what = named != content_names.end() ? static_cast<content>(named - content_names.begin())
-                                          : propose_content(one.title, one.columns);
-  const bool has_columns = given.has("columns") && !given.find("columns")->members().empty();
-  one.chosen = has_columns ? column_choice() : propose_columns(one.what, one.columns);
-  for (const auto which : fields_of(one.what)) {
-    const auto heading =
-        given.has("columns") ? given.find("columns")->text(row_of(which).name) : "";
-    const auto found = std::ranges::find(one.columns, heading, &column::heading);
-    if (found != one.columns.end())
-      one.chosen[which] = found - one.columns.begin();
-    else if (!heading.empty())
-      one.problem = "There is no column " + heading + '.';
-  }
-  if (one.what == content::production) {
-    one.offered_inputs = further_inputs_in(one.columns, one.chosen);
-    if (given.text("further_inputs") != "false") one.chosen.further_inputs = one.offered_inputs;
-  }
-  constexpr std::size_t table_columns_min = 3;
-  one.is_unknown = one.what == content::none && named == content_names.end() &&
-                   one.columns.size() >= table_columns_min;
-  if (one.is_unknown) one.problem = "Its content was not recognized. Choose it, or `none`.";
-  if (one.problem.empty()) one.problem = lacking_columns(one.what, one.chosen);
 }
 
 /// Which of two readings fails for fewer of the values: -1, 1, or 0 if they fail alike.
@@ -115,6 +90,9 @@ int better_reading(const std::set<std::string, std::less<>>& values, Read read) 
 
 void survey_values(sheet& one) {
   std::set<std::string, std::less<>> numbers, dates;
+  std::ptrdiff_t negative_outs = 0;
+  one.rows = 0;
+  one.codes.clear();
   static_cast<void>(one.each_row([&](const tables::row& row) {
     ++one.rows;
     for (std::size_t i = 0; i < std::min(one.columns.size(), row.cells.size()); ++i)
@@ -127,6 +105,17 @@ void survey_values(sheet& one) {
           values.emplace(value);
     };
     note(numbers, field::quantity, field::input_quantity, field::inspection, field::blocked);
+    if (one.chosen[field::quantity_out]) note(numbers, field::quantity_in, field::quantity_out);
+    if (const auto out = one.chosen.cell(row.cells, field::quantity_out);
+        out.find_first_of("123456789") != std::string_view::npos)
+      negative_outs += out.starts_with('-') || out.ends_with('-') || out.starts_with('(') ||
+                               out.starts_with("\u2212")
+                           ? 1
+                           : -1;
+    for (const auto lot : one.chosen.further_inputs)
+      if (one.chosen.width_of_input(lot) > 1 && lot + 1 < row.cells.size() &&
+          numbers.size() < surveyed_values_max)
+        numbers.insert(row.cells[lot + 1]);
     note(dates, field::date, field::expires, field::until);
     for (const auto which : coded_fields)
       if (const auto value = one.chosen.cell(row.cells, which); !value.empty()) {
@@ -136,6 +125,7 @@ void survey_values(sheet& one) {
       }
     return true;
   }));
+  one.is_out_negative = negative_outs > 0;
   using tables::date_order, tables::decimal_sign;
   const int comma = better_reading(numbers, [](const auto& value, bool first) {
     return tables::read_rounded_number(value, first ? decimal_sign::comma : decimal_sign::point)
@@ -157,10 +147,7 @@ std::string usual_meaning(const sheet& one, field which, const std::string& valu
     const auto known = movement_type_named(value);
     return known ? std::string(known->type->name) + (known->reverses ? "_reversal" : "") : "";
   }
-  if (which != field::plant) {
-    const auto unit = connectors::value_reader().unit(value);
-    return unit ? *unit : "";
-  }
+  if (which != field::plant) return unit_written_as(value);
   const auto& plants = one.codes.at(which);
   const auto is_own = [&](const auto& other) {
     return fold_case(other.first) == fold_case(plant_id);
@@ -182,53 +169,100 @@ void apply_choices(sheet& one, const json_value& given, const std::string& plant
   for (auto& [which, values] : one.codes)
     for (auto& [value, code] : values) {
       const auto* chosen = given.at("/values/" + std::string(row_of(which).name));
-      code.meaning = chosen != nullptr && chosen->has(value)
+      code.meaning = chosen != nullptr && chosen->has(value) &&
+                             !is_outdated_meaning(value, chosen->text(value))
                          ? chosen->text(value)
                          : usual_meaning(one, which, value, plant_id);
     }
 }
 
+/// Without a `row`, the header is detected.
+result<void> open_at(sheet& one, std::optional<std::int64_t> row) {
+  if (row && *row < 1) return error{"csv.invalid", "header_row must be a row's number, from 1."};
+  one.separator = 0;
+  one.is_header_chosen = row.has_value();
+  one.header_row = static_cast<std::size_t>(row.value_or(0));
+  return with_reader(one, [&](auto& table) { read_columns(one, table); });
+}
+
+/// A row that was chosen for another file applies if it has that file's headings.
+result<void> find_columns(sheet& one, const json_value::array& choices, questions& asked) {
+  auto opened = open_at(one, std::nullopt);
+  for (const auto& saved : choices) {
+    if (!saved.has("header_row")) continue;
+    auto chosen = open_at(one, saved.find("header_row")->integer());
+    if ((saved.text("name") == one.name() && !saved.has("earlier")) ||
+        (chosen && saved.has("headings") && *saved.find("headings") == headings_of(one)))
+      return chosen;
+    opened = open_at(one, std::nullopt);
+  }
+  const auto row = opened ? ask_for_header(one, choices_for(one, choices), asked) : 0;
+  return row == 0 ? opened : open_at(one, static_cast<std::int64_t>(row));
+}
+
+/// A quantity is its stored value, but a lot's number is what people read on the sheet.
+void read_lots_as_displayed(sheet& one, std::string_view workbook, bool decimal_comma) {
+  const auto& chosen = one.chosen;
+  for (const auto i : one.text.formatted_columns)
+    if (chosen[field::lot] == i || chosen[field::supplier_lot] == i ||
+        chosen[field::input_lot] == i || std::ranges::count(chosen.further_inputs, i) != 0)
+      one.displayed.insert(i);
+  if (one.displayed.empty()) return;
+  sheet again;
+  auto text = tables::read_any_sheet(workbook, one.title, decimal_comma, one.displayed);
+  if (text) again.text = std::move(*text);
+  const auto opened =
+      text ? open_at(again, static_cast<std::int64_t>(one.header_row)) : text.error();
+  if (!opened) {
+    one.problem = opened.error().detail;
+    return;
+  }
+  one.text = std::move(again.text);
+  one.top_rows = std::move(again.top_rows);
+  one.first_rows = std::move(again.first_rows);
+}
+
 void prepare(sheet& one, const std::string& plant_id, const json_value::array& choices,
-             std::string_view workbook = {}) {
-  const auto open = [&] {
-    return with_reader(one, [&](auto& table) { read_columns(one, table); });
-  };
+             questions& asked, std::string_view workbook = {}) {
   // Excel saves CSV in this code page unless it is asked for UTF-8. A byte order mark overrides it.
   if (!is_utf8(one.bytes)) one.encoding = "windows-1252";
   for (const auto& saved : choices)
     if (!one.encoding.empty() && saved.has("encoding") && saved.text("name") == one.name())
       one.encoding = saved.text("encoding");
-  if (const auto opened = open(); !opened) {
+  if (const auto opened = find_columns(one, choices, asked); !opened)
     one.problem = opened.error().detail;
-    return;
-  }
+  else if (std::cmp_greater(std::ranges::count_if(one.columns, names_a_lot, &column::heading),
+                            lot_columns_max))
+    one.problem = "It has more than 200 columns of lots. Give each ingredient a row instead.";
+  if (!one.problem.empty()) return;
   const auto given = choices_for(one, choices);
-  if (const auto* comma = given.find("decimal_comma"); !workbook.empty() && comma && comma->truth())
+  const bool decimal_comma = given.has("decimal_comma") && given.find("decimal_comma")->truth();
+  if (!workbook.empty() && decimal_comma)
     if (auto text = tables::read_sheet(workbook, one.title, true)) one.text = std::move(*text);
-  choose_columns(one, given);
-  survey_values(one);
-  apply_choices(one, given, plant_id);
-}
-
-json_value::array options_for(field which) {
-  json_value::array out;
-  if (which == field::movement) {
-    for (const auto& type : movement_types()) {
-      out.emplace_back(type.name);
-      if (type.what != action::count) out.emplace_back(std::string(type.name) + "_reversal");
-    }
-    return out;
-  }
-  if (which == field::from || which == field::to)
-    return {location_kinds.begin(), location_kinds.end()};
-  if (which == field::plant) return {"this_plant", "ignore"};
-  return {"EA", "KGM", "GRM", "TNE", "LBR", "LTR", "MLT", "MTR", "MTK", "BG", "BX", "CS", "PF"};
+  choose_reading(one, given, asked);
+  do {
+    survey_values(one);
+    apply_choices(one, given, plant_id);
+  } while (ask_for_lacking(one, given, asked));
+  ask_for_plants(one, asked);
+  if (one.problem.empty()) one.problem = lacking_columns(one.what, one.chosen);
+  read_lots_as_displayed(one, workbook, decimal_comma);
 }
 
 }  // namespace
 
 std::string_view sheet::meaning(field which, std::string_view value) const {
-  return value.empty() ? std::string_view() : codes.at(which).find(value)->second.meaning;
+  if (value.empty()) return {};
+  const auto& known = codes.at(which);
+  const auto found = known.find(value);
+  return found == known.end() ? std::string_view() : found->second.meaning;
+}
+
+bool sheet::has_meaning(std::string_view meanings) const {
+  for (const auto& [which, values] : codes)
+    for (const auto& entry : values)
+      if (is_among(entry.second.meaning, meanings)) return true;
+  return false;
 }
 
 result<void> sheet::each_row(const std::function<bool(const tables::row&)>& visit) const {
@@ -243,6 +277,12 @@ result<void> sheet::each_row(const std::function<bool(const tables::row&)>& visi
 
 std::vector<sheet> sheets_of(const uploaded_file& file, const std::string& plant_id,
                              const json_value::array& choices) {
+  questions asked(choices);
+  return sheets_of(file, plant_id, choices, asked);
+}
+
+std::vector<sheet> sheets_of(const uploaded_file& file, const std::string& plant_id,
+                             const json_value::array& choices, questions& asked) {
   std::vector<sheet> out;
   const auto add = [&](const std::string& title) -> sheet& {
     auto& one = out.emplace_back();
@@ -252,7 +292,7 @@ std::vector<sheet> sheets_of(const uploaded_file& file, const std::string& plant
   };
   if (!tables::is_workbook(file.bytes)) {
     add(file.name).bytes = file.bytes;
-    prepare(out.back(), plant_id, choices);
+    prepare(out.back(), plant_id, choices, asked);
     return out;
   }
   const auto titles = tables::sheet_names(file.bytes);
@@ -268,68 +308,8 @@ std::vector<sheet> sheets_of(const uploaded_file& file, const std::string& plant
     if (!text) add(title).problem = text.error().detail;
     if (!text || text->text.empty()) continue;
     add(title).text = std::move(*text);
-    prepare(out.back(), plant_id, choices, file.bytes);
+    prepare(out.back(), plant_id, choices, asked, file.bytes);
   }
-  return out;
-}
-
-json_value choices_of(const sheet& one) {
-  auto columns = json_value::make_object(), values = json_value::make_object();
-  for (const auto which : fields_of(one.what))
-    if (one.chosen[which]) columns.set(row_of(which).name, one.columns[*one.chosen[which]].heading);
-  for (const auto& [which, codes] : one.codes) {
-    json_value::object meanings;
-    for (const auto& [value, code] : codes)
-      if (!code.meaning.empty() && code.meaning != "internal" && meanings.size() < codes_listed_max)
-        meanings.push_back({value, code.meaning});
-    values.set(row_of(which).name, std::move(meanings));
-  }
-  auto out = json_value::make_object({{"name", one.name()},
-                                      {"headings", headings_of(one)},
-                                      {"columns", std::move(columns)},
-                                      {"values", std::move(values)}});
-  if (!one.is_unknown) out.set("content", content_names.at(static_cast<std::size_t>(one.what)));
-  if (!one.offered_inputs.empty()) out.set("further_inputs", !one.chosen.further_inputs.empty());
-  if (one.sign == tables::decimal_sign::comma || one.sign == tables::decimal_sign::point)
-    out.set("decimal_comma", one.sign == tables::decimal_sign::comma);
-  if (one.order != tables::date_order::unknown)
-    out.set("date_order", order_names.at(static_cast<std::size_t>(one.order)));
-  if (!one.encoding.empty()) out.set("encoding", one.encoding);
-  if (!one.as_of.empty()) out.set("as_of", one.as_of);
-  return out;
-}
-
-json_value description_of(const sheet& one) {
-  json_value::array fields, samples, codes, inputs;
-  for (const auto lot : one.offered_inputs) inputs.emplace_back(one.columns[lot].heading);
-  for (const auto which : fields_of(one.what))
-    fields.push_back(
-        json_value::make_object({{"field", row_of(which).name}, {"title", row_of(which).title}}));
-  for (const auto& each : one.columns)
-    samples.emplace_back(each.samples.empty() ? "" : each.samples.front());
-  for (const auto& [which, values] : one.codes) {
-    // Of a thousand bins, the list has the unknown values and the busiest ones.
-    std::vector<std::pair<std::string, coded_value>> sorted(values.begin(), values.end());
-    std::ranges::stable_sort(sorted, std::greater(), [](const auto& entry) {
-      return std::pair(entry.second.meaning.empty(), entry.second.rows);
-    });
-    sorted.resize(std::min(sorted.size(), codes_listed_max));
-    json_value::array listed;
-    for (const auto& [value, code] : sorted)
-      listed.push_back(json_value::make_object(
-          {{"value", value}, {"meaning", code.meaning}, {"rows", code.rows}}));
-    codes.push_back(json_value::make_object({{"field", row_of(which).name},
-                                             {"distinct", values.size()},
-                                             {"options", options_for(which)},
-                                             {"values", std::move(listed)}}));
-  }
-  auto out = json_value::make_object({{"choices", choices_of(one)},
-                                      {"rows", one.rows},
-                                      {"fields", std::move(fields)},
-                                      {"samples", std::move(samples)},
-                                      {"further_inputs", std::move(inputs)},
-                                      {"codes", std::move(codes)}});
-  if (!one.problem.empty()) out.set("problem", one.problem);
   return out;
 }
 

@@ -7,6 +7,7 @@
 
 #include "nodes/common/json_value.hpp"
 #include "nodes/history/columns.hpp"
+#include "nodes/history/questions.hpp"
 #include "nodes/tables/reader.hpp"
 #include "nodes/tables/values.hpp"
 #include "nodes/tables/workbook.hpp"
@@ -42,8 +43,21 @@ struct sheet {
   std::string_view bytes;   // of a CSV file
   tables::sheet_text text;  // of a workbook
 
+  std::size_t header_row = 0;
+  char separator = 0;
+  bool is_header_chosen = false;
+  std::vector<tables::row> top_rows,
+      first_rows;  // for the preview: around the header, and below it
+  basis content_basis = basis::heading;
+  std::vector<std::pair<field, std::string_view>> lacking;  // with what follows from that
+  std::set<std::size_t> displayed;  // the columns whose numbers are read as the sheet displays them
+  bool is_out_negative = false;     // most values of `quantity_out` have a minus sign
+  json_value answers = json_value::make_object();
+
   [[nodiscard]] std::string name() const { return file == title ? file : file + ", " + title; }
   [[nodiscard]] std::string_view meaning(field which, std::string_view value) const;
+  /// Whether a type of movement or a location has one of these meanings, which blanks separate.
+  [[nodiscard]] bool has_meaning(std::string_view meanings) const;
   /// Stops when `visit` returns false. Error: csv.invalid.
   [[nodiscard]] result<void> each_row(const std::function<bool(const tables::row&)>& visit) const;
 };
@@ -52,6 +66,11 @@ struct sheet {
 /// bytes must outlive the result.
 [[nodiscard]] std::vector<sheet> sheets_of(const uploaded_file& file, const std::string& plant_id,
                                            const json_value::array& choices);
+/// The same, with a question for each weak guess.
+[[nodiscard]] std::vector<sheet> sheets_of(const uploaded_file& file, const std::string& plant_id,
+                                           const json_value::array& choices, questions& asked);
+/// A cell for display. A long one ends with an ellipsis.
+[[nodiscard]] std::string preview_text(std::string_view cell);
 /// What a user can change about the table, in a form that can be saved.
 [[nodiscard]] json_value choices_of(const sheet& one);
 /// The same with what a user needs to change it.

@@ -10,6 +10,7 @@
 
 #include "cluster/base/sha256.hpp"
 #include "nodes/cli/everyday/arguments.hpp"
+#include "nodes/cli/everyday/history_sheets.hpp"
 #include "nodes/cli/everyday/terminal.hpp"
 #include "nodes/cli/plant_parts.hpp"
 #include "nodes/common/exit_codes.hpp"
@@ -22,8 +23,8 @@ constexpr const char* history_owners = "qms, erp, ops";
 
 struct history_options {
   session_options session;
-  std::vector<std::string> files;
-  std::string choices, save, reason;
+  std::vector<std::string> files, answers;
+  std::string choices, save, reason, replace;
   unsigned number = 0;
   bool dry_run = false, accept = false;
 };
@@ -52,18 +53,32 @@ result<std::string> plant_path(api_session& api) {
                                     : "Name the plant with --plant.");
 }
 
+void print_earlier_import(const json_value& earlier) {
+  const auto number = earlier.text("import");
+  const auto joined = [&earlier](const char* name) {
+    std::string out;
+    for (const auto& one : list_in(earlier, name)) out += (out.empty() ? "" : ", ") + one.text();
+    return out;
+  };
+  const bool is_replaced = value_at(earlier, "/replaced").truth();
+  terminal::line("");
+  terminal::line((is_replaced ? "Replaces " : "Compared with ") + joined("files") + " of import " +
+                 number + ": " + earlier.text("new") + " new, " + earlier.text("changed") +
+                 " changed, " + earlier.text("gone") + " gone, " + earlier.text("same") +
+                 " the same.");
+  if (!is_replaced && !value_at(earlier, "/likely").truth()) return;
+  terminal::section("Differences (up to 50 of each kind)", list_in(earlier, "rows"),
+                    {"change", "action", "table", "row", "before", "after"});
+  if (const auto held = joined("held_lots"); !held.empty())
+    terminal::line("These held lots lose their receipt or their rows: " + held +
+                   ". If one has another number now, hold that lot too. Replacing needs --accept.");
+  if (!is_replaced)
+    terminal::line("This looks like a correction. Use --replace " + number +
+                   ", or --replace none to count both versions.");
+}
+
 void print_preview(const json_value& preview) {
-  for (const auto& table : list_in(preview, "tables")) {
-    const auto& choices = value_at(table, "/choices");
-    terminal::line(choices.text("name") + ": " + table.text("rows") + " rows, " +
-                   (choices.text("content") == "none" ? "not imported" : choices.text("content")));
-    for (const auto& [name, heading] : value_at(choices, "/columns").members())
-      terminal::line("  " + name + " = " + heading.text());
-    for (const auto& heading : list_in(table, "further_inputs"))
-      if (choices.text("further_inputs") == "true")
-        terminal::line("  input_lot = " + heading.text());
-    if (table.has("problem")) terminal::line("  Cannot be read: " + table.text("problem"));
-  }
+  for (const auto& table : list_in(preview, "tables")) print_sheet(table);
   json_value::array totals;
   for (auto one : list_in(preview, "totals")) {
     std::string sums;
@@ -75,6 +90,10 @@ void print_preview(const json_value& preview) {
   terminal::section("Left out", list_in(preview, "left_out"), {"rows", "cause"});
   terminal::section("Rows to check", list_in(preview, "remarks"),
                     {"level", "table", "row", "cause"});
+  terminal::section("New materials", list_in(preview, "new_materials"), {"material", "unit"});
+  std::ranges::for_each(list_in(preview, "earlier"), print_earlier_import);
+  print_loose_ends(preview);
+  print_questions(list_in(preview, "questions"));
   terminal::line("");
   terminal::line(preview.text("movements") + " movements, of which the plant has " +
                  preview.text("known") + " already. " + preview.text("unread") +
@@ -82,7 +101,7 @@ void print_preview(const json_value& preview) {
 }
 
 /// The nodes continue without this command, also after a crash.
-result<int> await_lots(api_session& api, const std::string& plant) {
+result<int> await_lots(api_session& api, const std::string& plant, const std::string& number = {}) {
   constexpr std::chrono::milliseconds pause{200};
   for (std::int64_t shown = -1;; std::this_thread::sleep_for(pause)) {
     const auto view = api.get(plant + "/history-imports/all");
@@ -93,6 +112,10 @@ result<int> await_lots(api_session& api, const std::string& plant) {
     const auto& state = value_at(*view, "/state");
     if (std::ranges::all_of(list_in(state, "imports"),
                             [](const auto& one) { return one.text("status") == "imported"; })) {
+      if (!number.empty() && std::ranges::none_of(list_in(state, "imports"), [&](const auto& one) {
+            return one.text("number") == number;
+          }))
+        return error{"history_import.import_unknown", "Import " + number + " was cancelled."};
       for (const auto& failure : list_in(state, "failures"))
         terminal::note("Not applied: " + failure.text());
       return list_in(state, "failures").empty() ? exit_fine : exit_failed;
@@ -104,18 +127,60 @@ result<int> await_lots(api_session& api, const std::string& plant) {
   }
 }
 
+/// The answers come first, so they override those in the file of choices.
+result<json_value> choices_in(const history_options& o) {
+  auto out = json_value::make_array();
+  json_value answers;
+  for (const auto& given : o.answers) {
+    const auto sign = given.rfind('=');
+    if (sign == std::string::npos)
+      return wrong_usage("--answer needs ID=VALUE, as the preview prints it.");
+    answers.set(given.substr(0, sign), given.substr(sign + 1));
+  }
+  if (!answers.is_null()) out.push(json_value::make_object({{"name", ""}, {"answers", answers}}));
+  if (o.choices.empty()) return out;
+  const auto bytes = file_bytes(o.choices);
+  const auto saved = bytes ? json_value::parse(*bytes) : bytes.error();
+  if (!saved) return saved.error();
+  if (!saved->is_array()) return wrong_usage(o.choices + " must be a list of tables.");
+  for (const auto& table : saved->items()) out.push(table);
+  return out;
+}
+
+/// While a table has a question that must be answered, saving its guesses does not confirm them.
+json_value choices_to_save(const json_value& table, const json_value& preview) {
+  auto out = value_at(table, "/choices");
+  // What a lot number means is stored with the import, and must not apply to next month's file.
+  auto answers = value_at(out, "/answers").members();
+  std::erase_if(answers, [](const auto& one) { return one.key.starts_with("lot:"); });
+  out.set("answers", std::move(answers));
+  for (const auto& one : list_in(preview, "questions"))
+    if (needs_answer(one) && one.text("table") == out.text("name")) out.set("proposed", true);
+  return out;
+}
+
+void note_unused_answers(const history_options& o, const json_value& preview) {
+  for (const auto& given : o.answers)
+    if (const auto id = given.substr(0, given.rfind('=')); std::ranges::none_of(
+            list_in(preview, "questions"), [&](const auto& one) { return one.text("id") == id; }))
+      terminal::note("The preview lists no question " + id + '.');
+}
+
 result<api_call> upload_of(const history_options& o, const std::string& plant) {
   std::deque<std::string> contents;
   std::vector<http::form_part> parts;
-  auto paths = o.files;
-  if (!o.choices.empty()) paths.push_back(o.choices);
-  for (const auto& path : paths) {
+  if (o.files.empty() && o.answers.empty())
+    return wrong_usage("Name the files to import, or give an --answer.");
+  if (o.files.empty() && !o.save.empty()) return wrong_usage("--save-choices needs the files.");
+  const auto choices = choices_in(o);
+  if (!choices) return choices.error();
+  for (const auto& path : o.files) {
     auto bytes = file_bytes(path);
     if (!bytes) return bytes.error();
-    parts.push_back({parts.size() < o.files.size() ? "file" : "choices",
-                     std::filesystem::path(path).filename(),
-                     contents.emplace_back(std::move(*bytes))});
+    parts.push_back(
+        {"file", std::filesystem::path(path).filename(), contents.emplace_back(std::move(*bytes))});
   }
+  parts.push_back({"choices", "choices.json", contents.emplace_back(choices->dump())});
   const auto boundary = sha256_hex(contents.front()).substr(0, 40);
   auto body = http::write_form_data(parts, boundary);
   // The node reads all of it before it responds, so a large upload gets longer than --timeout.
@@ -123,6 +188,7 @@ result<api_call> upload_of(const history_options& o, const std::string& plant) {
   const auto reading_ms = static_cast<long>(body.size() / bytes_per_ms_min);
   return api_call{.method = "POST",
                   .target = with_query(plant + "/history", {{"dry_run", o.dry_run ? "true" : ""},
+                                                            {"replace", o.replace},
                                                             {"accept", o.accept ? "true" : ""}}),
                   .body = std::move(body),
                   .headers = {{"Content-Type", "multipart/form-data; boundary=" + boundary}},
@@ -140,23 +206,45 @@ result<int> import_files(api_session& api, const history_options& o, const std::
   if (!o.save.empty()) {
     std::string text;
     for (const auto& table : list_in(*preview, "tables"))
-      text += (text.empty() ? "[\n" : ",\n") + value_at(table, "/choices").dump();
-    if (!(std::ofstream(o.save) << text << "\n]\n" << std::flush))
+      text += (text.empty() ? "[\n" : ",\n") + choices_to_save(table, *preview).dump();
+    if (!(std::ofstream(o.save) << (text.empty() ? "[" : text) << "\n]\n" << std::flush))
       return wrong_usage(o.save + " cannot be written.");
   }
   const auto outcome = preview->text("outcome");
-  const bool is_clean = list_in(*preview, "remarks").empty() &&
+  note_unused_answers(o, *preview);
+  const bool is_asking = std::ranges::any_of(list_in(*preview, "questions"), needs_answer);
+  const bool drops_held = std::ranges::any_of(list_in(*preview, "earlier"), [](const auto& one) {
+    return one.text("replaced") == "true" && !list_in(one, "held_lots").empty();
+  });
+  const bool is_clean = !is_asking && !drops_held && list_in(*preview, "remarks").empty() &&
                         std::ranges::none_of(list_in(*preview, "tables"), [](const auto& table) {
                           return table.has("problem");
                         });
-  if (outcome == "previewed") return is_clean ? exit_fine : exit_failed;
+  const bool may_correct =
+      o.replace != "none" && std::ranges::any_of(list_in(*preview, "earlier"), [](const auto& one) {
+        return value_at(one, "/likely").truth() && !value_at(one, "/replaced").truth();
+      });
+  if (outcome == "refused" && may_correct) {
+    terminal::note("Nothing was imported. Say with --replace which imports these files correct.");
+    return exit_failed;
+  }
+  if (outcome == "previewed") return is_clean && !may_correct ? exit_fine : exit_failed;
+  if (outcome == "refused" && is_asking) {
+    terminal::note(
+        "Nothing was imported. Repeat the command with an --answer to each required question.");
+    return exit_failed;
+  }
+  if (outcome == "refused" && o.files.empty()) {
+    terminal::note("No answer has changed. `millrace history review` lists the questions.");
+    return exit_failed;
+  }
   if (outcome == "refused") {
     terminal::note(
         "Nothing was imported. Correct the files, or the columns with --save-choices and "
         "--choices. --accept imports despite unread and ambiguous rows.");
     return exit_failed;
   }
-  auto finished = await_lots(api, plant);
+  auto finished = await_lots(api, plant, preview->text("import"));
   if (finished)
     terminal::note(outcome == "unchanged" ? "The plant has all of this already."
                                           : "Import " + preview->text("import") +
@@ -183,6 +271,8 @@ result<int> show_review(api_session& api, const history_options& o, const std::s
                           : std::to_string(accounted) + " of " + std::to_string(all) +
                                 " supplier lots are fully accounted for (" +
                                 std::to_string(100 * accounted / all) + " %).");
+  if (review->has("last_day"))
+    terminal::line("The history ends on " + review->text("last_day") + '.');
   terminal::line("Incidents: " + terminal::summary(value_at(*review, "/incident_counts")));
   if (!value_at(*review, "/stock_confirmed").truth())
     terminal::line(
@@ -199,6 +289,10 @@ result<int> show_review(api_session& api, const history_options& o, const std::s
   terminal::section("Used or shipped while blocked or expired", incidents,
                     {"kind", "certain", "at", "batch", "quantity", "unit", "stopped_batch",
                      "reason", "customers"});
+  print_loose_ends(*review);
+  json_value::array open;
+  for (const auto& one : list_in(*review, "loose_ends")) open.push_back(value_at(one, "/question"));
+  print_questions(open);
   if (std::ssize(gaps) < all - accounted || incidents.size() == o.session.limit)
     terminal::note("The lists end at --limit.");
   return exit_code;
@@ -243,11 +337,16 @@ void add_history_command(CLI::App& app, int& exit_code) {
     return command;
   };
   auto& load = add(
-      "import", "Import CSV and xlsx files; stops with a preview if a row is unread or ambiguous",
+      "import", "Import CSV and xlsx files; stops with a preview if a row or a guess is in doubt",
       import_files);
   load.add_option("files", o->files,
-                  "materials, receipts, production, shipments, stock, blocks or movements")
-      ->required();
+                  "materials, receipts, production, shipments, stock, blocks or movements");
+  load.add_option("--answer", o->answers,
+                  "answer a question of the preview or the review; can be repeated")
+      ->type_name("ID=VALUE")
+      ->allow_extra_args(false);
+  load.add_option("--replace", o->replace,
+                  "the imports that these files correct, such as 3 or 3,5, or none");
   load.add_flag("--dry-run", o->dry_run, "only show the preview");
   load.add_flag("--accept", o->accept, "import despite unread and ambiguous rows");
   load.add_option("--save-choices", o->save,
@@ -261,7 +360,7 @@ void add_history_command(CLI::App& app, int& exit_code) {
       ->check(CLI::Range(1, 1000))
       ->capture_default_str();
   add("list", "List the imports", list_imports);
-  auto& undo = add("remove", "Take an import back", remove_import);
+  auto& undo = add("remove", "Take an import back, or cancel it", remove_import);
   undo.add_option("number", o->number, "of the import")->required();
   undo.add_option("--reason", o->reason, "for the audit trail")->required();
 }

@@ -1,0 +1,146 @@
+// A table as the preview shows it, and its choices as they are saved.
+#include <algorithm>
+
+#include "nodes/history/movement_types.hpp"
+#include "nodes/history/sheet_choices.hpp"
+#include "schemas/text.hpp"
+
+namespace millrace::past {
+namespace {
+
+constexpr std::size_t codes_listed_max = 100;
+constexpr std::array<std::string_view, 4> order_names{"", "dmy", "mdy", "ymd"};
+constexpr std::array<std::string_view, 4> basis_names{"heading", "values", "guess", "chosen"};
+
+json_value::array options_for(field which) {
+  json_value::array out;
+  if (which == field::movement) {
+    for (const auto& type : movement_types()) {
+      out.emplace_back(type.name);
+      if (type.what != action::count) out.emplace_back(std::string(type.name) + "_reversal");
+    }
+    return out;
+  }
+  if (which == field::from || which == field::to)
+    return {location_kinds.begin(), location_kinds.end()};
+  if (which == field::plant) return {"this_plant", "ignore"};
+  return {"EA", "KGM", "GRM", "TNE", "LBR", "LTR", "MLT", "MTR", "MTK", "BG", "BX", "CS", "PF"};
+}
+
+json_value listed_rows(const std::vector<tables::row>& rows) {
+  auto out = json_value::make_array();
+  for (const auto& row : rows)
+    out.push(json_value::make_object(
+        {{"row", row.line}, {"cells", json_value::array(row.cells.begin(), row.cells.end())}}));
+  return out;
+}
+
+json_value listed_columns(const sheet& one) {
+  json_value::array out(one.columns.size());
+  for (std::size_t i = 0; i < out.size(); ++i) out[i].set("heading", one.columns[i].heading);
+  const auto mark = [&](std::size_t at, field which) -> json_value& {
+    return out[at]
+        .set("field", row_of(which).name)
+        .set("basis", basis_names.at(static_cast<std::size_t>(one.columns[at].rests_on)));
+  };
+  for (const auto which : fields_of(one.what))
+    if (one.chosen[which]) mark(*one.chosen[which], which);
+  constexpr std::array parts{field::input_lot, field::input_quantity, field::input_unit};
+  for (const auto lot : one.chosen.further_inputs)
+    for (std::size_t i = 0; i < one.chosen.width_of_input(lot); ++i)
+      mark(lot + i, parts.at(i)).set("further", true);
+  return out;
+}
+
+json_value listed_lacking(const sheet& one) {
+  auto out = json_value::make_array();
+  for (const auto& [which, effect] : one.lacking)
+    out.push(json_value::make_object(
+        {{"field", row_of(which).name}, {"title", row_of(which).title}, {"effect", effect}}));
+  return out;
+}
+
+}  // namespace
+
+std::string preview_text(std::string_view cell) {
+  constexpr std::size_t shown_bytes_max = 100;
+  if (!is_utf8(cell)) return "\ufffd";
+  if (cell.size() <= shown_bytes_max) return std::string(tables::as_shown(cell));
+  cell = cell.substr(0, shown_bytes_max);
+  while (!is_utf8(cell)) cell.remove_suffix(1);
+  return std::string(cell) + "\u2026";
+}
+
+json_value choices_of(const sheet& one) {
+  auto columns = json_value::make_object(), values = json_value::make_object();
+  for (const auto which : fields_of(one.what))
+    if (one.chosen[which]) columns.set(row_of(which).name, one.columns[*one.chosen[which]].heading);
+  for (const auto& [which, codes] : one.codes) {
+    json_value::object meanings;
+    for (const auto& [value, code] : codes)
+      if (!code.meaning.empty() && code.meaning != "internal" && meanings.size() < codes_listed_max)
+        meanings.push_back({value, code.meaning});
+    values.set(row_of(which).name, std::move(meanings));
+  }
+  auto out = json_value::make_object({{"name", one.name()},
+                                      {"headings", headings_of(one)},
+                                      {"columns", std::move(columns)},
+                                      {"values", std::move(values)},
+                                      {"answers", one.answers}});
+  json_value unused;
+  for (const auto i : one.chosen.declined) unused.push(one.columns[i].heading);
+  if (!unused.is_null()) out.set("unused", std::move(unused));
+  if (one.is_header_chosen) out.set("header_row", one.header_row);
+  if (!one.is_unknown) out.set("content", content_names.at(static_cast<std::size_t>(one.what)));
+  if (!one.offered_inputs.empty()) out.set("further_inputs", !one.chosen.further_inputs.empty());
+  if (one.sign == tables::decimal_sign::comma || one.sign == tables::decimal_sign::point)
+    out.set("decimal_comma", one.sign == tables::decimal_sign::comma);
+  if (one.order != tables::date_order::unknown)
+    out.set("date_order", order_names.at(static_cast<std::size_t>(one.order)));
+  if (!one.encoding.empty()) out.set("encoding", one.encoding);
+  if (!one.as_of.empty()) out.set("as_of", one.as_of);
+  return out;
+}
+
+json_value description_of(const sheet& one) {
+  json_value::array fields, samples, codes, inputs;
+  for (const auto lot : one.offered_inputs) inputs.emplace_back(one.columns[lot].heading);
+  for (const auto which : fields_of(one.what))
+    fields.push_back(
+        json_value::make_object({{"field", row_of(which).name}, {"title", row_of(which).title}}));
+  for (const auto& each : one.columns)
+    samples.emplace_back(each.samples.empty() ? "" : each.samples.front());
+  for (const auto& [which, values] : one.codes) {
+    // Of a thousand bins, the list has the unknown values and the busiest ones.
+    std::vector<std::pair<std::string, coded_value>> sorted(values.begin(), values.end());
+    std::ranges::stable_sort(sorted, std::greater(), [](const auto& entry) {
+      return std::pair(entry.second.meaning.empty(), entry.second.rows);
+    });
+    sorted.resize(std::min(sorted.size(), codes_listed_max));
+    json_value::array listed;
+    for (const auto& [value, code] : sorted)
+      listed.push_back(json_value::make_object(
+          {{"value", value}, {"meaning", code.meaning}, {"rows", code.rows}}));
+    codes.push_back(json_value::make_object({{"field", row_of(which).name},
+                                             {"distinct", values.size()},
+                                             {"options", options_for(which)},
+                                             {"values", std::move(listed)}}));
+  }
+  auto out = json_value::make_object(
+      {{"choices", choices_of(one)},
+       {"rows", one.rows},
+       {"header_row", one.header_row},
+       {"top_rows", listed_rows(one.top_rows)},
+       {"first_rows", listed_rows(one.first_rows)},
+       {"columns", listed_columns(one)},
+       {"content_basis", basis_names.at(static_cast<std::size_t>(one.content_basis))},
+       {"lacking", listed_lacking(one)},
+       {"fields", std::move(fields)},
+       {"samples", std::move(samples)},
+       {"further_inputs", std::move(inputs)},
+       {"codes", std::move(codes)}});
+  if (!one.problem.empty()) out.set("problem", one.problem);
+  return out;
+}
+
+}  // namespace millrace::past

@@ -1,0 +1,20 @@
+// Settles how a table is read from the proposal, the user's choices and the user's answers. Each
+// weak guess that the choices do not confirm becomes a question. `given` is the table's choices.
+#pragma once
+
+#include "nodes/history/sheet.hpp"
+
+namespace millrace::past {
+
+/// The row that the user has named instead of a doubtful header; else 0.
+[[nodiscard]] std::size_t ask_for_header(const sheet& one, const json_value& given,
+                                         questions& asked);
+/// Sets the content and the columns.
+void choose_reading(sheet& one, const json_value& given, questions& asked);
+/// Sets `lacking`, which depends on the table's `codes`. True if an answer has added a column.
+[[nodiscard]] bool ask_for_lacking(sheet& one, const json_value& given, questions& asked);
+
+/// Gives a meaning to those of several plants that have none.
+void ask_for_plants(sheet& one, questions& asked);
+
+}  // namespace millrace::past
