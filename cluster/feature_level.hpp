@@ -69,6 +69,7 @@ enum class feature : level_number {
   time_set_back = 6,
   fact_keys = 6,
   kept_gaps = 6,
+  history_undo = 6,
 };
 
 struct feature_note {
@@ -145,6 +146,7 @@ inline constexpr std::array features{
     feature_note{feature::time_set_back,
                  "a plant's time can be set back, and a jump of it keeps the idempotency keys"},
     feature_note{feature::kept_gaps, "checkpoints keep the cause and the times of each gap"},
+    feature_note{feature::history_undo, "imports can be cancelled, replaced and fully removed"},
     feature_note{feature::fact_keys, "a posting that is repeated after a restore keeps its key"},
 };
 

@@ -13,6 +13,7 @@
 #include "actors/inventory/held/automatic_holds.hpp"
 #include "actors/inventory/held/held_stock.hpp"
 #include "actors/inventory/held/standing_holds.hpp"
+#include "actors/inventory/history/lot_corrections.hpp"
 #include "actors/inventory/history/lot_past.hpp"
 #include "actors/inventory/lines/invariants.hpp"
 #include "actors/inventory/lines/names.hpp"
@@ -357,7 +358,10 @@ decision<batch::schema> batch::decide(const schema::state& state, const schema::
     return decision<schema>::refuse_with("request.invalid", std::move(*fault));
   const auto decide_stock = [&] {
     batches::step s(ctx, state);
-    if (ctx.sequence() == 0 && (command.AsPlaceHold() || command.AsStartInspection()))
+    if (state.removed)
+      if (auto unknown = batches::respond_as_unknown(s, command)) return std::move(*unknown);
+    if ((ctx.sequence() == 0 || (state.removed && !ctx.from().is_actor)) &&
+        (command.AsPlaceHold() || command.AsStartInspection()))
       if (auto no = batches::announce_planned_lot(s)) return std::move(*no);
     batches::lift_lines(s);
     auto out = batches::dispatch(s, command);
@@ -455,6 +459,7 @@ decision<batch::schema> batch::on_continue(const schema::state& state, const con
   if (c.task == task::resend_holds) batches::resend_holds(s, c.cursor);
   if (c.task == batches::resend_totals_task) batches::resend_totals(s, c.cursor);
   if (c.task == task::escapes) batches::continue_escapes(s, c.cursor);
+  if (c.task == batches::correct_holds_task) batches::continue_correcting_holds(s, c.cursor);
   if (c.task == task::judge_links) batches::continue_judged_links(s, order, report, number);
   if (c.task == batches::update_units_task) batches::update_handling_units(s, c.cursor);
   if (c.task == batches::review_promises_task) batches::review_more_promises(s, c.cursor);

@@ -42,6 +42,7 @@ void arrive(lot::StateT& state, const std::string& material, const std::string& 
     state.expires = expires;
   ++state.movements;
   if (!fresh) return;
+  if (std::exchange(state.removed, false)) state.past.reset();
   state.material = material;
   state.unit = unit;
   state.quality = quality;

@@ -233,6 +233,8 @@ std::optional<process::EscapeT> escape_of(const step& s, const lot::ShippedRowT&
   one.serials = std::move(gone);
   one.identified = in_force(s.ctx, feature::customer_replies);
   if (one.identified) one.report = row.report;
+  one.imported =
+      one.identified && s.next.past && !row.report.empty() && s.ctx.has_row("past", row.report);
   return one;
 }
 

@@ -35,7 +35,7 @@ std::optional<made> ended(const goods::StateT& state) {
 }
 
 made plan(step& s, const goods::PlanT& c) {
-  if (s.ctx.sequence() != 0)
+  if (!is_unused(s))
     return made::refuse(Refusal::exists, "Shipment " + std::string(s.ctx.id()) + " exists.");
   if (c.items.empty()) return made::refuse(Refusal::empty, "A shipment has at least one item.");
   std::set<std::string_view> seen;

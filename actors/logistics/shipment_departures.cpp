@@ -579,7 +579,7 @@ made report_departure(step& s, const goods::ReportDepartureT& report) {
   if (auto later = wait_for_requests(s.next)) return std::move(*later);
   if (auto no = list_departed_units(s, c)) return std::move(*no);
   if (c.lines.empty()) return record_allocated(s, c);
-  if (s.ctx.sequence() == 0) {
+  if (is_unused(s)) {
     if (c.customer.empty())
       return made::refuse(Refusal::customer_missing,
                           "Shipment " + std::string(s.ctx.id()) +
@@ -590,6 +590,11 @@ made report_departure(step& s, const goods::ReportDepartureT& report) {
     s.emit(std::move(event));
   }
   return record(s, c, report.lines.empty() ? listed_by::plant : listed_by::sender);
+}
+
+bool is_unused(const step& s) {
+  return s.ctx.sequence() == 0 || (s.next.from_history && s.next.departures.empty() &&
+                                   in_force(s.ctx, feature::history_undo));
 }
 
 made record_past(step& s, const goods::RecordPastT& c) {

@@ -25,6 +25,8 @@ using goods::Refusal;
   return std::string(item) + '\x1f' + std::string(batch);
 }
 
+/// Whether the shipment does not exist, or only removed imports had it.
+[[nodiscard]] bool is_unused(const step& s);
 [[nodiscard]] made record_past(step& s, const goods::RecordPastT& c);
 
 /// True while a pick, ship, addition, departure or reversal waits for its lots.

@@ -55,6 +55,7 @@ Life life_of(const goods::StateT& state) {
 }
 
 void planned(goods::StateT& state, const goods::PlannedT& e, timestamp at) {
+  state.life = {};  // a removed import may have had the number
   state.customer = e.customer;
   state.due = e.due;
   state.carrier = e.carrier;

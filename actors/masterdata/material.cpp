@@ -13,6 +13,7 @@
 #include "actors/masterdata/material_master.hpp"
 #include "actors/masterdata/material_owners.hpp"
 #include "actors/masterdata/material_rows.hpp"
+#include "actors/policy/rules.hpp"
 #include "cluster/feature_level.hpp"
 
 namespace millrace::actors {
@@ -113,7 +114,7 @@ made define(const StateT& state, const DefineT& asked, context& ctx) {
     for (auto& step : c.routing)
       if (std::exchange(step.times_for, nullptr)) step.machine_time = step.labour_time = "";
   if (auto no = materials::keep_owned(state, c, ctx)) return std::move(*no);
-  if (ctx.sequence() != 0 && state.base_unit != c.base_unit)
+  if (ctx.sequence() != 0 && !state.removed && state.base_unit != c.base_unit)
     return made::refuse(Refusal::base_unit_fixed,
                         "The base unit is " + state.base_unit + " and stock is kept in it.");
   const bool known =
@@ -149,6 +150,45 @@ made define(const StateT& state, const DefineT& asked, context& ctx) {
   d.emit(std::move(event));
   tell_waiters(d, state, {}, "revision");
   return d;
+}
+
+/// The sender has checked that only imported lots use the material.
+made follow_history(const StateT& state, const RecordPastT& c, context& ctx) {
+  if (!in_force(ctx, feature::history_undo))
+    return made::refuse_with("command.unknown",
+                             "This needs feature level 6. Finish the cluster upgrade first.");
+  made d;
+  if (c.base_unit.empty() && state.from_history) d.emit(RemovedT());
+  if (c.base_unit.empty() || !(state.from_history || state.base_unit.empty())) return d;
+  DefineT first;
+  first.revision = "1";
+  DefinedT event;
+  event.revision = std::make_unique<RevisionT>(revision_of(first, ctx.now()));
+  event.base_unit = c.base_unit;
+  event.description = c.description;
+  event.batch_managed = c.batch_managed;
+  event.shelf_life_days = c.shelf_life_days;
+  event.lots_indexed = starts_indexed(state, ctx);
+  event.from_history = ctx.plant() != enterprise_plant;  // other plants copy a master
+  d.emit(std::move(event));
+  materials::tell_sync(d, ctx);
+  tell_waiters(d, state, {}, "revision");
+  return d;
+}
+
+/// Once anyone else has written to a material, no import changes it.
+void note_author(StateT& state, const EventUnion& event) {
+  if (event.AsWaiterAdded() || event.AsWaitersTold() || event.AsLotsIndexed() ||
+      event.AsRevisionRequested() || event.AsRevisionArchived())
+    return;
+  state.from_history = event.AsDefined() != nullptr && event.AsDefined()->from_history;
+  if (event.AsDefined() || event.AsMasterTaken()) state.removed = false;
+}
+
+void forget_definition(StateT& state) {
+  state.removed = true;
+  state.base_unit = state.revision = state.description = "";
+  state.revisions.clear();
 }
 
 made set_inspection_plan(const StateT& state, const SetInspectionPlanT& c, context& ctx) {
@@ -322,6 +362,7 @@ std::optional<made> decide_on_master(const StateT& state, const CommandUnion& co
     case Command::Adopt:
     case Command::NoteSerials:
     case Command::ClaimUnits:
+    case Command::RecordPast:
     case Command::NONE:
       break;
   }
@@ -344,6 +385,8 @@ made take_master(const StateT& state, const TakeMasterT& c, context& ctx) {
 
 decision<material::schema> material::decide(const schema::state& state,
                                             const schema::command& command, context& ctx) {
+  if (state.removed && !ctx.from().is_actor && !command.AsDefine() && !command.AsRecordPast())
+    return made::refuse_with("actor.unknown", "There is no material/" + std::string(ctx.id()));
   if (auto decided = decide_on_master(state, command, ctx)) {
     if (auto no = materials::masters_business(state, ctx)) return std::move(*no);
     materials::tell_sync(*decided, ctx);
@@ -364,6 +407,8 @@ decision<material::schema> material::decide(const schema::state& state,
       return materials::note_serials(*command.AsNoteSerials(), ctx);
     case Command::ClaimUnits:
       return materials::claim_units(*command.AsClaimUnits(), ctx);
+    case Command::RecordPast:
+      return follow_history(state, *command.AsRecordPast(), ctx);
     case Command::Define:
     case Command::SetFields:
     case Command::SetInspectionPlan:
@@ -383,7 +428,11 @@ decision<material::schema> material::on_answer(const schema::state&, const answe
 }
 
 result<void> material::evolve(schema::state& state, const schema::event& event, evolution& evo) {
+  note_author(state, event);
   switch (event.type) {
+    case Event::Removed:
+      forget_definition(state);
+      return {};
     case Event::MasterTaken:
       if (!event.AsMasterTaken()->master)
         return error{"kind.fault", "MasterTaken without a master"};

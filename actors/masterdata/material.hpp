@@ -46,3 +46,11 @@ struct material {
 inline constexpr std::string_view archived_revisions = "archived_revisions";
 
 }  // namespace millrace::actors
+
+/// A material that was removed with its imports is unknown to other actors.
+template <>
+inline const millrace::material::StateT* millrace::context::look_up<millrace::actors::material>(
+    std::string_view id) {
+  const auto* found = look_up_state<material::schema>(id);
+  return found != nullptr && found->removed ? nullptr : found;
+}

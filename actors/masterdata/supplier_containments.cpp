@@ -112,6 +112,19 @@ void ask_lift(step& s, const sp::ContainmentT& c, const std::string& batch) {
   s.d.ask<lot::schema>(batch, release, tag_of("lift", c.containment, batch), Lane::hold);
 }
 
+/// The supplier keeps the receipts of removed imports, but their lots do not.
+bool is_withdrawn_receipt(step& s, const sp::ReceiptRowT& receipt) {
+  const auto* state = s.ctx.look_up_state<lot::schema>(receipt.batch);
+  if (state == nullptr || !state->past || !state->sources.empty() || receipt.receipt.empty())
+    return false;
+  const auto& past = *state->past;
+  const auto imported =
+      past.carried + past.consumed + past.shipped + past.scrapped + past.samples + past.returned;
+  return state->arrived == imported &&
+         (state->supplier != s.ctx.id() || state->supplier_lot != receipt.supplier_lot) &&
+         !s.ctx.look_up_row<lot::schema, lot::PastRowT>(receipt.batch, "past", receipt.receipt);
+}
+
 /// One stretch of the walk: asks what has to be asked, and itself to go on where it stopped.
 void scan(step& s, const std::string& containment, position from, bool await_receipts = false) {
   const sp::ContainmentT c = *find_containment(s.next, containment);
@@ -123,6 +136,9 @@ void scan(step& s, const std::string& containment, position from, bool await_rec
   const auto page = std::min(asked_max, page_size(s.ctx));
   auto stopped = walk(s, c, from, [&](const sp::ReceiptRowT& receipt) {
     if (++looked > looked_max || batches.size() >= page) return false;
+    if (!c.lifting && concerns(c, receipt.supplier_lot, receipt.material) &&
+        is_withdrawn_receipt(s, receipt))
+      return true;
     if (!seen.insert(receipt.batch).second) return true;
     const auto row = s.ctx.row<sp::ContainedBatchRowT>("contained_batches",
                                                        batch_key(containment, receipt.batch));

@@ -50,7 +50,8 @@ void report_to_containment(decision<millrace::hold::schema>& d, context& ctx,
   progress.held = query;
   if (in_force(ctx, feature::supplier_lot_holds)) progress.escapes = after.escapes;
   // While the hold spreads, its next change of progress brings the count.
-  const bool escaped = progress.escapes > before.escapes && progress.hold != HoldProgress::placing;
+  const bool escaped = (progress.escapes > before.escapes || after.escapes < before.escapes) &&
+                       progress.hold != HoldProgress::placing;
   if (query == 0 && !escaped && progress.hold == containment_progress(before)) return;
   const auto home = containment_plant(after, ctx);
   if (query != 0 || !home.empty())

@@ -7,6 +7,7 @@
 
 #include "actors/policy/rules.hpp"
 #include "actors/quality/containment_report.hpp"
+#include "actors/quality/hold_corrections.hpp"
 #include "actors/quality/hold_customers.hpp"
 #include "actors/quality/hold_step.hpp"
 #include "schemas/quality/hold_reading.hpp"
@@ -109,8 +110,9 @@ bool clock_runs(const process::StateT& state) {
 }
 
 void note_escaped(step& s, std::vector<process::EscapeT> escaped, const std::string& plant) {
-  if (escaped.empty()) return;
   for (auto& one : escaped) one.plant = plant;
+  std::erase_if(escaped, [&s](const auto& one) { return lists_imported(s, one); });
+  if (escaped.empty()) return;
   process::EscapedT event;
   event.escaped = std::move(escaped);
   s.emit(std::move(event));
@@ -208,6 +210,7 @@ made extend(step& s, const process::ExtendT& c) {
   event.tokens = s.tokens;
   s.emit(std::move(event));
   note_escaped(s, c.escaped, plant);
+  take_corrections(s, c, plant);
   auto told = c;
   told.foreign = false;
   told.homes.clear();
@@ -551,6 +554,7 @@ result<void> hold::evolve(schema::state& state, const schema::event& event, evol
     evo.put_row("customers", e->record->customer, *e->record);
   holds::stored_rows lots(evo);
   holds::apply(state, event, evo.stamp(), lots);
+  holds::index_imported_escapes(state, event, evo);
   return {};
 }
 

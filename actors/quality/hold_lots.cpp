@@ -123,7 +123,7 @@ void await(process::StateT& state, const process::AcknowledgerT& one) {
 void note_escapes(process::StateT& state, rows& lots,
                   const std::vector<process::EscapeT>& escaped) {
   for (const auto& one : escaped) {
-    lots.put_escape(++state.escapes, one);
+    lots.put_escape(++state.escapes + state.escapes_withdrawn, one);
     if (state.escaped.size() < escapes_shown_max) state.escaped.push_back(one);
   }
 }

@@ -5,6 +5,8 @@
 
 #include "schemas/quality/hold_reading.hpp"
 
+#include "actors/quality/hold_corrections.hpp"
+
 namespace millrace::actors::holds {
 
 namespace {
@@ -305,6 +307,8 @@ void apply(process::StateT& state, const process::EventUnion& event, timestamp a
       note_escapes(state, lots, event.AsEscaped()->escaped);
       state.recall = true;
       return;
+    case process::Event::HistoryCorrected:
+      return apply_correction(state, *event.AsHistoryCorrected(), lots);
     case process::Event::RecallClosed:
       return recall_closed(state, *event.AsRecallClosed(), at);
     case process::Event::ReleaseRequested:

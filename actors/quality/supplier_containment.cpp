@@ -366,9 +366,13 @@ made end_step(step& s, pr::StepEndedT event) {
 }
 
 void note_hold(step& s, const std::string& plant, pr::HoldProgress progress,
-               std::uint32_t escapes = 0) {
+               std::optional<std::uint32_t> escapes = {}) {
   pr::HoldProgressedT event;
-  event.escapes = escapes;
+  event.escapes = escapes.value_or(0);
+  event.fewer = escapes && in_force(s.ctx, feature::history_undo) &&
+                std::ranges::any_of(s.next.steps, [&](const auto& one) {
+                  return one.plant == plant && one.escapes > *escapes;
+                });
   event.plant = plant;
   event.hold = progress;
   s.emit(std::move(event));

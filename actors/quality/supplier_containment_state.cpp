@@ -48,8 +48,8 @@ void step_ended(pr::StateT& state, const pr::StepEndedT& e, timestamp at) {
 void hold_progressed(pr::StateT& state, const pr::HoldProgressedT& e) {
   auto& step = step_of(state, pr::StepKind::batches, e.plant);
   step.hold = e.hold;
-  if (e.escapes <= step.escapes) return;
-  state.escapes += e.escapes - step.escapes;
+  if (e.escapes <= step.escapes && !e.fewer) return;
+  state.escapes = state.escapes - step.escapes + e.escapes;
   step.escapes = e.escapes;
 }
 

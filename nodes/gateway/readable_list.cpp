@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "cluster/api/unreadable_item.hpp"
+#include "nodes/services/endpoints/removed_actors.hpp"
 
 namespace millrace::gateway {
 namespace {
@@ -25,7 +26,8 @@ struct readable_walk : std::enable_shared_from_this<readable_walk> {
   }
 
   void take(list_page got) {
-    std::ranges::move(got.items, std::back_inserter(found.items));
+    for (auto& one : got.items)
+      if (!endpoints::is_removed(one)) found.items.push_back(std::move(one));
     query.after = found.next = std::move(got.next);
     if (found.next.empty() || found.items.size() >= query.limit) return then(std::move(found));
     step(2 * got.items.size() + 1);

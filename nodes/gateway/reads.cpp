@@ -13,6 +13,7 @@
 #include "nodes/gateway/read_consistency.hpp"
 #include "nodes/gateway/readable_list.hpp"
 #include "nodes/gateway/waiting_read.hpp"
+#include "nodes/services/endpoints/removed_actors.hpp"
 
 namespace millrace::gateway {
 namespace {
@@ -144,6 +145,9 @@ struct walk : std::enable_shared_from_this<walk> {
 
 void answer_actor(const core& g, const call_ptr& c, const actor_view& view, int status) {
   if (!view.quarantined.empty()) return c->fail({"actor.quarantined", view.quarantined});
+  if (endpoints::is_removed(view))
+    return c->fail(
+        {"actor.unknown", "There is no " + view.where.local() + ". Its import was removed."});
   http::response r;
   r.status = status;
   r.set("ETag", etag_of(view));

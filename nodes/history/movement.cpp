@@ -34,12 +34,20 @@ bool may_be_same(const movement& earlier, const movement& later) {
 void complete(movement& kept, const movement& repeat) {
   for (const auto field : details)
     if ((kept.*field).empty()) kept.*field = repeat.*field;
-  if (!kept.until.given()) kept.until = repeat.until;
+  kept.custody = std::max(kept.custody, repeat.custody);
+  if (!kept.until.given() || (kept.no_date && !repeat.no_date && repeat.until.given()))
+    kept.until = repeat.until;
+  if (kept.unit.empty()) kept.unit = repeat.unit;
+  kept.files |= repeat.files;
+  kept.no_material = kept.no_material && repeat.no_material;
+  kept.no_product = kept.no_product && repeat.no_product;
+  kept.no_date = kept.no_date && repeat.no_date;
+  kept.own_number = kept.own_number && (repeat.own_number || repeat.supplier_lot.empty());
 }
 
 }  // namespace
 
-history_import::MovementT stored_form(const movement& one) {
+history_import::MovementT stored_form(const movement& one, bool itemized) {
   history_import::MovementT out;
   out.action = one.what;
   out.batch = one.lot;
@@ -56,6 +64,15 @@ history_import::MovementT stored_form(const movement& one) {
   out.output = one.output;
   out.product = one.product;
   out.day_only = one.day_only;
+  if (!itemized) return out;
+  out.custody = one.custody;
+  out.unweighed = one.unweighed;
+  out.own_number = one.own_number;
+  out.no_material = one.no_material;
+  out.no_product = one.no_product;
+  out.no_date = one.no_date;
+  out.files = one.files;
+  out.unit = one.unit;
   return out;
 }
 
@@ -64,12 +81,20 @@ movement from_stored(const history_import::Movement& stored, text_pool& texts) {
   stored.UnPackTo(&m);
   return {.what = m.action,
           .type = m.type,
+          .custody = m.custody,
           .day_only = m.day_only,
+          .unweighed = m.unweighed,
+          .own_number = m.own_number,
+          .no_material = m.no_material,
+          .no_product = m.no_product,
+          .no_date = m.no_date,
+          .files = m.files,
           .quantity = m.quantity,
           .at = m.at,
           .until = m.until,
           .lot = texts.keep(m.batch),
           .material = texts.keep(m.material),
+          .unit = texts.keep(m.unit),
           .reference = texts.keep(m.reference),
           .document = texts.keep(m.document),
           .partner = texts.keep(m.partner),
@@ -77,6 +102,13 @@ movement from_stored(const history_import::Movement& stored, text_pool& texts) {
           .location = texts.keep(m.location),
           .output = texts.keep(m.output),
           .product = texts.keep(m.product)};
+}
+
+bool has_more_detail(const movement& one, const movement& other) {
+  return (one.until.given() && !one.no_date && one.until != other.until) ||
+         std::ranges::any_of(details, [&](const auto field) {
+           return !(one.*field).empty() && (other.*field).empty();
+         });
 }
 
 std::pair<timestamp, timestamp> span_of(const movements& all) {

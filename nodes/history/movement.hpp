@@ -35,9 +35,13 @@ class text_pool {
 struct movement {
   action what = action::receipt;
   batch::StockType type = batch::StockType::unrestricted;
+  history_import::Custody custody = history_import::Custody::plant;
   bool day_only = false;
+  bool unweighed = false, own_number = false;
+  bool no_material : 1 = false, no_product : 1 = false, no_date : 1 = false;
   std::uint32_t source = 0;  // its table in an upload, or its import
   std::uint32_t line = 0;    // 0 if it is stored
+  std::uint64_t files = 0;
   decimal quantity = {};
   timestamp at = {}, until = {};
   std::string_view lot = {}, material = {}, unit = {}, reference = {}, document = {};
@@ -47,13 +51,17 @@ struct movement {
 using movements = std::vector<movement>;
 
 [[nodiscard]] constexpr bool is_arrival(action what) { return what <= action::customer_return; }
+[[nodiscard]] constexpr bool is_answer(action what) { return what >= action::same_as; }
 [[nodiscard]] constexpr bool is_outflow(action what) {
   return what >= action::issue && what <= action::supplier_return;
 }
 
-[[nodiscard]] history_import::MovementT stored_form(const movement& one);
+/// Without `itemized`, it has only the fields of feature level 5.
+[[nodiscard]] history_import::MovementT stored_form(const movement& one, bool itemized);
 [[nodiscard]] movement from_stored(const history_import::Movement& stored, text_pool& texts);
 
+/// Whether `one` has a detail that `other`, the same movement from another file, lacks.
+[[nodiscard]] bool has_more_detail(const movement& one, const movement& other);
 /// The times of the first and the last movement that changes stock.
 [[nodiscard]] std::pair<timestamp, timestamp> span_of(const movements& all);
 /// Sorts the movements by their content, and keeps one of those that several sources have. Equal

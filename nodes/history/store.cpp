@@ -4,48 +4,44 @@
 
 #include <algorithm>
 
-#include "actors/inventory/history/past.hpp"
+#include "actors/inventory/history/only_imported.hpp"
 #include "cluster/base/sha256.hpp"
 #include "nodes/common/wall_clock.hpp"
 #include "nodes/services/endpoints/next_readable_page.hpp"
 #include "schemas/masterdata/material_kind.hpp"
 #include "schemas/platform/plant_generated.h"
+#include "schemas/production/order_generated.h"
+#include "schemas/production/recipe_generated.h"
 
 namespace millrace::past {
 namespace {
 
 using history_kind = actors::history_import;
 
-constexpr std::size_t page_movements = 250, commands_at_once = 8, digest_digits = 24;
+constexpr std::size_t page_movements = 250, commands_at_once = 8;
 constexpr std::uint32_t pages_read_at_once = 20;
-constexpr std::size_t columns_bytes_max = 32'000, unread_materials_max = 50, files_named_max = 50;
 
-std::string digest_of(const upload& read) {
-  sha256_stream hash;
-  for (const auto& row : read.rows) hash.add(pack_table(stored_form(row)));
-  for (const auto& one : read.customers) hash.add(pack_table(one.second));
-  return sha256_hex(to_hex(hash.end()) + std::to_string(read.noted.count(remarks::level::unread)))
-      .substr(0, digest_digits);
+bool is_stopped_by_others(const batch::StateT& state) {
+  const auto is_stopped = [](const auto& line) {
+    return line.type != batch::StockType::unrestricted;
+  };
+  return actors::any_hold(state) || state.quality != batch::Quality::released || state.restricted ||
+         (state.past &&
+          std::ranges::any_of(actors::surplus_of(state.stock, state.past->stock), is_stopped));
 }
 
-history_import::ImportT entry_of(const upload& read, const plant_picture& site) {
-  history_import::ImportT out;
-  auto choices = json_value::make_array();
-  for (const auto& one : read.sheets) {
-    if (out.files.size() < files_named_max && std::ranges::count(out.files, one.file) == 0)
-      out.files.push_back(one.file);
-    choices.push(choices_of(one));
-  }
-  if (auto text = choices.dump(); text.size() <= columns_bytes_max) out.columns = std::move(text);
-  std::tie(out.first_at, out.last_at) = span_of(read.rows);
-  out.movements = static_cast<std::uint32_t>(read.rows.size());
-  out.digest = digest_of(read);
-  out.unread = static_cast<std::uint32_t>(read.noted.count(remarks::level::unread));
-  if (const auto& named = read.noted.unread_materials;
-      !named.contains("") && named.size() <= unread_materials_max)
-    out.unread_materials.assign(named.begin(), named.end());
-  out.opened = site.reports_from.given();
-  return out;
+void add_page(const history_import::PageRow& page, std::uint32_t number, text_pool& texts,
+              stored_history& to) {
+  if (page.movements() != nullptr)
+    for (const auto* one : *page.movements())
+      to.rows.emplace_back(from_stored(*one, texts)).source = number;
+  if (page.customers() != nullptr)
+    for (const auto* one : *page.customers())
+      one->UnPackTo(&to.customers.emplace_back(number, history_import::CustomerT()).second);
+  if (page.materials() != nullptr)
+    for (const auto* one : *page.materials())
+      one->UnPackTo(
+          &to.materials[{number, texts.keep(flatbuffers::GetStringView(one->material()))}]);
 }
 
 result<void> execute_all(endpoints::blocking_engine& engine, std::vector<request> batch) {
@@ -67,12 +63,12 @@ result<history_import::StateT> history_store::state() const {
   return engine_.state<history_import::StateT>(history_kind::in_plant(plant_));
 }
 
-result<movements> history_store::movements_without(const history_import::StateT& state,
-                                                   history_import::Status left_out) const {
-  movements out;
+result<stored_history> history_store::load(const history_import::StateT& state) const {
+  constexpr auto left_out = history_import::Status::removing;
+  stored_history out;
   std::size_t count = 0;
   for (const auto& one : state.imports) count += one.status == left_out ? 0 : one.movements;
-  out.reserve(count);
+  out.rows.reserve(count);
   for (const auto& one : state.imports) {
     auto after = one.digest;
     for (auto left = one.status == left_out ? 0 : one.pages; left != 0;) {
@@ -82,10 +78,8 @@ result<movements> history_store::movements_without(const history_import::StateT&
       if (rows->empty() || !rows->back().key.starts_with(one.digest))
         return error{"node.not_ready", "The history has just changed. Repeat the request."};
       for (const auto& row : *rows)
-        if (const auto* stored =
-                flatbuffers::GetRoot<history_import::PageRow>(row.row.data())->movements())
-          for (const auto* each : *stored)
-            out.emplace_back(from_stored(*each, texts_)).source = one.number;
+        add_page(*flatbuffers::GetRoot<history_import::PageRow>(row.row.data()), one.number, texts_,
+                 out);
       left -= static_cast<std::uint32_t>(rows->size());
       after = rows->back().key;
     }
@@ -93,19 +87,45 @@ result<movements> history_store::movements_without(const history_import::StateT&
   return out;
 }
 
-result<void> history_store::each_actor(const std::string& kind,
-                                       const std::function<void(const actor_view&)>& visit) const {
+result<std::vector<std::string>> history_store::each_actor(
+    const std::string& kind, const std::function<void(const actor_view&)>& visit) const {
   list_query query{plant_, kind, {}, {}, 1'000};
+  std::vector<std::string> unreadable;
   do {
     const auto page = endpoints::next_readable_page(engine_, query);
     if (!page) return page.error();
     std::ranges::for_each(page->items, visit);
+    if (page->items.empty() && !page->next.empty()) unreadable.push_back(kind + '/' + page->next);
     query.after = page->next;
   } while (!query.after.empty());
+  return unreadable;
+}
+
+result<void> history_store::find_planned_uses(material_uses& uses) const {
+  const auto orders = each_actor("order", [&](const actor_view& v) {
+    const auto state = unpack_table<order::StateT>(v.state);
+    uses.fixed.insert(state.material);
+    for (const auto& one : state.components) uses.fixed.insert(one.material);
+  });
+  const auto recipes = each_actor("recipe", [&](const actor_view& v) {
+    const auto state = unpack_table<recipe::StateT>(v.state);
+    uses.fixed.insert(state.material);
+    for (const auto& revision : state.revisions)
+      for (const auto& one : revision.formula) uses.fixed.insert(one.material);
+  });
+  const auto shipments = each_actor("shipment", [&](const actor_view& v) {
+    if (flatbuffers::GetRoot<shipment::State>(v.state.data())->from_history()) return;
+    for (const auto& one : unpack_table<shipment::StateT>(v.state).items)
+      uses.fixed.insert(one.material);
+  });
+  if (!shipments) return shipments.error();
+  if (!orders || !recipes) return (orders ? recipes : orders).error();
+  uses.all_fixed |= !orders->empty() || !recipes->empty();
   return {};
 }
 
-result<plant_picture> history_store::picture() const {
+result<plant_picture> history_store::picture(material_uses* uses, imported_actors* imported) const {
+  material_uses found;
   const auto site = engine_.read({plant_, "plant", plant_});
   if (!site) return site.error();
   plant_picture out;
@@ -114,14 +134,21 @@ result<plant_picture> history_store::picture() const {
   out.now = gateway::wall_clock();
   auto read = each_actor("material", [&](const actor_view& v) {
     auto& state = out.materials[v.where.id] = unpack_table<material::StateT>(v.state);
-    state.revisions.clear();
+    for (const auto& revision : std::exchange(state.revisions, {}))
+      for (const auto& one : revision.components) found.fixed.insert(one.material);
+    if (state.removed) out.materials.erase(v.where.id);
   });
   if (read)
     read = each_actor("batch", [&](const actor_view& v) {
       const auto state = unpack_table<batch::StateT>(v.state);
+      if (state.removed) return;
       auto& lot = out.lots[v.where.id] = {state.material, state.opening, {}, {}};
       if (!actors::has_only_history(state)) lot.reported_at = state.received_at;
+      lot.is_held = is_stopped_by_others(state);
+      lot.is_only_imported = uses != nullptr && actors::is_only_imported(state);
+      if (!lot.is_only_imported) found.fixed.insert(state.material);
       if (!state.past) return;
+      if (imported != nullptr) imported->lots.try_emplace(v.where.id, state);
       lot.opening = state.past->opening;
       lot.carried = state.past->carried;
       lot.has_reports = state.consumed != state.past->consumed ||
@@ -129,33 +156,43 @@ result<plant_picture> history_store::picture() const {
                         state.issued != actors::past_totals(*state.past).issued;
     });
   if (!read) return read.error();
+  if (imported != nullptr) imported->unreadable = *read;
+  if (uses == nullptr ||
+      std::ranges::none_of(out.materials, [](const auto& one) { return one.second.from_history; }))
+    return out;
+  found.all_fixed = !read->empty();
+  if (const auto planned = find_planned_uses(found); !planned) return planned.error();
+  *uses = std::move(found);
   return out;
 }
 
-result<void> history_store::store_pages(const upload& read, history_import::ImportT& entry) const {
+result<void> history_store::store_pages(new_import& added) const {
   std::vector<request> batch;
-  auto row = read.rows.begin();
-  auto customer = read.customers.begin();
+  auto row = added.rows.begin();
+  auto customer = added.customers.begin();
+  auto facts = added.materials.begin();
   for (bool more = true; more;) {
     history_import::StorePageT page;
-    page.digest = entry.digest;
-    page.page = entry.pages++;
-    for (; row != read.rows.end() && page.movements.size() < page_movements; ++row)
-      page.movements.push_back(stored_form(*row));
-    for (; customer != read.customers.end() && page.customers.size() < page_movements; ++customer)
+    page.digest = added.entry.digest;
+    page.page = added.entry.pages++;
+    page.itemized = added.entry.itemized;
+    for (; row != added.rows.end() && page.movements.size() < page_movements; ++row)
+      page.movements.push_back(stored_form(*row, page.itemized));
+    for (; customer != added.customers.end() && page.customers.size() < page_movements; ++customer)
       page.customers.push_back(customer->second);
+    for (; facts != added.materials.end() && page.materials.size() < page_movements; ++facts)
+      page.materials.push_back(facts->second);
     batch.push_back(
         endpoints::service_request<history_kind::schema>(history_kind::in_plant(plant_), page));
-    more = row != read.rows.end() || customer != read.customers.end();
+    more = row != added.rows.end() || customer != added.customers.end() ||
+           facts != added.materials.end();
     if (more && batch.size() < commands_at_once) continue;
     if (auto stored = execute_all(engine_, std::exchange(batch, {})); !stored) return stored;
   }
   return {};
 }
 
-result<std::uint32_t> history_store::add(const upload& read, const plant_picture& site,
-                                         const history_import::StateT& state,
-                                         const principal& by) const {
+result<void> history_store::define_materials(const upload& read, const principal& by) const {
   std::vector<request> definitions;
   for (const auto& [id, define] : read.new_materials) {
     definitions.push_back(
@@ -167,14 +204,32 @@ result<std::uint32_t> history_store::add(const upload& read, const plant_picture
       if (const auto defined = execute_all(engine_, std::exchange(definitions, {})); !defined)
         return defined.error();
   }
+  return {};
+}
+
+result<std::uint32_t> history_store::add(new_import added, const history_import::StateT& state,
+                                         const principal& by) const {
+  auto count = added.rows.size();
+  for (const auto& one : state.imports)
+    count += std::ranges::count(added.replaces, one.number) == 0 ? one.movements : 0;
+  if (count > history_kind::movements_max)
+    return error{
+        "request.too_large",
+        "A plant's history has at most 1,000,000 movements. Remove or replace an earlier import."};
+  // The digest names the pages, so it must differ from those of the other imports.
+  auto& digest = added.entry.digest;
+  while (std::ranges::count(state.imports, digest, &history_import::ImportT::digest) != 0)
+    digest = sha256_hex(digest).substr(0, digest.size());
+  if (state.upload == digest) {  // discards an interrupted attempt, which may have kept other files
+    new_import nothing;
+    nothing.entry.digest = "discarded";
+    if (const auto discarded = store_pages(nothing); !discarded) return discarded.error();
+  }
+  if (const auto stored = store_pages(added); !stored) return stored.error();
   history_import::CommitT commit;
-  commit.entry = std::make_unique<history_import::ImportT>(entry_of(read, site));
-  if (read.rows.empty() || std::ranges::count(state.imports, commit.entry->digest,
-                                              &history_import::ImportT::digest) != 0)
-    return 0;
-  if (const auto stored = store_pages(read, *commit.entry); !stored) return stored.error();
+  commit.entry = std::make_unique<history_import::ImportT>(added.entry);
   commit.revision = state.revision;
-  commit.replaces = read.replaces;
+  commit.replaces = added.replaces;
   auto command =
       endpoints::service_request<history_kind::schema>(history_kind::in_plant(plant_), commit);
   command.from = {by.name, command.from.systems, by.on_behalf_of};

@@ -2,7 +2,8 @@
 #pragma once
 
 #include "actors/inventory/history/history_import.hpp"
-#include "nodes/history/upload.hpp"
+#include "nodes/history/undo/change_plan.hpp"
+#include "nodes/history/undo/import_entry.hpp"
 #include "nodes/services/endpoints/blocking_engine.hpp"
 
 namespace millrace::past {
@@ -14,24 +15,31 @@ class history_store {
       : engine_(engine), plant_(std::move(plant_id)), texts_(texts) {}
 
   [[nodiscard]] result<history_import::StateT> state() const;
-  /// Of the imports that do not have this status.
-  [[nodiscard]] result<movements> movements_without(const history_import::StateT& state,
-                                                    history_import::Status left_out) const;
-  /// Without `reports_from` and `stored`. Further error: actor.unknown.
-  [[nodiscard]] result<plant_picture> picture() const;
-  /// Defines the materials, and stores the movements. Returns the import's number, or 0 if the
-  /// plant has all of it already.
-  [[nodiscard]] result<std::uint32_t> add(const upload& read, const plant_picture& site,
-                                          const history_import::StateT& state,
+  /// Of the imports that are not being removed.
+  [[nodiscard]] result<stored_history> load(const history_import::StateT& state) const;
+  /// Without `reports_from` and `stored`. Also fills `uses` and the lots of `imported`, if given.
+  /// Further error: actor.unknown.
+  [[nodiscard]] result<plant_picture> picture(material_uses* uses = nullptr,
+                                              imported_actors* imported = nullptr) const;
+  /// Below feature level 6, an upload defines its materials for good.
+  [[nodiscard]] result<void> define_materials(const upload& read, const principal& by) const;
+  /// Returns the import's number.
+  [[nodiscard]] result<std::uint32_t> add(new_import added, const history_import::StateT& state,
                                           const principal& by) const;
 
-  /// Brings the lots and shipments in line with the imports, from where an earlier call has ended.
-  [[nodiscard]] result<void> apply() const;
+  /// Brings the plant in line with its imports. Stops when they change, or `leads` returns false.
+  /// Empties the pool of texts.
+  [[nodiscard]] result<void> apply(bool is_undoable, const std::function<bool()>& leads) const;
 
  private:
-  [[nodiscard]] result<void> each_actor(const std::string& kind,
-                                        const std::function<void(const actor_view&)>& visit) const;
-  [[nodiscard]] result<void> store_pages(const upload& read, history_import::ImportT& entry) const;
+  /// Returns the actors that cannot be read.
+  [[nodiscard]] result<std::vector<std::string>> each_actor(
+      const std::string& kind, const std::function<void(const actor_view&)>& visit) const;
+  [[nodiscard]] result<void> find_planned_uses(material_uses& uses) const;
+  [[nodiscard]] result<void> store_pages(new_import& added) const;
+  /// Fills the first report of progress.
+  [[nodiscard]] result<planned_commands> plan(const history_import::StateT& state, bool is_undoable,
+                                              history_import::ReportProgressT& report) const;
 
   endpoints::blocking_engine& engine_;
   std::string plant_;

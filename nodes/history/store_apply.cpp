@@ -1,124 +1,19 @@
-// The lots are sent the difference between the history before a change and after it. Each command
-// can be repeated, and their order is fixed, so another leader continues at the recorded step.
+// The commands are planned first, and the history is dropped before they are sent: the lots that
+// they create need its memory. Another leader plans again, and so finds what is left to do.
 #include <algorithm>
 
-#include "nodes/history/ledger.hpp"
 #include "nodes/history/store.hpp"
+#include "nodes/history/undo/free_memory.hpp"
 #include "schemas/errors.hpp"
-#include "schemas/inventory/batch_kind.hpp"
-#include "schemas/logistics/shipment_kind.hpp"
-#include "schemas/masterdata/material_generated.h"
 
 namespace millrace::past {
 namespace {
 
-using history_import::Status;
+using history_import::ReportProgressT;
 
-constexpr std::size_t rows_per_command = 200, weight_per_batch = 1'500;
+constexpr std::size_t weight_per_batch = 1'500, lots_read_at_once = 100, entries_per_report = 250;
+constexpr std::uint32_t rows_read_at_once = 500;
 constexpr std::chrono::milliseconds report_interval{500};
-
-/// The commands of a change, in steps: every lot, then every lot's links, which need their outputs
-/// to exist, and then the shipments.
-class change {
- public:
-  change(const ledger& before, const ledger& after, std::string plant_id, const plant_picture& site)
-      : before_(before), after_(after), plant_(std::move(plant_id)), site_(site) {
-    for (const auto* side : {&before, &after})
-      for (const auto& one : side->lots()) lots_.push_back(one.first);
-    std::ranges::sort(lots_);
-    lots_.erase(std::ranges::unique(lots_).begin(), lots_.end());
-    std::map<std::string, bool> shipments;  // whether each one changes
-    for (const auto id : lots_) {
-      const auto old_rows = before.rows_of(id), rows = after.rows_of(id);
-      for (const auto& [key, row] : old_rows)
-        if (row.what == batch::PastKind::departure) shipments[row.document] |= !rows.contains(key);
-      for (const auto& [key, row] : rows)
-        if (row.what == batch::PastKind::departure) {
-          shipments[row.document] |= !old_rows.contains(key);
-          lines_[row.document].push_back({id, key, row.quantity, row.at, row.partner});
-        }
-    }
-    for (const auto& [id, changes] : shipments)
-      if (changes) shipments_.push_back(id);
-  }
-
-  [[nodiscard]] std::size_t steps() const { return 2 * lots_.size() + shipments_.size(); }
-
-  /// Returns about how many decisions the commands cause.
-  std::size_t add_commands(std::size_t step, std::vector<request>& to) {
-    if (step >= 2 * lots_.size()) return add_shipment(shipments_[step - 2 * lots_.size()], to);
-    return add_lot(lots_[step % lots_.size()], step >= lots_.size(), to);
-  }
-
- private:
-  struct shipped_line {
-    std::string_view lot;
-    std::string key;
-    decimal quantity;
-    timestamp at;
-    std::string customer;
-  };
-
-  std::size_t add_lot(std::string_view id, bool links, std::vector<request>& to) const {
-    const auto old_lot = before_.lots().find(id), lot = after_.lots().find(id);
-    const bool was_there = old_lot != before_.lots().end(), stays = lot != after_.lots().end();
-    batch::RecordPastT command;
-    command.material = (stays ? lot : old_lot)->second.material;
-    command.past = std::make_unique<batch::PastT>(stays ? lot->second.totals : batch::PastT());
-    bool is_due =
-        !links && (!was_there || pack_table(old_lot->second.totals) != pack_table(*command.past));
-    std::size_t weight = 0;
-    const auto send = [&](std::size_t least) {
-      const auto rows = command.added.size() + command.withdrawn.size();
-      if (rows < least) return;
-      to.push_back(
-          endpoints::service_request<batch::schema>({plant_, "batch", std::string(id)}, command));
-      weight += 1 + rows;
-      command.added.clear();
-      command.withdrawn.clear();
-      is_due = false;
-    };
-    const auto old_rows = before_.rows_of(id), rows = after_.rows_of(id);
-    for (const auto& [key, row] : rows) {
-      if ((row.what == batch::PastKind::link) == links && !old_rows.contains(key))
-        command.added.push_back(row);
-      send(rows_per_command);
-    }
-    for (const auto& [key, row] : old_rows) {
-      if ((row.what == batch::PastKind::link) == links && !rows.contains(key))
-        command.withdrawn.push_back(key);
-      send(rows_per_command);
-    }
-    send(is_due ? 0 : 1);
-    return weight;
-  }
-
-  std::size_t add_shipment(const std::string& id, std::vector<request>& to) {
-    shipment::RecordPastT command;
-    for (const auto& line : lines_[id]) {
-      auto& one = command.departures.emplace_back();
-      one.report = line.key;
-      one.batch = line.lot;
-      one.item = after_.lots().at(line.lot).material;
-      one.quantity = one.of_item = line.quantity;
-      if (const auto known = site_.materials.find(one.item); known != site_.materials.end())
-        one.unit = known->second.base_unit;
-      one.customer = line.customer;
-      one.occurred_at = line.at;
-      one.by = "history";
-      one.status = shipment::DepartureStatus::recorded;
-    }
-    to.push_back(endpoints::service_request<shipment::schema>({plant_, "shipment", id}, command));
-    return 1 + command.departures.size();
-  }
-
-  const ledger &before_, &after_;
-  std::string plant_;
-  const plant_picture& site_;
-  std::vector<std::string_view> lots_;
-  std::vector<std::string> shipments_;
-  std::map<std::string, std::vector<shipped_line>> lines_;
-};
 
 /// A rejection by the lot or shipment is final, and goes into `failures`. Any other is an error.
 result<void> send_batch(endpoints::blocking_engine& engine, std::vector<request> batch,
@@ -141,42 +36,188 @@ result<void> send_batch(endpoints::blocking_engine& engine, std::vector<request>
   return {};
 }
 
+/// The rows of `page`, which is the table's first, and of all further pages.
+template <class Row>
+result<std::vector<Row>> whole_table(endpoints::blocking_engine& engine, const address& where,
+                                     const std::string& table, result<std::vector<row_view>> page) {
+  for (std::vector<Row> out;;
+       page = engine.rows(where, table, page->back().key, rows_read_at_once)) {
+    if (!page) return page.error();
+    for (const auto& one : *page) out.push_back(unpack_table<Row>(one.row));
+    if (page->size() < rows_read_at_once) return out;
+  }
+}
+
+result<void> plan_lots(endpoints::blocking_engine& engine, const std::string& site,
+                       const imported_actors& present, change_plan& to) {
+  for (std::span rest(to.lots()); !rest.empty();) {
+    const auto some = rest.first(std::min(rest.size(), lots_read_at_once));
+    rest = rest.subspan(some.size());
+    auto pages = engine.call_all<std::vector<row_view>>(
+        some.size(), [&](engine_api& api, std::size_t i, auto cb) {
+          if (present.lots.contains(some[i]))
+            api.rows({site, "batch", std::string(some[i])}, "past", {}, rows_read_at_once, cb);
+          else
+            cb(std::vector<row_view>());
+        });
+    for (std::size_t i = 0; i < some.size(); ++i) {
+      const auto rows = whole_table<batch::PastRowT>(engine, {site, "batch", std::string(some[i])},
+                                                     "past", std::move(pages[i]));
+      if (!rows) return rows.error();
+      to.add_lot(some[i], *rows);
+    }
+  }
+  return {};
+}
+
+result<void> plan_customers(endpoints::blocking_engine& engine, const address& where,
+                            const stored_history& stored, ReportProgressT& to) {
+  const auto present = whole_table<history_import::CustomerRowT>(
+      engine, where, "customers", engine.rows(where, "customers", {}, rows_read_at_once));
+  if (!present) return present.error();
+  auto wanted = customers_in(stored);
+  std::unordered_set<std::string_view> of_old_imports;  // only these rows have their names
+  for (const auto& m : stored.rows)
+    if (m.files == 0) of_old_imports.insert(m.partner);
+  for (const auto& row : *present) {
+    const auto& had = *row.customer;
+    const auto found = wanted.find(had.customer);
+    if (found == wanted.end()) {
+      to.former_customers.push_back(had.customer);
+      continue;
+    }
+    auto& one = found->second;
+    if (one.name.empty() && of_old_imports.contains(one.customer)) one.name = had.name;
+    if (one.address.empty() && of_old_imports.contains(one.customer)) one.address = had.address;
+    if (one.name == had.name && one.address == had.address) wanted.erase(found);
+  }
+  for (auto& one : wanted) to.customers.push_back(std::move(one.second));
+  return {};
+}
+
+/// Sends the lists of `report`, in as many commands as they need, and clears them.
+result<void> send_report(endpoints::blocking_engine& engine, const address& where,
+                         ReportProgressT& report) {
+  const auto take_some = [](auto& from, auto& to) {
+    for (; !from.empty() && to.size() < entries_per_report; from.pop_back())
+      to.push_back(std::move(from.back()));
+  };
+  for (bool more = true; more;) {
+    ReportProgressT part;
+    take_some(report.customers, part.customers);
+    take_some(report.former_customers, part.former_customers);
+    take_some(report.failures, part.failures);
+    more =
+        !report.customers.empty() || !report.former_customers.empty() || !report.failures.empty();
+    part.revision = report.revision;
+    part.total = report.total;
+    part.done = std::min(report.done, report.total - (more ? 1 : 0));
+    part.anew = std::exchange(report.anew, false);
+    if (const auto sent =
+            engine.execute(endpoints::service_request<history_import::schema>(where, part));
+        !sent)
+      return sent.error();
+  }
+  return {};
+}
+
+/// Takes the next commands of one stage out of the plan.
+result<std::vector<request>> next_batch(endpoints::blocking_engine& engine, const std::string& site,
+                                        planned_commands& plan) {
+  std::vector<request> out;
+  auto& [when, queue] = *plan.begin();
+  for (std::size_t weight = 0; weight < weight_per_batch && !queue.empty(); queue.pop_front()) {
+    auto& next = queue.front();
+    weight += next.weight;
+    if (when == stage::removed_materials) {  // it stays for a lot that is held, signed, or new
+      const list_query query{site, "batch", {{"material", next.id}}, {}, 1};
+      const auto lots =
+          engine.call<list_page>([&](engine_api& api, auto cb) { api.list(query, cb); });
+      if (!lots) return lots.error();
+      if (!lots->items.empty()) continue;
+    }
+    auto& one = out.emplace_back();
+    one.to = {site, std::string(next.kind), std::move(next.id)};
+    one.command = next.command;
+    one.body = std::move(next.body);
+    one.system = System::ops;
+    one.from.systems = endpoints::system_bit(System::ops);
+  }
+  if (queue.empty()) plan.erase(plan.begin());
+  return out;
+}
+
+std::size_t commands_in(const planned_commands& plan) {
+  std::size_t count = 0;
+  for (const auto& one : plan) count += one.second.size();
+  return count;
+}
+
 }  // namespace
 
-result<void> history_store::apply() const {
+result<planned_commands> history_store::plan(const history_import::StateT& state, bool is_undoable,
+                                             ReportProgressT& report) const {
+  material_uses uses;
+  imported_actors present;
+  auto site = picture(&uses, &present);
+  if (!site) return site.error();
+  site->lots.clear();
+  const auto listed = each_actor("shipment", [&](const actor_view& v) {
+    present.add_shipment(v.where.id, unpack_table<shipment::StateT>(v.state));
+  });
+  if (!listed) return listed.error();
+  auto stored = load(state);
+  if (!stored) return stored.error();
+  const auto settled = settle_history(*stored, *site, uses);
+  report.failures.assign(settled.faults.begin(), settled.faults.end());
+  if (std::ranges::count(state.imports, history_import::Status::removing,
+                         &history_import::ImportT::status) != 0)
+    for (const auto& one : present.unreadable)
+      report.failures.push_back(one + " cannot be read, and may still have removed history.");
+  if (is_undoable)
+    if (const auto planned =
+            plan_customers(engine_, actors::history_import::in_plant(plant_), *stored, report);
+        !planned)
+      return planned.error();
+  const ledger history(std::move(stored->rows), is_opened(state, history_import::Status::removing));
+  change_plan change(history, settled, present, is_undoable);
+  if (const auto planned = plan_lots(engine_, plant_, present, change); !planned)
+    return planned.error();
+  change.add_materials(*site, uses);
+  // More steps than Millrace 0.4 counts, so that such a leader starts over instead of skipping
+  // some.
+  report.total = static_cast<std::uint32_t>(3 * change.lots().size() + change.add_shipments() + 1);
+  return std::move(change.commands);
+}
+
+result<void> history_store::apply(bool is_undoable, const std::function<bool()>& leads) const {
+  constexpr std::size_t reports_per_purge = 6;
   const auto known = state();
   if (!known) return known.error();
   if (!actors::history_import::is_changing(*known)) return {};
-  auto old_rows = movements_without(*known, Status::adding),
-       rows = movements_without(*known, Status::removing);
-  if (!old_rows || !rows) return (old_rows ? rows : old_rows).error();
-  plant_picture site;
-  const auto take = [&](const actor_view& v) {
-    site.materials[v.where.id].base_unit = unpack_table<material::StateT>(v.state).base_unit;
-  };
-  if (auto read = each_actor("material", take); !read) return read;
-  const ledger before(std::move(*old_rows), is_opened(*known, Status::adding));
-  const ledger after(std::move(*rows), is_opened(*known, Status::removing));
-  change commands(before, after, plant_, site);
-  history_import::ReportProgressT progress;
+  ReportProgressT progress;
   progress.revision = known->revision;
-  progress.total = static_cast<std::uint32_t>(commands.steps());
-  progress.done = progress.total == known->total ? known->done : 0;
-  for (auto report_at = std::chrono::steady_clock::time_point();;) {
-    std::vector<request> batch;
-    for (std::size_t weight = 0; weight < weight_per_batch && progress.done < progress.total;)
-      weight += commands.add_commands(progress.done++, batch);
-    if (!batch.empty())
-      if (auto sent = send_batch(engine_, std::move(batch), progress.failures); !sent) return sent;
-    const auto now = std::chrono::steady_clock::now();
-    if (progress.done < progress.total && now < report_at) continue;
-    const auto reported = engine_.execute(endpoints::service_request<history_import::schema>(
-        actors::history_import::in_plant(plant_), progress));
-    if (!reported) return reported.error();
-    if (progress.done == progress.total) return {};
-    progress.failures.clear();
-    report_at = now + report_interval;
+  progress.anew = is_undoable;
+  auto commands = plan(*known, is_undoable, progress);
+  if (!commands) return commands.error();
+  texts_ = {};
+  const auto all = commands_in(*commands);
+  std::size_t reports = 0;
+  for (auto report_at = std::chrono::steady_clock::time_point(); leads();) {
+    if (const auto now = std::chrono::steady_clock::now(); commands->empty() || now >= report_at) {
+      progress.done = static_cast<std::uint32_t>(progress.total *
+                                                 (1 + all - commands_in(*commands)) / (1 + all));
+      if (reports++ % reports_per_purge == 0) return_free_memory(progress.total);
+      auto reported = send_report(engine_, actors::history_import::in_plant(plant_), progress);
+      if (!reported || commands->empty()) return reported;
+      report_at = std::chrono::steady_clock::now() + report_interval;
+    }
+    auto batch = next_batch(engine_, plant_, *commands);
+    if (!batch) return batch.error();
+    if (!batch->empty())
+      if (auto sent = send_batch(engine_, std::move(*batch), progress.failures); !sent) return sent;
   }
+  return {};
 }
 
 }  // namespace millrace::past

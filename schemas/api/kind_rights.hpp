@@ -46,6 +46,7 @@ enum class readers : std::uint8_t {
       name{"history_import", "store-page"},
       name{"hold", "report-doubts"},
       name{"supplier_containment", "report-doubts"},
+      name{"material", "record-past"},
       name{"ownership", "note-violation"},
       name{"plant", "adopt-rules"},
       name{"recall_drill", "keep"},

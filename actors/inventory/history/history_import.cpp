@@ -1,4 +1,4 @@
-// One change is under way at a time, so the lots always move from one known history to another.
+// One change is under way at a time, and only cancelling it can interrupt it.
 #include "actors/inventory/history/history_import.hpp"
 
 #include "actors/common/by_whom.hpp"
@@ -11,7 +11,7 @@ namespace {
 namespace log = millrace::history_import;
 using made = decision<log::schema>;
 
-constexpr std::size_t failures_listed_max = 20;
+constexpr std::size_t failures_listed_max = 20, removed_kept_max = 20;
 
 made busy() {
   return made::refuse(log::Refusal::busy,
@@ -28,6 +28,8 @@ made store_page(const log::StateT& state, const log::StorePageT& c) {
   event.page = c.page;
   event.movements = c.movements;
   event.customers = c.customers;
+  event.materials = c.materials;
+  event.itemized = c.itemized;
   return std::move(made().emit(std::move(event)));
 }
 
@@ -45,15 +47,23 @@ made commit(const log::StateT& state, const log::CommitT& c, const context& ctx)
   event.entry->by = by_whom(ctx);
   event.entry->at = ctx.now();
   event.removes = c.replaces;
+  event.remembers = in_force(ctx, feature::history_undo);
   return std::move(made().emit(std::move(event)));
 }
 
-made remove(const log::StateT& state, const log::RemoveT& c) {
-  if (std::ranges::count(state.imports, c.number, &log::ImportT::number) == 0)
+made remove(const log::StateT& state, const log::RemoveT& c, const context& ctx) {
+  const auto found = std::ranges::find(state.imports, c.number, &log::ImportT::number);
+  if (found == state.imports.end())
     return made::refuse(log::Refusal::import_unknown,
                         "There is no import " + std::to_string(c.number) + '.');
-  if (history_import::is_changing(state)) return busy();
+  if (c.only_running && found->status == log::Status::imported)
+    return made::refuse(
+        log::Refusal::finished,
+        "The import has finished, and was not cancelled. You can still replace or remove it.");
   log::StartedT event;
+  event.remembers = in_force(ctx, feature::history_undo);
+  event.cancels = event.remembers && found->status == log::Status::adding;
+  if (history_import::is_changing(state) && !event.cancels) return busy();
   event.removes = {c.number};
   event.reason = c.reason;
   return std::move(made().emit(std::move(event)));
@@ -65,6 +75,9 @@ made report_progress(const log::StateT& state, const log::ReportProgressT& c) {
   event.done = c.done;
   event.total = c.total;
   event.failures = c.failures;
+  event.anew = c.anew;
+  event.customers = c.customers;
+  event.former_customers = c.former_customers;
   return std::move(made().emit(std::move(event)));
 }
 
@@ -93,23 +106,41 @@ void erase_pages(const std::string& digest, std::uint32_t pages, evolution& evo)
     evo.erase_row("pages", history_import::page_key(digest, page));
 }
 
-void page_stored(log::StateT& state, const log::PageStoredT& e, evolution& evo) {
-  if (state.upload != e.digest) erase_pages(state.upload, std::exchange(state.uploaded, 0), evo);
-  state.upload = e.digest;
-  state.uploaded = std::max(state.uploaded, e.page + 1);
-  log::PageRowT page;
-  page.movements = e.movements;
-  evo.put_row("pages", history_import::page_key(e.digest, e.page), page);
-  for (const auto& one : e.customers) {
+void put_customers(const std::vector<log::CustomerT>& customers, evolution& evo) {
+  for (const auto& one : customers) {
     log::CustomerRowT row;
     row.customer = std::make_unique<log::CustomerT>(one);
     evo.put_row("customers", one.customer, row);
   }
 }
 
+void page_stored(log::StateT& state, const log::PageStoredT& e, evolution& evo) {
+  if (state.upload != e.digest) erase_pages(state.upload, std::exchange(state.uploaded, 0), evo);
+  state.upload = e.digest;
+  state.uploaded = std::max(state.uploaded, e.page + 1);
+  log::PageRowT page;
+  page.movements = e.movements;
+  page.materials = e.materials;
+  if (e.itemized)
+    page.customers = e.customers;
+  else
+    put_customers(e.customers, evo);
+  evo.put_row("pages", history_import::page_key(e.digest, e.page), page);
+}
+
+void remember_columns(log::StateT& state, const log::ImportT& gone) {
+  std::erase_if(state.removed, [&](const auto& one) { return one.columns == gone.columns; });
+  if (state.removed.size() == removed_kept_max) state.removed.erase(state.removed.begin());
+  state.removed.push_back(gone);
+}
+
 void started(log::StateT& state, const log::StartedT& e) {
-  for (auto& one : state.imports)
-    if (std::ranges::count(e.removes, one.number) != 0) one.status = log::Status::removing;
+  for (auto& one : state.imports) {
+    if (e.cancels) one.status = log::Status::imported;
+    if (std::ranges::count(e.removes, one.number) == 0) continue;
+    one.status = log::Status::removing;
+    if (e.remembers) remember_columns(state, one);
+  }
   ++state.revision;
   state.done = state.total = 0;
   if (!e.entry) return;
@@ -121,6 +152,12 @@ void started(log::StateT& state, const log::StartedT& e) {
 void progressed(log::StateT& state, const log::ProgressedT& e, evolution& evo) {
   state.done = e.done;
   state.total = e.total;
+  put_customers(e.customers, evo);
+  for (const auto& id : e.former_customers) evo.erase_row("customers", id);
+  if (e.anew) {
+    state.failures.clear();
+    state.failed = 0;
+  }
   state.failed += static_cast<std::uint32_t>(e.failures.size());
   for (const auto& one : e.failures)
     if (state.failures.size() < failures_listed_max) state.failures.push_back(one);
@@ -129,7 +166,7 @@ void progressed(log::StateT& state, const log::ProgressedT& e, evolution& evo) {
     if (one.status == log::Status::removing) erase_pages(one.digest, one.pages, evo);
   std::erase_if(state.imports, [](const auto& one) { return one.status == log::Status::removing; });
   for (auto& one : state.imports) one.status = log::Status::imported;
-  if (!state.imports.empty()) return;
+  if (!state.imports.empty() || !state.removed.empty()) return;
   state.failures.clear();
   state.failed = 0;
 }
@@ -146,7 +183,7 @@ decision<history_import::schema> history_import::decide(const schema::state& sta
   if (const auto* c = command.AsStorePage()) return imports::store_page(state, *c);
   if (const auto* c = command.AsCommit()) return imports::commit(state, *c, ctx);
   if (const auto* c = command.AsReportProgress()) return imports::report_progress(state, *c);
-  if (const auto* c = command.AsRemove()) return imports::remove(state, *c);
+  if (const auto* c = command.AsRemove()) return imports::remove(state, *c, ctx);
   if (const auto* c = command.AsNoteUnreadMovement()) return imports::note_unread_movement(*c, ctx);
   return decision<schema>::fault("a history has no such command");
 }

@@ -5,7 +5,8 @@
 #include "actors/inventory/facts/facts.hpp"
 #include "actors/inventory/held/held_stock.hpp"
 #include "actors/inventory/held/standing_holds.hpp"
-#include "actors/inventory/history/past.hpp"
+#include "actors/inventory/history/lot_corrections.hpp"
+#include "actors/inventory/history/only_imported.hpp"
 #include "actors/inventory/made_from.hpp"
 #include "actors/inventory/picture/stock_picture.hpp"
 #include "actors/inventory/scoped/scope_holds.hpp"
@@ -82,6 +83,16 @@ void carry_stock(const step& s, lot::PastRecordedT& event) {
   past.carried = before.carried + quantity_in(event.put) - quantity_in(event.taken);
 }
 
+/// A replica below feature level 6 would not keep these fields.
+void drop_newer_fields(lot::PastT& past) {
+  past.suspect_loss = past.unweighed = decimal();
+  past.confirmed = past.missing_row = past.more_lots = false;
+  past.not_recorded = past.untraced_unweighed = false;
+  past.mistaken_for.clear();
+  past.other_deliveries.clear();
+  past.other_spellings.clear();
+}
+
 lot::PastRecordedT event_for(step& s, const lot::PastT& past) {
   lot::PastRecordedT event;
   event.material = s.next.material;
@@ -89,6 +100,7 @@ lot::PastRecordedT event_for(step& s, const lot::PastT& past) {
   event.alone = has_only_history(s.next);
   event.dated = in_force(s.ctx, feature::scopes);
   event.past = std::make_unique<lot::PastT>(past);
+  if (!in_force(s.ctx, feature::history_undo)) drop_newer_fields(*event.past);
   event.past->opening = opening_of(s);
   carry_stock(s, event);
   return event;
@@ -127,10 +139,12 @@ void add_totals(lot::StateT& state, const lot::PastT& past, int sign) {
   state.shipped += with_sign(past.shipped);
 }
 
-bool names_other_source(const lot::StateT& state, const lot::PastRowT& row) {
-  return row.what == lot::PastKind::receipt &&
-         ((!row.partner.empty() && row.partner != state.supplier) ||
-          (!row.supplier_lot.empty() && row.supplier_lot != state.supplier_lot));
+void note_source(lot::StateT& state, const std::string& from, const std::string& supplier_lot) {
+  const bool is_other = !from.empty() && from != state.supplier;
+  if (is_other || (!supplier_lot.empty() && supplier_lot != state.supplier_lot))
+    state.sources = "several";
+  if (is_other && std::ranges::count(state.other_suppliers, from) == 0)
+    state.other_suppliers.push_back(from);
 }
 
 void put_departure(const lot::StateT& state, const lot::PastRowT& row, timestamp reversed_at,
@@ -151,10 +165,26 @@ void put_departure(const lot::StateT& state, const lot::PastRowT& row, timestamp
 made record_past(step& s, const lot::RecordPastT& c) {
   if (auto no = needs(s, feature::history, "History")) return std::move(*no);
   const auto* known = s.ctx.look_up<material>(c.material);
-  if (auto no = why_not_of_material(s, c.material, known != nullptr)) return std::move(*no);
+  const bool is_undoable = !c.unit.empty() && in_force(s.ctx, feature::history_undo);
+  const bool relabels = is_undoable && !s.next.material.empty() &&
+                        (c.material != s.next.material || c.unit != s.next.unit);
+  if (c.remove && s.next.material.empty()) return s.done();
+  if (!relabels || known == nullptr)
+    if (auto no = why_not_of_material(s, c.material, known != nullptr)) return std::move(*no);
+  if ((relabels && !is_only_imported(s.next)) ||
+      (is_undoable && c.past->has_movements && c.unit != known->base_unit))
+    return made::refuse(lot::Refusal::material_mismatch,
+                        "The lot or its material is in use with another material or unit. Replace "
+                        "the import with its own files.");
   auto event = event_for(s, *c.past);
   event.material = c.material;
-  event.unit = known->base_unit;
+  event.unit = is_undoable ? c.unit : known->base_unit;
+  if (is_undoable) {
+    event.undoable = true;
+    event.document = c.document;
+    event.removed = c.remove && (goes_with_imports(s.next) || !event.past->carries);
+    if (event.alone) drop_former_sources(s, c, event);
+  }
   event.serial_managed = known->serial_managed;
   auto departures = s.next.shipments;
   for (auto row : c.added) {
@@ -166,11 +196,18 @@ made record_past(step& s, const lot::RecordPastT& c) {
     if (auto row = s.ctx.row<lot::PastRowT>("past", key))
       event.withdrawn.push_back(std::move(*row));
   const auto added = event.added, withdrawn = event.withdrawn;
-  if (added.empty() && withdrawn.empty() && s.next.past &&
-      pack_table(*s.next.past) == pack_table(*event.past))
+  if (added.empty() && withdrawn.empty() && c.held_like.empty() && !relabels && !event.removed &&
+      s.next.past && pack_table(*s.next.past) == pack_table(*event.past))
     return s.done();
   const auto put = event.put;
   s.emit(std::move(event));
+  if (s.next.removed) return s.done();
+  if (is_undoable) {
+    correct_holds(s, 0);
+    for (const auto& row : withdrawn)
+      if (row.what == lot::PastKind::departure) correct_holds(s, row.number);
+    take_holds_of(s, c.held_like);
+  }
   hold_relocated_stock(s, put);
   heed_standing_holds(s);  // first, so that the added departures become its escapes
   hold_if_in_scope(s);
@@ -199,8 +236,17 @@ bool evolve_past(lot::StateT& state, const lot::PastRecordedT& e, timestamp at) 
     if (field == old_value) field = value;
   };
   if (past.several_sources) state.sources = "several";
-  follow(state.supplier, before.supplier, past.supplier);
-  follow(state.supplier_lot, before.supplier_lot, past.supplier_lot);
+  // A reported receipt with the same source has left no row of its own.
+  const bool may_be_reported = e.undoable && !e.alone;
+  if (!may_be_reported || state.supplier.empty())
+    follow(state.supplier, before.supplier, past.supplier);
+  if (!may_be_reported || state.supplier_lot.empty())
+    follow(state.supplier_lot, before.supplier_lot, past.supplier_lot);
+  if (!e.former_sources.empty() && !state.sources.empty()) {
+    state.sources = past.several_sources ? "several" : "";
+    state.other_suppliers.clear();
+    for (const auto& one : e.sources) note_source(state, one.supplier, one.supplier_lot);
+  }
   if (e.alone || !state.past) follow(state.expires, before.expires, past.expires);
   state.expired &= state.expires.given() && state.expires <= at;
   if (e.alone || (past.first_at.given() &&
@@ -211,19 +257,19 @@ bool evolve_past(lot::StateT& state, const lot::PastRecordedT& e, timestamp at) 
     state.shipments = std::max(state.shipments, row.number);
     if (row.what == lot::PastKind::customer_return)
       state.last_return = std::max<timestamp>(state.last_return, row.at);
-    if (!names_other_source(state, row)) continue;
-    state.sources = "several";
-    if (!row.partner.empty() && row.partner != state.supplier &&
-        std::ranges::count(state.other_suppliers, row.partner) == 0)
-      state.other_suppliers.push_back(row.partner);
+    if (row.what == lot::PastKind::receipt) note_source(state, row.partner, row.supplier_lot);
   }
+  if (e.undoable) evolve_correction(state, e);
   add_totals(state, before, -1);
   add_totals(state, past, 1);
   state.past = std::make_unique<lot::PastT>(past);
+  if (e.removed && !past.carries) state.past.reset();  // the lot was there before its history
   return add(state, e.taken, -1) && add(state, e.put, 1);
 }
 
 void put_past_rows(const lot::StateT& state, const lot::PastRecordedT& e, evolution& evo) {
+  for (const auto& one : e.former_sources)
+    evo.erase_row("supplier_lots", key_of(one.supplier_lot, one.supplier));
   for (const auto& row : e.withdrawn) {
     evo.erase_row("past", row.key);
     if (row.what == lot::PastKind::departure) put_departure(state, row, evo.stamp(), evo);
@@ -240,7 +286,10 @@ void put_past_rows(const lot::StateT& state, const lot::PastRecordedT& e, evolut
     lot::SupplierLotRowT source;
     source.supplier = row.partner;
     source.supplier_lot = row.supplier_lot;
-    evo.put_row("supplier_lots", key_of(row.supplier_lot, row.partner), source);
+    source.imported = e.undoable;
+    const auto key = key_of(row.supplier_lot, row.partner);
+    if (!e.undoable || !evo.row<lot::SupplierLotRowT>("supplier_lots", key))
+      evo.put_row("supplier_lots", key, source);
   }
 }
 

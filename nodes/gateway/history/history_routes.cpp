@@ -1,4 +1,6 @@
 // Each request brings its files, so any node can serve it, and a preview leaves nothing behind.
+#include <charconv>
+
 #include "actors/quality/doubts/history_start.hpp"
 #include "nodes/common/wall_clock.hpp"
 #include "nodes/gateway/domain/read_records.hpp"
@@ -8,7 +10,8 @@
 #include "nodes/gateway/routes/route_table.hpp"
 #include "nodes/history/review.hpp"
 #include "nodes/history/sample.hpp"
-#include "nodes/history/store.hpp"
+#include "nodes/history/undo/free_memory.hpp"
+#include "nodes/history/undo/import_request.hpp"
 #include "nodes/http/form_data.hpp"
 #include "schemas/platform/plant_generated.h"
 #include "schemas/text.hpp"
@@ -18,16 +21,34 @@ namespace {
 
 using history_import::Status;
 
-struct upload_request {
-  std::vector<past::uploaded_file> files;
-  json_value::array choices;
-};
+/// "3", "3,5" or "none".
+result<std::vector<std::uint32_t>> import_numbers_in(std::string_view text) {
+  std::vector<std::uint32_t> out;
+  if (text == "none") return out;
+  for (const auto *at = text.data(), *end = at + text.size();;) {
+    const auto read = std::from_chars(at, end, out.emplace_back());
+    if (read.ec != std::errc() || (read.ptr != end && *read.ptr != ','))
+      return error{"request.invalid",
+                   "replace takes the numbers of imports, such as 3 or 3,5, or the word none."};
+    if (read.ptr == end) return out;
+    at = read.ptr + 1;
+  }
+}
 
-result<upload_request> upload_in(const http::request& r) {
+result<past::import_request> upload_in(const call& c) {
+  const auto& r = c.request();
   constexpr std::size_t name_bytes_max = 200;
   const auto parts = http::read_form_data(r.get("Content-Type"), r.body);
   if (!parts) return parts.error();
-  upload_request out;
+  past::import_request out;
+  out.is_dry_run = c.target.get("dry_run") == "true";
+  out.accepts = c.target.get("accept") == "true";
+  out.by = c.who.who;
+  if (c.target.has("replace")) {
+    const auto numbers = import_numbers_in(c.target.get("replace"));
+    if (!numbers) return numbers.error();
+    out.replace = *numbers;
+  }
   for (const auto& part : *parts) {
     if (part.name == "choices") {
       const auto given = json_value::parse(part.content);
@@ -40,55 +61,9 @@ result<upload_request> upload_in(const http::request& r) {
       out.files.push_back({part.file_name, part.content});
     }
   }
-  if (out.files.empty()) return error{"request.invalid", "Send at least one file."};
+  if (out.files.empty() && (out.choices.empty() || (out.replace && !out.replace->empty())))
+    return error{"request.invalid", "Send at least one file."};
   return out;
-}
-
-/// The request's own choices come first, and then those of the newest import with such a table.
-void add_earlier_choices(json_value::array& choices, const history_import::StateT& state) {
-  for (auto one = state.imports.rbegin(); one != state.imports.rend(); ++one) {
-    const auto saved = json_value::parse(one->columns);
-    const auto known = choices;
-    for (auto table : saved ? saved->items() : json_value::array())
-      if (std::ranges::none_of(known, [&](const json_value& other) {
-            return other.has("headings") ? *other.find("headings") == *table.find("headings")
-                                         : other.text("name") == table.text("name");
-          }))
-        choices.push_back(table.set("earlier", true));
-  }
-}
-
-result<json_value> import_history(endpoints::blocking_engine& engine, const call& c,
-                                  upload_request given, timestamp reports_from) {
-  past::text_pool texts;
-  const past::history_store store(engine, c.param("plant"), texts);
-  const auto state = store.state();
-  if (!state) return state.error();
-  auto site = store.picture();
-  if (!site) return site.error();
-  auto stored = store.movements_without(*state, Status::removing);
-  if (!stored) return stored.error();
-  site->stored = std::move(*stored);
-  site->reports_from = reports_from;
-  for (const auto& one : state->imports)
-    if (one.unread != 0) site->incomplete[one.number] = one.columns;
-  add_earlier_choices(given.choices, *state);
-  const auto read = past::read_upload(given.files, given.choices, *site, texts);
-  if (!read) return read.error();
-  auto out = past::preview_of(*read, *site);
-  using level = past::remarks::level;
-  const bool is_doubted =
-      read->noted.count(level::unread) + read->noted.count(level::ambiguous) != 0;
-  const bool has_problem =
-      std::ranges::any_of(read->sheets, [](const auto& one) { return !one.problem.empty(); });
-  if (c.target.get("dry_run") == "true") return out.set("outcome", "previewed");
-  if (has_problem || (read->rows.empty() && read->new_materials.empty()) ||
-      (is_doubted && c.target.get("accept") != "true"))
-    return out.set("outcome", "refused");
-  const auto number = store.add(*read, *site, *state, c.who.who);
-  if (!number) return number.error();
-  return *number == 0 ? out.set("outcome", "unchanged")
-                      : out.set("outcome", "started").set("import", *number);
 }
 
 history_service* service_for(core& g, const call_ptr& c) {
@@ -110,8 +85,9 @@ void post_history(core& g, const call_ptr& c) {
   if (speaking_system(c->who.who.systems, owned.owners, owned.any_owner) == 0)
     return c->fail({"command.not_authorised",
                     "An import needs a token for one of: " + system_names(owned.owners) + '.'});
-  const auto given = upload_in(c->request());
+  auto given = upload_in(*c);
   if (!given) return c->fail(given.error());
+  given->is_undoable = !g.in_force || g.in_force(feature::history_undo);
   struct start {
     actors::doubts::plant_systems systems;
     actors::doubts::records known = {};
@@ -128,7 +104,11 @@ void post_history(core& g, const call_ptr& c) {
   });
   reads->run([service, c, found, files = *given] {
     service->run(c, [c, files, from = found->at](auto& engine) {
-      return import_history(engine, *c, files, from);
+      auto asked = files;
+      asked.reports_from = from;
+      past::text_pool texts;
+      return past::import_upload(past::history_store(engine, c->param("plant"), texts), texts,
+                                 std::move(asked));
     });
   });
 }
@@ -143,10 +123,15 @@ result<json_value> review_history(const core& g, endpoints::blocking_engine& eng
   if (actors::history_import::is_changing(*state))
     return error{"history_import.busy",
                  "An import is under way. Review the history when it has finished."};
+  std::size_t movement_count = 0;
+  for (const auto& one : state->imports) movement_count += one.movements;
+  past::return_free_memory(movement_count);
   const auto site = store.picture();
   if (!site) return site.error();
-  auto stored = store.movements_without(*state, Status::removing);
+  auto stored = store.load(*state);
   if (!stored) return stored.error();
+  past::settle_history(*stored, *site, {.all_fixed = true});
+  past::return_free_memory(movement_count);
   const auto rules = engine.state<plant::StateT>({id, "plant", id});
   if (!rules) return rules.error();
   past::review_terms terms{
@@ -158,7 +143,7 @@ result<json_value> review_history(const core& g, endpoints::blocking_engine& eng
     terms.unread_materials.insert(one.unread_materials.begin(), one.unread_materials.end());
     if (one.unread != 0 && one.unread_materials.empty()) terms.unread_materials.emplace();
   }
-  const past::ledger history(std::move(*stored), past::is_opened(*state, Status::removing));
+  const past::ledger history(std::move(stored->rows), past::is_opened(*state, Status::removing));
   return past::review_of(history, *site, terms).set("unread", unread);
 }
 
@@ -174,6 +159,26 @@ void get_history_sample(core&, const call_ptr& c) {
   c->answer({200, {{"Content-Type", tables::workbook_media_type}}, std::move(*book)});
 }
 
+void declare_sheet_types(route_table& routes) {
+  routes.type("HistoryRow", "{row: integer, cells: string[]}");
+  routes.type("HistoryBasis", "`heading`|`values`|`guess`|`chosen`");
+  routes.type("HistoryQuestion",
+              R"({id, kind, table, text, options: {value, title}[] "The likeliest first",
+      required: boolean "Nothing is imported while it is open", column?,
+      unit? "The answer is a number of this unit", free_text?: boolean, answer?,
+      problem? "Why the given answer is invalid"})");
+}
+
+void declare_comparison_type(route_table& routes) {
+  routes.type("HistoryComparison",
+              R"({import: integer, files: string[] "That would be replaced", kept_files: string[],
+      replaced: boolean "The request names it", likely: boolean "The upload seems to correct it",
+      same: integer, new: integer, changed: integer, gone: integer,
+      rows: {change: `new`|`changed`|`gone`, action, batch, table?, row?: integer,
+             before?, after?}[] "The first 50 of each kind",
+      held_lots: string[] "Held lots that would lose their receipt or all of their rows"})");
+}
+
 void declare_history_types(route_table& routes) {
   routes.type("HistoryChoices",
               R"({name, headings?: string[] "Later tables with these headings are read alike",
@@ -182,26 +187,43 @@ void declare_history_types(route_table& routes) {
       columns?: map<string> "The heading of each field",
       values?: map<map<string>> "By field: what each value means",
       further_inputs?: boolean "Read pairs of columns such as Flour lot and Flour kg",
+      header_row?: integer, unused?: string[] "Headings that no guess may take",
+      answers?: map<string> "By the id of a question of any table",
+      proposed?: boolean "What equals the proposal is still a guess, and keeps its question",
       decimal_comma?: boolean, date_order?, encoding?, as_of? "The date of a stock list"})");
+  routes.type("HistoryLooseEnd",
+              R"({question: HistoryQuestion, lot "Its number", material "Empty if no row names it",
+      unit, quantity: DecimalString, movements: integer, first_at?: Time, row?: integer,
+      likely: boolean "The name or the loss of another lot fits it"})");
   routes.type("HistoryPreview",
               R"({outcome: `previewed`|`refused`|`unchanged`|`started`, import?: integer,
       tables: {choices: HistoryChoices, rows: integer, problem?, fields: {field, title}[],
                samples: string[], further_inputs: string[],
+               header_row: integer, top_rows: HistoryRow[], first_rows: HistoryRow[],
+               columns: {heading, field?, basis?: HistoryBasis, further?: boolean}[],
+               content_basis: HistoryBasis, lacking: {field, title, effect}[],
                codes: {field, distinct: integer, options: string[],
                        values: {value, meaning, rows: integer}[]}[]}[],
-      totals: {action, movements: integer, lots: integer,
+      questions: HistoryQuestion[],
+      totals: {action, movements: integer, lots: integer, unweighed: integer "Without a quantity",
                quantities: {quantity: DecimalString, unit}[]}[],
       movements: integer, known: integer "Of them, those that earlier imports have",
+      earlier: HistoryComparison[] "Imports that the upload replaces, or may correct",
       replaces: integer[], new_materials: {material, unit}[], first_at?: Time, last_at?: Time,
       unread: integer, ambiguous: integer,
+      loose_ends: HistoryLooseEnd[] "The first 500", open_loose_ends: integer,
       remarks: {level: `unread`|`ambiguous`, table, row: integer, cause}[] "The first 5,000",
       left_out: {cause, rows: integer}[]})");
   routes.type("HistoryGapCause",
-              "`missing`|`untraced`|`excess`|`other_plant`|`unconfirmed`|`returned`|`unread`");
+              "`missing`|`untraced`|`excess`|`other_plant`|`unconfirmed`|`returned`|`unread`|"
+              "`loose_end`|`no_customer`|`no_supplier_lot`|`other_delivery`|`ended`");
   routes.type("HistoryReview",
               R"({lots: integer, older_lots: integer "Without a receipt or production",
       supplier_lots: integer, accounted: integer, unread: integer, stock_confirmed: boolean,
       first_at?: Time, last_at?: Time,
+      last_day? "Of its movements and stock lists",
+      left_in_stock: integer "Accounted supplier lots of which stock was left on that day",
+      loose_ends: HistoryLooseEnd[] "Open ones first", open_loose_ends: integer,
       months: {month, supplier_lots: integer, accounted: integer}[],
       causes: {cause: HistoryGapCause, supplier_lots: integer}[],
       gaps: {supplier, supplier_lot, batch, material, description, unit, received_at?: Time,
@@ -219,6 +241,8 @@ void declare_history_types(route_table& routes) {
 }  // namespace
 
 void add_history_routes(route_table& routes) {
+  declare_sheet_types(routes);
+  declare_comparison_type(routes);
   declare_history_types(routes);
   routes.add(
       {.route = "POST /v1/plants/{plant}/history",
@@ -226,7 +250,8 @@ void add_history_routes(route_table& routes) {
                   "lists HistoryChoices",
        .needs = api::access::write,
        .plants = api::scope::path,
-       .query = R"(dry_run?: boolean, accept?: boolean "Import despite unread and ambiguous rows")",
+       .query = R"(dry_run?: boolean, accept?: boolean "Import despite unread and ambiguous rows",
+                   replace? "The imports that the files correct, such as 3 or 3,5, or none")",
        .request = "bytes",
        .response = "HistoryPreview",
        .tag = "traceability"},

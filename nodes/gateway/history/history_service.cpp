@@ -15,7 +15,10 @@ history_service::history_service(core& g, std::function<std::vector<std::string>
     if (g.in_force && !g.in_force(feature::history)) return pause;
     for (const auto& site : plants()) {
       past::text_pool texts;
-      if (const auto done = past::history_store(engine_, site, texts).apply(); !done)
+      const auto leads = [&] { return std::ranges::count(plants(), site) != 0; };
+      const bool is_undoable = !g.in_force || g.in_force(feature::history_undo);
+      if (const auto done = past::history_store(engine_, site, texts).apply(is_undoable, leads);
+          !done)
         spdlog::debug("the history of {} waits: {}", site, done.error().detail);
     }
     return pause;

@@ -8,6 +8,7 @@
 #include "nodes/gateway/domain/read_group.hpp"
 #include "nodes/gateway/lists/ordered_page.hpp"
 #include "nodes/gateway/read_consistency.hpp"
+#include "nodes/services/endpoints/removed_actors.hpp"
 #include "schemas/api/list_problems.hpp"
 
 namespace millrace::gateway {
@@ -100,6 +101,7 @@ class list_scan : public std::enable_shared_from_this<list_scan> {
     const auto reads = std::make_shared<read_group>(g_, call_);
     reads->collect_unreadable(found_.unreadable);
     reads->list(filters_, [this](const actor_view& v) {
+      if (endpoints::is_removed(v)) return;
       if (page_.order().covers(v.stamp) && has_wanted_problem(v)) page_.offer(place_of(v), v);
     });
     reads->run([self = shared_from_this()] { self->next_plant(); });

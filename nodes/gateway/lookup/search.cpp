@@ -17,6 +17,7 @@
 #include "nodes/gateway/lookup/gs1_label.hpp"
 #include "nodes/gateway/lookup/lookup_routes.hpp"
 #include "nodes/gateway/messages/message_search.hpp"
+#include "nodes/services/endpoints/removed_actors.hpp"
 #include "schemas/masterdata/material_generated.h"
 #include "schemas/text.hpp"
 
@@ -99,6 +100,7 @@ class number_search : public std::enable_shared_from_this<number_search> {
 
  private:
   void add(search_hit hit, const actor_view& view) {
+    if (endpoints::is_removed(view)) return;
     describe_hit(hit, *g_.model.kind(hit.where.kind), view);
     hits_.push_back(std::move(hit));
   }

@@ -11,6 +11,7 @@
 #include "nodes/services/endpoints/bulk_reader.hpp"
 #include "nodes/services/endpoints/further_sources.hpp"
 #include "nodes/services/endpoints/input_ledger.hpp"
+#include "nodes/services/endpoints/removed_actors.hpp"
 #include "nodes/services/gaps/plant_gaps.hpp"
 #include "schemas/json.hpp"
 
@@ -32,6 +33,7 @@ result<json_value> parsed_table(const table_model& type, const bytes& table) {
 plant_answer state_as_json(const table_model& type, const result<actor_view>& view) {
   if (!view && is_absent(view.error())) return error{"actor.unknown", view.error().detail};
   if (!view) return view.error();
+  if (is_removed(*view)) return error{"actor.unknown", "There is no " + view->where.local()};
   return parsed_table(type, view->state);
 }
 
@@ -112,7 +114,8 @@ class engine_plant_reader final : public bulk_reader {
         query.limit = bad->position;
         continue;
       }
-      for (const auto& item : page->items) found.push_back(item.where.id);
+      for (const auto& item : page->items)
+        if (!is_removed(item)) found.push_back(item.where.id);
       if (page->next.empty()) break;
       query.after = page->next;
     }

@@ -307,6 +307,7 @@ BOOST_AUTO_TEST_CASE(every_state_by_every_command) {
       {Command::StockChanged, from<subject>("batch/HSG-1", StockChangedT()), cells("=")},
       {Command::NoteSerials, from<subject>("batch/HSG-1", serials), cells("=")},
       {Command::ClaimUnits, from<subject>("batch/HSG-1", ClaimUnitsT()), cells("=")},
+      {Command::RecordPast, by<subject>(System::ops, RecordPastT()), cells("=")},
       {Command::TakeMaster, take(newer), cells("copy copy -local =")},
       {Command::Adopt, erp(AdoptT()), cells("= = defined =")},
   };

@@ -1,0 +1,123 @@
+// Only the request can replace rows that the upload lacks. No file name and no saved choice does.
+#include "nodes/history/undo/import_request.hpp"
+
+#include <algorithm>
+
+#include "nodes/history/undo/replacement.hpp"
+
+namespace millrace::past {
+namespace {
+
+using history_import::ImportT;
+
+/// The request's own choices come first, and then those of the newest import with such a table.
+void add_earlier_choices(json_value::array& choices, const history_import::StateT& state) {
+  std::map<std::uint32_t, const ImportT*, std::greater<>> newest;
+  for (const auto* some : {&state.imports, &state.removed})
+    for (const auto& one : *some) newest.emplace(one.number, &one);
+  for (const auto& [number, one] : newest) {
+    const auto saved = json_value::parse(one->columns);
+    const auto known = choices;
+    for (auto table : saved ? saved->items() : json_value::array())
+      if (std::ranges::none_of(known, [&](const json_value& other) {
+            return other.has("headings") ? *other.find("headings") == *table.find("headings")
+                                         : other.text("name") == table.text("name");
+          }))
+        choices.push_back(table.set("earlier", true));
+      else if (const auto* answers = table.find("answers"); answers && !answers->members().empty())
+        choices.push_back(json_value::make_object({{"answers", *answers}, {"earlier", true}}));
+  }
+}
+
+bool is_refused(const upload& read, const json_value::array& earlier, const import_request& given) {
+  const bool is_empty = read.rows.empty() && read.new_materials.empty() &&
+                        (!given.is_undoable || read.described.empty());
+  const bool has_problem =
+      read.asked.stop_import() ||
+      std::ranges::any_of(read.sheets, [](const auto& one) { return !one.problem.empty(); });
+  const bool adds_anyway = given.replace && given.replace->empty();
+  const bool is_doubted =
+      read.noted.count(remarks::level::unread) + read.noted.count(remarks::level::ambiguous) != 0 ||
+      std::ranges::any_of(earlier, [&](const json_value& one) {
+        return one.find("replaced")->truth() ? !one.find("held_lots")->items().empty()
+                                             : one.find("likely")->truth() && !adds_anyway;
+      });
+  return is_empty || has_problem || (is_doubted && !given.accepts);
+}
+
+bool needs_level_6(const movement& m) {
+  return m.unweighed || is_answer(m.what) || m.custody == history_import::Custody::handed_over;
+}
+
+/// Whether an import has all of the upload, and nothing else is to be replaced.
+bool is_repeat(const new_import& added, const history_import::StateT& state,
+               const plant_picture& site) {
+  const auto old_digest =
+      std::ranges::all_of(state.imports, &ImportT::itemized) ? "" : digest_of(added, false);
+  return site.replaced.empty() && std::ranges::any_of(state.imports, [&](const ImportT& one) {
+           return one.status != history_import::Status::removing &&
+                  one.digest == (one.itemized ? added.entry.digest : old_digest);
+         });
+}
+
+/// Sets `replaced` and `incomplete`. Fails if an import that the request names is gone.
+result<void> note_imports(const history_import::StateT& state, const import_request& given,
+                          plant_picture& site) {
+  auto unknown = given.replace.value_or(std::vector<std::uint32_t>());
+  for (const auto& one : state.imports) {
+    if (one.unread != 0) site.incomplete[one.number] = one.columns;
+    if (one.status != history_import::Status::removing && std::erase(unknown, one.number) != 0)
+      site.replaced.push_back(one.number);
+  }
+  if (unknown.empty()) return {};
+  return error{"history_import.import_unknown",
+               "There is no import " + std::to_string(unknown[0]) + " to replace."};
+}
+
+}  // namespace
+
+result<json_value> import_upload(const history_store& store, text_pool& texts,
+                                 import_request given) {
+  const auto state = store.state();
+  if (!state) return state.error();
+  material_uses uses;
+  auto site = store.picture(&uses);
+  if (!site) return site.error();
+  auto stored = store.load(*state);
+  if (!stored) return stored.error();
+  site->reports_from = given.reports_from;
+  const auto named = note_imports(*state, given, *site);
+  if (!named && given.is_dry_run) return named.error();
+  add_earlier_choices(given.choices, *state);
+  std::set<std::string> names;
+  for (const auto& one : given.files) names.insert(one.name);
+  replacement among(*state, std::move(*stored), std::move(names), *site, std::move(uses),
+                    given.is_undoable);
+  auto read = read_upload(given.files, given.choices, *site, texts);
+  if (!read) return read.error();
+  if (!given.is_undoable && std::ranges::any_of(read->rows, needs_level_6))
+    return error{"command.unknown",
+                 "Answers about lots, rows without a quantity and stock at partners need feature "
+                 "level 6. Finish the cluster upgrade first."};
+  among.finish_reading(*read, !given.replace);
+  const auto earlier = among.comparisons(*read);
+  auto out = preview_of(*read, *site);
+  out.set("earlier", earlier);
+  if (given.is_dry_run) return out.set("outcome", "previewed");
+  if (named && is_refused(*read, earlier, given)) return out.set("outcome", "refused");
+
+  auto added = import_from(*read, *site, given.is_undoable);
+  if (named && !given.is_undoable)
+    if (const auto defined = store.define_materials(*read, given.by); !defined)
+      return defined.error();
+  // A repeated request names an import that its first attempt has replaced.
+  if (is_repeat(added, *state, *site) || (added.rows.empty() && added.materials.empty()))
+    return out.set("outcome", "unchanged");
+  if (!named) return named.error();
+  among.take_over(added, *read);
+  const auto number = store.add(std::move(added), *state, given.by);
+  if (!number) return number.error();
+  return out.set("outcome", "started").set("import", *number);
+}
+
+}  // namespace millrace::past
