@@ -102,7 +102,8 @@ std::optional<made> refusal_of(step& s, const lot::TakeInT& c, const std::string
                         s.next.material == c.material
                             ? "The lot exists already."
                             : "A lot of material " + s.next.material + " has that number. Name " +
-                                  std::string(s.ctx.id()) + '@' + c.material + " as the new lot.");
+                                  qualified_lot(std::string(s.ctx.id()), c.material) +
+                                  " as the new lot.");
   }
   if (s.next.material.empty())
     return made::refuse_with("actor.unknown", "There is no lot " + std::string(s.ctx.id()) + '.');

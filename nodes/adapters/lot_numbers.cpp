@@ -94,11 +94,11 @@ std::string lot_to_plan(translation& t, const std::string& number, const std::st
   const auto id = lot_id(t, number, material);
   if (material.empty() || t.state("batch", id).has("material")) return id;
   const auto planned = connectors::planned_material(t, id);
-  return is_one_of(planned, {"", material}) ? id : id + '@' + material;
+  return is_one_of(planned, {"", material}) ? id : actors::qualified_lot(id, material);
 }
 
 std::string planned_number(translation& t, const std::string& number, const std::string& material) {
-  const auto later = number + '@' + material;
+  const auto later = actors::qualified_lot(number, material);
   return t.state("batch", number).text("material") != material &&
                  !connectors::planned_material(t, later).empty()
              ? later

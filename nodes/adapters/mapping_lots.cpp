@@ -60,7 +60,8 @@ std::string lot_finder::if_defined(const std::string& material) {
 
 std::string lot_finder::of_material(const std::string& number, const std::string& material) {
   if (const auto own = new_lots_.find(number); own != new_lots_.end() && own->second != material)
-    if (!scope_.state("batch", number).has("material")) return number + '@' + material;
+    if (!scope_.state("batch", number).has("material"))
+      return actors::qualified_lot(number, material);
   auto* plant = scope_.endpoint.reader();
   const auto fact = "batch/" + number + '\n' + material;
   if (plant == nullptr || scope_.outage || scope_.endpoint.remembers(fact)) return number;
@@ -73,7 +74,7 @@ std::string lot_finder::of_material(const std::string& number, const std::string
 
 /// A missing lot comes later, or its material is wrong, so the other lots are stopped too.
 std::string lot_finder::to_stop(const std::string& number, const std::string& material) {
-  const auto id = of_material(number, material), later = number + '@' + material;
+  const auto id = of_material(number, material), later = actors::qualified_lot(number, material);
   if (new_lots_.contains(id) || scope_.state("batch", id).has("material")) return id;
   if (!connectors::planned_material(scope_, later).empty()) return later;
   if (auto lots = with_number(number); id != number && lots.try_emplace(id, material).second)
@@ -88,10 +89,10 @@ std::string lot_finder::planned_output(const std::string& number, const input_co
   const auto order = scope_.state(c.kind, c.id);
   const auto planned = order.text("batch");
   if (!order.is_null() && planned.find('@') == std::string::npos) scope_.endpoint.remember(fact);
-  if (planned == number + '@' + order.text("material")) return planned;
+  if (planned == actors::qualified_lot(number, order.text("material"))) return planned;
   if (c.command != "create" || scope_.state("batch", number).has("material")) return {};
   const auto first = connectors::planned_material(scope_, number);
-  return is_one_of(first, {"", material}) ? "" : number + '@' + material;
+  return is_one_of(first, {"", material}) ? "" : actors::qualified_lot(number, material);
 }
 
 /// An output is of the order's product, unless the order has made it as another material.
@@ -206,7 +207,7 @@ void lot_finder::identify(input_command& c, const json_value* item) {
   if (c.command == "merge") material = scope_.state("batch", c.id).text("material");
   const bool is_output = is_one_of(c.command, {"create", "report-production"});
   const auto planned = is_output ? planned_output(number, c) : "";
-  const auto id = !material.empty() && planned.ends_with('@' + material) ? planned
+  const auto id = actors::number_of_lot(planned, material) != planned ? planned
                   : !material.empty()                         ? of_material(number, material)
                   : is_one_of(c.kind, {"order", "batch_run"}) ? of_output(number, c)
                                                               : of_number(number, c, c.body);

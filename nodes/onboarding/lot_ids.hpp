@@ -1,8 +1,9 @@
-// Gives each lot of an import its id, by the rule of `connectors::match_plant_lot`.
+// Gives each lot of an import its id.
 #pragma once
 
 #include <vector>
 
+#include "actors/common/lot_number.hpp"
 #include "nodes/onboarding/plan.hpp"
 
 namespace millrace::onboarding_file {
@@ -15,13 +16,15 @@ class lot_ids {
   /// The first material takes the number, and each other one gets "<number>@<material>". Stock
   /// without a number is the material's own lot.
   std::string assign(const std::string& number, const std::string& material) {
-    auto id = number.empty() ? material : number;
-    if (existing_.contains(id + '@' + material) && !existing_.contains(id)) id += '@' + material;
-    for (;; id += '@' + material) {
-      const auto there = existing_.find(id);
-      if (there != existing_.end() && there->second != material) continue;
-      if (assigned_.try_emplace(id, material).first->second == material) return id;
-    }
+    auto id = actors::lot_id_for(number, material, [&](const std::string& candidate) {
+      using enum actors::lot_id_use;
+      const auto& lots = existing_.contains(candidate) ? existing_ : assigned_;
+      const auto lot = lots.find(candidate);
+      if (lot == lots.end()) return unused;
+      return lot->second == material ? this_lot : other_lot;
+    });
+    assigned_.try_emplace(id, material);
+    return id;
   }
 
   /// The assigned lots with that number; without a material, all of them.
@@ -34,7 +37,7 @@ class lot_ids {
     if (const auto first = assigned_.find(number); first != assigned_.end()) add(*first);
     for (auto at = assigned_.lower_bound(number + '@');
          at != assigned_.end() && at->first.starts_with(number + '@'); ++at)
-      if (at->first.starts_with(number + '@' + at->second)) add(*at);
+      if (at->first.starts_with(actors::qualified_lot(number, at->second))) add(*at);
     return out;
   }
 

@@ -21,6 +21,7 @@ OWNERS = [
     (r'"movements",\s*(actors::)?key_of\(|"(post|receipt|take|consume|output)\\x1f"', [], "use records/movement_keys.hpp"),
     (r'\bgone(\.(starts|ends)_with\(| [!=]= ")', [], "use common/unit_rows.hpp"),
     (r'\.why = "|"explanations", \{\}', ["actors/"], "only actors/quality builds the reasons for doubts"),
+    (r"""(['"]@['"]\s*\+|\}@\{)[^;]*material""", ["actors/common/lot_number.hpp"], "use lot_id_for or qualified_lot"),
 ]
 PREFIX_TESTS_MAX = 75  # in actors/; lower it when you remove one
 
@@ -32,7 +33,8 @@ def main() -> None:
     for pattern, owners, advice in OWNERS:
         for name, text in sources.items():
             other_kind = "Refusal" in pattern and not name.startswith(LOT) and not re.search(r"(lot|batch)::Refusal::held", text)
-            if name.endswith(".cpp") and not name.startswith(tuple(owners)) and not other_kind and (found := re.search(pattern, text)):
+            checked = name.endswith(".cpp") or any(owner.endswith(".hpp") for owner in owners)
+            if checked and not name.startswith(tuple(owners)) and not other_kind and (found := re.search(pattern, text)):
                 findings.append(f"{name}: has {found[0]}; {advice}")
     count = sum(len(re.findall(r"\.(starts|ends)_with\(", text)) for name, text in sources.items() if name.startswith("actors/"))
     if count != PREFIX_TESTS_MAX:

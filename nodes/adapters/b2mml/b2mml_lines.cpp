@@ -1,6 +1,7 @@
 // An assembly in an output lists its inputs. An assembly of the line's own material lists its lots
 // or containers. Any other assembly stays unread, which keeps the document for a person.
 #include "nodes/adapters/b2mml/b2mml_lines.hpp"
+#include "actors/common/lot_number.hpp"
 
 #include <algorithm>
 
@@ -98,7 +99,8 @@ std::string number_in_order(translation& t, element line, const std::string& num
                             const std::string& material) {
   if (number.empty() || !is_output(use_of(t, line))) return number;
   const auto order = order_of_line(t, line);
-  const auto own = number + '@' + (material.empty() ? order.text("material") : material);
+  const auto own =
+      actors::qualified_lot(number, material.empty() ? order.text("material") : material);
   return order.text("batch") == own ? own : number;
 }
 

@@ -1,5 +1,6 @@
 // Numbers of different companies can collide, so a product that is a material narrows each search.
 #include "nodes/adapters/epcis/epcis_lots.hpp"
+#include "actors/common/lot_number.hpp"
 
 #include <algorithm>
 
@@ -59,7 +60,7 @@ std::vector<named_lot> lot_finder::lots_of(const trade_item& item, by_source sou
   if (!item.batch.empty()) return {{item.batch, t_.state("batch", item.batch)}};
   const auto material = material_of(item.product);
   std::map<std::string, bool> ids{{item.lot, true}};  // true for a number of the lot's own
-  if (!material.empty()) ids[item.lot + '@' + material] = true;
+  if (!material.empty()) ids[actors::qualified_lot(item.lot, material)] = true;
   for (const auto& id : t_.find_all("batch", "erp_id", item.lot)) ids[id] = true;
   if (sources != by_source::none)
     for (const auto& id : lots_with_source(item.lot)) ids.try_emplace(id, false);
@@ -99,7 +100,7 @@ bool lot_finder::is_ours(const std::string& place) const {
 }
 
 bool has_number(const named_lot& lot, const std::string& number) {
-  return is_one_of(lot.id, {number, number + '@' + lot.known.text("material")});
+  return is_one_of(lot.id, {number, actors::qualified_lot(number, lot.known.text("material"))});
 }
 
 std::string numbers_of(const trade_item& item) {

@@ -1,6 +1,7 @@
 // Reads a lot with the same rules that stock reconciliation applies to the ERP.
 #include "nodes/adapters/kit/plant_lot.hpp"
 
+#include "actors/common/lot_number.hpp"
 #include "actors/inventory/stock.hpp"
 #include "actors/inventory/stock_reconciliation_parts.hpp"
 #include "schemas/json.hpp"
@@ -68,12 +69,17 @@ result<plant_lot> match_plant_lot(plant_reader& plant, const std::string& number
   if (!aliases) return aliases.error();
   for (const auto& id : *aliases)
     if (auto alias = read_plant_lot(plant, id); !alias || alias->material == material) return alias;
-  // A lot that the ERP has renumbered keeps its id, so that id is taken too.
-  while (lot && !lot->material.empty()) {
-    lot = read_plant_lot(plant, lot->id + '@' + material);
-    if (lot && lot->material == material && (!can_renumber || lot->number == lot->id)) break;
-  }
-  return lot;
+  if (lot->material.empty()) return lot;
+  const auto id = actors::lot_id_for(number, material, [&](const std::string& candidate) {
+    using enum actors::lot_id_use;
+    if (candidate == number) return other_lot;
+    lot = read_plant_lot(plant, candidate);
+    if (!lot || lot->material.empty()) return unused;
+    // A lot that the ERP has renumbered keeps its id, so that id is taken too.
+    return lot->material == material && (!can_renumber || lot->number == candidate) ? this_lot
+                                                                                    : other_lot;
+  });
+  return !lot || lot->id == id ? lot : read_plant_lot(plant, id);
 }
 
 }  // namespace millrace::connectors
