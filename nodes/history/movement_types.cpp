@@ -1,43 +1,94 @@
-// SAP's codes are those of its standard customizing (table T156).
+// SAP's codes get their types from the table that the SAP connector uses.
 #include "nodes/history/movement_types.hpp"
 
 #include <algorithm>
-#include <charconv>
 
+#include "nodes/adapters/sap/movement_codes.hpp"
 #include "nodes/history/columns.hpp"
 
 namespace millrace::past {
 namespace {
 
 using form = movement_type::form;
+using connectors::sap::movement_code;
+using history_import::Custody;
 
 constexpr auto known_types = std::to_array<movement_type>({
-    {"receipt", "105 109 501 503 505 511 goodsin purchase received wareneingang", action::receipt},
-    {"goods_receipt", "101", action::receipt, form::goods_receipt},
-    {"output", "131 521 523 525 531 545 production produced made produktion", action::output},
-    {"issue", "201 221 241 261 281 291 543 consumption consumed used usage verbrauch",
-     action::issue},
-    {"shipment", "251 601 633 dispatch despatch delivery sale shipped goodsout versand",
+    {"receipt", "goodsin purchase received wareneingang purchasereceipt purchaseinvoice",
+     action::receipt},
+    {"goods_receipt", "", action::receipt, form::goods_receipt},
+    {"output", "production produced made produktion", action::output},
+    {"issue", "consumption consumed used usage verbrauch", action::issue},
+    {"shipment",
+     "dispatch despatch delivery sale shipped goodsout versand deliverynote salesinvoice",
      action::departure},
-    {"customer_return", "451 651 653 655 657 kundenretoure", action::customer_return},
-    {"supplier_return", "122 161 vendorreturn rücklieferung", action::supplier_return},
-    {"scrap", "551 553 555 scrapped waste ausschuss", action::scrap},
-    {"sample", "331 333 335 probe", action::sample},
-    {"count", "adjustment inventur", action::count},
-    {"count_gain", "561 563 565 701 703 707 712 714 716 718", action::count, form::plain, 1},
-    {"count_loss", "562 564 566 702 704 708 711 713 715 717", action::count, form::plain, -1},
-    {"transfer",
-     "309 311 321 323 325 341 343 349 411 413 415 453 455 457 459 541 631 umlagerung umbuchung",
-     action::count, form::transfer},
-    {"other_plant", "301 303 305 351 641 643 645 647", action::count, form::other_plant},
-    {"ignore", "103 107 124 313 315", action::count, form::ignored},
+    {"customer_return", "kundenretoure", action::customer_return},
+    {"supplier_return", "vendorreturn rücklieferung", action::supplier_return},
+    {"scrap", "scrapped waste ausschuss", action::scrap},
+    {"sample", "probe", action::sample},
+    {"count", "adjustment inventur stockreconciliation", action::count},
+    {"count_gain", "", action::count, form::plain, 1},
+    {"count_loss", "", action::count, form::plain, -1},
+    {"transfer", "umlagerung umbuchung stockentry", action::count, form::transfer},
+    {"other_plant", "", action::count, form::other_plant},
+    {"ignore", "", action::count, form::ignored},
 });
 
-const movement_type* type_with(const std::string& word) {
-  const auto found = std::ranges::find_if(known_types, [&](const movement_type& one) {
-    return plain_name(one.name) == word || is_among(word, one.words);
-  });
-  return found == known_types.end() ? nullptr : &*found;
+std::optional<movement_code> sap_code_in(std::string_view text) {
+  if (text.ends_with(".0")) text.remove_suffix(2);
+  return connectors::sap::find_movement_code(text.size() == 3 ? std::string(text)
+                                                              : plain_name(text));
+}
+
+std::string_view type_name_of(const movement_code& code) {
+  using party = movement_code::party;
+  switch (code.with) {
+    case party::supplier:
+      return code.is_receipt() ? "receipt" : "supplier_return";
+    case party::order:
+      return "goods_receipt";
+    case party::production:
+    case party::account:
+      return code.is_receipt() ? "output" : "issue";
+    case party::customer:
+    case party::sale:
+      return code.is_receipt() ? "customer_return" : "shipment";
+    case party::subcontractor:
+    case party::other_plant:
+      return "other_plant";
+    case party::scrap:
+      return "scrap";
+    case party::sample:
+      return "sample";
+    case party::count:
+    case party::opening:
+      return code.from.empty() ? "count_gain" : "count_loss";
+    case party::same_plant:
+    case party::other_owner:
+      return code.outside == movement_code::away::no ? "transfer" : "ignore";
+    case party::none:
+      break;
+  }
+  return "ignore";
+}
+
+typed_movement typed_by(const movement_code& code) {
+  using away = movement_code::away;
+  using party = movement_code::party;
+  // A pick-up does not cancel the fill-up, because the customer has had the goods.
+  const bool is_pick_up =
+      code.with == party::customer && code.outside == away::second_line && code.reverses;
+  const auto name = is_pick_up ? std::string_view("customer_return") : type_name_of(code);
+  typed_movement out{&*std::ranges::find(known_types, name, &movement_type::name)};
+  out.reverses = code.reverses && !is_pick_up && out.type->direction == 0;
+  out.is_one_step = code.with == party::other_plant && code.is_transfer();
+  out.needs_customer = code.with == party::sale;
+  if (code.outside == away::at_customer) out.custody = Custody::at_customer;
+  if (code.outside == away::at_subcontractor) out.custody = Custody::at_subcontractor;
+  if (code.outside != away::second_line || code.is_transfer()) return out;
+  out.own_sign = static_cast<std::int8_t>(code.reverses ? 1 : -1);
+  if (code.with != party::other_plant) out.custody = Custody::handed_over;
+  return out;
 }
 
 }  // namespace
@@ -45,20 +96,41 @@ const movement_type* type_with(const std::string& word) {
 std::span<const movement_type> movement_types() { return known_types; }
 
 std::optional<typed_movement> movement_type_named(std::string_view text) {
-  if (text.ends_with(".0")) text.remove_suffix(2);
+  if (const auto code = sap_code_in(text)) return typed_by(*code);
   const auto word = plain_name(text);
-  if (const auto* type = type_with(word)) return typed_movement{type};
-  int code = 0;
-  if (std::from_chars(word.data(), word.data() + word.size(), code).ptr !=
-      word.data() + word.size())
-    return std::nullopt;
-  const auto* reversed = type_with(std::to_string(code - 1));
-  if (reversed == nullptr || reversed->direction != 0) return std::nullopt;
-  return typed_movement{reversed, true};
+  for (const auto& one : known_types)
+    if (!word.empty() && (plain_name(one.name) == word || is_among(word, one.words)))
+      return typed_movement{&one};
+  return std::nullopt;
+}
+
+std::optional<typed_movement> chosen_movement(std::string_view value, std::string_view meaning) {
+  if (const auto code = connectors::sap::find_movement_code(meaning)) return typed_by(*code);
+  constexpr std::string_view suffix = "_reversal";
+  const bool reverses = meaning.ends_with(suffix);
+  if (reverses) meaning.remove_suffix(suffix.size());
+  const auto* type = std::ranges::find(known_types, meaning, &movement_type::name);
+  if (type == known_types.end()) return std::nullopt;
+  if (const auto code = sap_code_in(value))
+    if (const auto usual = typed_by(*code); usual.type == type && usual.reverses == reverses)
+      return usual;
+  return typed_movement{type, reverses};
+}
+
+bool is_outdated_meaning(std::string_view value, std::string_view meaning) {
+  const auto code =
+      is_among(meaning, "transfer transfer_reversal") ? sap_code_in(value) : std::nullopt;
+  return code && typed_by(*code).custody == Custody::handed_over;
+}
+
+Custody custody_of(std::string_view special_stock) {
+  if (special_stock == "O") return Custody::at_subcontractor;
+  return special_stock == "W" || special_stock == "V" ? Custody::at_customer : Custody::plant;
 }
 
 bool stops_stock(std::string_view code) {
-  return is_among(code, "322 342 344 350 457 459 503 505 523 525 563 565 651 655 657");
+  const auto known = sap_code_in(code);
+  return known && !known->to.empty() && known->to != "*" && known->to != "unrestricted";
 }
 
 std::string_view kind_of_location(std::string_view name) {

@@ -18,7 +18,7 @@ struct movement_type {
     ignored
   };
   std::string_view name;   // as a user chooses it
-  std::string_view words;  // its codes. SAP's next number reverses it
+  std::string_view words;  // other names for it
   action what = action::count;
   form is = form::plain;
   int direction = 0;  // of a count that has no sign
@@ -28,9 +28,22 @@ struct movement_type {
 struct typed_movement {
   const movement_type* type;
   bool reverses = false;
+  // The rest is known only for SAP's codes.
+  history_import::Custody custody = history_import::Custody::plant;
+  /// If stock in transit or at a partner may have a second line, the sign of the plant's own line.
+  std::int8_t own_sign = 0;
+  bool is_one_step = false;     // one document has the lines of both plants
+  bool needs_customer = false;  // without one it is an issue
 };
 /// By a code, a word, or the name of a type.
 [[nodiscard]] std::optional<typed_movement> movement_type_named(std::string_view text);
+/// The type of a row, for the `meaning` that was chosen for its `value`: a type's name, or a code.
+[[nodiscard]] std::optional<typed_movement> chosen_movement(std::string_view value,
+                                                            std::string_view meaning);
+/// Whether version 0.4 has saved this meaning with its choices, and it loses a partner.
+[[nodiscard]] bool is_outdated_meaning(std::string_view value, std::string_view meaning);
+/// Who has the stock with this special stock indicator of SAP.
+[[nodiscard]] history_import::Custody custody_of(std::string_view special_stock);
 
 inline constexpr std::array<std::string_view, 7> location_kinds{
     "internal", "supplier", "customer", "production", "count", "scrap", "other_plant"};

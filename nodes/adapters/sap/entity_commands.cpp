@@ -5,6 +5,7 @@
 #include "nodes/adapters/kit/erp_unbooked_inputs.hpp"
 #include "nodes/adapters/kit/snapshots.hpp"
 #include "nodes/adapters/kit/standard_values.hpp"
+#include "nodes/adapters/sap/movement_codes.hpp"
 #include "nodes/adapters/sap/postings.hpp"
 #include "nodes/adapters/sap/restores.hpp"
 #include "nodes/adapters/sap/sap_connector.hpp"
@@ -353,13 +354,27 @@ void leave_inspection(translation& t, const erp_movement& m, const json_value& f
   restate_stock(t, m, from, to);
 }
 
+movement_code meaning_of(const std::string& code) {
+  return find_movement_code(code).value_or(movement_code{0, movement_code::party::none, "", ""});
+}
+
+std::string write_off_of(const movement_code& code) {
+  using party = movement_code::party;
+  if (code.with == party::scrap) return "scrap";
+  if (code.with == party::sample) return "sample";
+  const bool has_partner = code.with == party::supplier || code.with == party::other_plant ||
+                           code.with == party::customer;
+  const bool corrects = code.with == party::order || (has_partner && code.from.empty());
+  return code.reverses && corrects ? "correction" : "";
+}
+
 void read_transfer(translation& t, const json_value& item, const erp_movement& m,
                    const movement_type& type) {
   if (flagged(item, "IsAutomaticallyCreated")) return t.filter("The second line of a transfer.");
   if (m.lot.material.empty()) return t.wait("Lot " + m.lot.id + " has not been received yet.");
   auto from = item.text("StorageLocation"), to = item.text("IssuingOrReceivingStorageLoc");
   if (to.empty()) to = from;
-  if (is_one_of(type.type, {"312", "324", "326"})) std::swap(from, to);
+  if (is_one_of(type.type, {"312", "324", "326", "456"})) std::swap(from, to);
   if (type.from == "quality_inspection" && type.to != type.from)
     return leave_inspection(t, m, stock_at(type.from, from), stock_at(type.to, to));
   auto body =
@@ -385,9 +400,7 @@ erp_movement movement_of(translation& t, const json_value& item, const plant_lot
   m.id = t.key();
   m.document = document_name(item);
   m.reason = "Movement type " + item.text("GoodsMovementType") + " in SAP";
-  if (is_one_of(code, {"551", "552", "553", "554", "555", "556"})) m.write_off = "scrap";
-  if (is_one_of(code, {"331", "332", "333", "334", "335", "336"})) m.write_off = "sample";
-  if (is_one_of(code, {"102", "123", "162", "352", "602", "642"})) m.write_off = "correction";
+  m.write_off = write_off_of(meaning_of(code));
   m.location = item.text("StorageLocation");
   m.stock = stock_type_of(item.text("InventoryStockType"));
   m.posting_date = iso_date(item.text("PostingDate"));
@@ -443,14 +456,31 @@ void read_own_item(translation& t, const json_value& item, const plant_lot& lot)
   restate_stock(t, m, stock_at("unrestricted", m.location), stock_at(booked, m.location));
 }
 
-counterpart other_end_of(const std::string& code) {
-  if (code == "601" || code.starts_with("65")) return counterpart::customer;
-  if (is_one_of(code, {"351", "641"})) return counterpart::other_site;
-  if (is_one_of(code, {"122", "161"})) return counterpart::supplier;
-  if (is_one_of(code, {"261", "521", "523", "525", "531"})) return counterpart::production;
-  return is_one_of(code, {"201", "701", "702", "704", "708", "711", "713", "715", "717"})
-             ? counterpart::unknown
-             : counterpart::explained;
+counterpart other_end_of(const movement_code& code) {
+  using party = movement_code::party;
+  // Of the gains, only 701 counts a new lot in. The others may reverse a loss.
+  if (code.with == party::count && (code.to.empty() || code.number == 701))
+    return counterpart::unknown;
+  if (code.reverses) return counterpart::explained;
+  if (code.with == party::customer) return counterpart::customer;
+  if (code.with == party::other_plant) return counterpart::other_site;
+  if (code.with == party::supplier && !code.is_receipt()) return counterpart::supplier;
+  if (code.with == party::production) return counterpart::production;
+  return code.with == party::account ? counterpart::unknown : counterpart::explained;
+}
+
+/// The type as which the item is booked.
+std::string booked_type(const json_value& item, const std::string& code) {
+  const auto meaning = meaning_of(code);
+  if (meaning.with != movement_code::party::sale || item.text("Customer").empty())
+    return equivalent_type(code);
+  return meaning.reverses ? "602" : "601";
+}
+
+bool has_shipped_to(translation& t, const plant_lot& lot, const std::string& customer) {
+  return std::ranges::any_of(t.rows("batch", lot.id, "shipped"), [&](const json_value& row) {
+    return row.text("customer") == customer && !row.has("reversed_at");
+  });
 }
 
 /// An item of another plant, or of stock that is not in the plant's own storage locations.
@@ -470,7 +500,12 @@ void read_item_elsewhere(translation& t, const json_value& item, const plant_lot
   if (lot.material.empty() || item.text("Batch").empty())
     return t.filter("The plant does not have this lot.");
   const auto type = movement_type_of(code);
-  if (flagged(item, "IsAutomaticallyCreated") || is_one_of(code, {"351", "352", "641", "642"}) ||
+  const auto meaning = meaning_of(code);
+  if (meaning.outside == movement_code::away::at_customer &&
+      has_shipped_to(t, lot, unpadded(item.text("Customer"))))
+    return t.filter("Recalls already name the customer who has this stock.");
+  if (flagged(item, "IsAutomaticallyCreated") ||
+      meaning.outside == movement_code::away::second_line ||
       (type && !type->from.empty() && !type->to.empty() &&
        is_one_of(item.text("IssgOrRcvgBatch"), {"", item.text("Batch")}) &&
        is_one_of(item.text("IssgOrRcvgMaterial"), {"", item.text("Material")})))
@@ -509,7 +544,8 @@ void read_movement(translation& t, const json_value& item, const plant_lot& lot,
     if (entry.starts_with(code + '=')) code = entry.substr(code.size() + 1);
   if (flagged(item, "own")) return read_own_item(t, item, lot);
   if (moves_no_stock(code)) return t.filter("Movement type " + code + " changes no usable stock.");
-  code = equivalent_type(code);
+  code = booked_type(item, code);
+  const auto meaning = meaning_of(code);
   const auto suffix = admit_fact(t, item);
   if (flagged(item, "reverses_own"))
     return t.reject(
@@ -537,7 +573,7 @@ void read_movement(translation& t, const json_value& item, const plant_lot& lot,
   if (m.stock.empty()) m.stock = type->from + type->to;
   if (m.stock == "*") return t.reject("The item has no known InventoryStockType.");
   m.inbound = type->from.empty();
-  m.other_end = other_end_of(code);
+  m.other_end = other_end_of(meaning);
   m.party = unpadded(item.text(m.other_end == counterpart::customer     ? "Customer"
                                : m.other_end == counterpart::other_site ? "IssuingOrReceivingPlant"
                                                                         : "Supplier"));
@@ -552,14 +588,12 @@ void read_movement(translation& t, const json_value& item, const plant_lot& lot,
        lot.material.empty() || !receipt_in(t, lot.id, m.id).is_null()))
     m.receipt = receipt_fields(t, item);
   if (code == "601" && !lot.material.empty() && read_issue_of_shipment(t, item, m, line)) return;
-  if (!m.inbound && m.other_end == counterpart::customer && code != "601")
-    m.other_end = counterpart::explained;  // the reversal of a return
   if (is_one_of(code, {"101", "531"})) m.order = unpadded(item.text("ManufacturingOrder"));
   if (is_one_of(code, {"261", "262"})) {
     m.issued_to = unpadded(item.text("ManufacturingOrder"));
     if (m.issued_to.empty()) m.issued_to = actors::no_erp_order;
   }
-  if (is_one_of(code, {"201", "202"})) m.issued_to = "cost-centre";
+  if (meaning.with == movement_code::party::account) m.issued_to = "cost-centre";
   apply_movement(t, m);
   link_order(t, item, m);
 }

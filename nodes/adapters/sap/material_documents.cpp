@@ -1,85 +1,33 @@
-// A reversal type is the next number after its movement type, and moves the other way.
+// Millrace finds its own documents again by their ReferenceDocument.
 #include "nodes/adapters/sap/material_documents.hpp"
 
 #include "nodes/adapters/kit/plant_lot.hpp"
+#include "nodes/adapters/sap/movement_codes.hpp"
 #include "nodes/common/wall_clock.hpp"
 #include "schemas/time_zone.hpp"
 
 namespace millrace::connectors::sap {
 
 std::optional<movement_type> movement_type_of(const std::string& type) {
-  const std::string usable = "unrestricted", inspection = "quality_inspection", blocked = "blocked";
-  static const std::vector<movement_type> known{{"101", "", "*", ""},
-                                                {"105", "", "*", ""},
-                                                {"122", "*", "", ""},
-                                                {"161", "*", "", ""},
-                                                {"201", usable, "", "03"},
-                                                {"261", usable, "", ""},
-                                                {"301", usable, usable, "04"},
-                                                {"309", usable, usable, "04"},
-                                                {"311", usable, usable, "04"},
-                                                {"321", inspection, usable, "04"},
-                                                {"323", inspection, inspection, "04"},
-                                                {"325", blocked, blocked, "04"},
-                                                {"331", inspection, "", "03"},
-                                                {"333", usable, "", "03"},
-                                                {"335", blocked, "", "03"},
-                                                {"343", blocked, usable, "04"},
-                                                {"349", blocked, inspection, "04"},
-                                                {"351", "*", "", ""},
-                                                {"453", "returns", usable, "04"},
-                                                {"457", "returns", inspection, "04"},
-                                                {"459", "returns", blocked, "04"},
-                                                {"501", "", "*", ""},
-                                                {"503", "", inspection, ""},
-                                                {"505", "", blocked, ""},
-                                                {"521", "", "*", ""},
-                                                {"523", "", inspection, ""},
-                                                {"525", "", blocked, ""},
-                                                {"531", "", usable, ""},
-                                                {"551", usable, "", "03"},
-                                                {"553", inspection, "", "03"},
-                                                {"555", blocked, "", "03"},
-                                                {"561", "", usable, ""},
-                                                {"563", "", inspection, ""},
-                                                {"565", "", blocked, ""},
-                                                {"601", usable, "", ""},
-                                                {"641", usable, "", ""},
-                                                {"651", "", "returns", ""},
-                                                {"653", "", usable, ""},
-                                                {"655", "", inspection, ""},
-                                                {"657", "", blocked, ""},
-                                                {"701", "", usable, ""},
-                                                {"703", "", inspection, ""},
-                                                {"707", "", blocked, ""},
-                                                {"711", usable, "", ""},
-                                                {"713", inspection, "", ""},
-                                                {"715", "returns", "", ""},
-                                                {"717", blocked, "", ""}};
-  const auto reversed = std::to_string(json_value(type.size() == 3 ? type : "").integer() - 1);
-  for (const auto& one : known) {
-    if (one.type == type) return one;
-    if (one.type == reversed) return movement_type{type, one.to, one.from, one.code};
-  }
-  return std::nullopt;
+  using party = movement_code::party;
+  const auto code = find_movement_code(type);
+  if (!code || code->like != 0 || code->with == party::none) return std::nullopt;
+  // The connector has no special stock, and follows a restriction as the status of a batch.
+  if (code->with == party::other_owner || code->outside >= movement_code::away::at_customer ||
+      code->from == "restricted" || code->to == "restricted")
+    return std::nullopt;
+  return movement_type{type, std::string(code->from), std::string(code->to),
+                       std::string(code->api_code)};
 }
 
 std::string equivalent_type(const std::string& type) {
-  static const std::map<int, int> same{
-      {109, 105},                                                              // goods receipt
-      {221, 201}, {231, 201}, {241, 201}, {251, 201}, {281, 201}, {291, 201},  // to an account
-      {303, 641}, {541, 641}, {643, 641}, {645, 641}, {647, 641},              // to another site
-      {305, 501}, {511, 501}, {581, 531},                                      // other receipts
-      {313, 311}, {451, 651}, {621, 601}, {631, 601}, {661, 161}};
-  const auto number = static_cast<int>(json_value(type.size() == 3 ? type : "").integer());
-  const int reversal = number % 2 == 0 ? 1 : 0;
-  const auto found = same.find(number - reversal);
-  return found == same.end() ? type : std::to_string(found->second + reversal);
+  const auto code = find_movement_code(type);
+  return code && code->like != 0 ? std::to_string(code->like) : type;
 }
 
 bool moves_no_stock(const std::string& type) {
-  // Goods-receipt blocked stock, and the second step of a transfer that 313 has made in one.
-  return is_one_of(type, {"103", "104", "107", "108", "124", "125", "315", "316"});
+  const auto code = find_movement_code(type);
+  return code && code->with == movement_code::party::none;
 }
 
 std::string stock_type_of(const std::string& code) {
