@@ -43,7 +43,8 @@ class Model(unittest.TestCase):
             self.assertEqual({one["batch"]: int(one["balance"]["in_stock"]) for one in got["batches"]},
                              {one.number: one.stock for one in lot.products()})
             self.assertEqual(sorted((one["batch"], one["customer"], int(one["quantity"])) for one in got["shipments"]), lot.shipments())
-            self.assertEqual([doubt["cause"] for doubt in got["doubts"]], ["count_loss"] * (lot in past.lost), got["incomplete"])
+            causes = ["count_loss"] * (lot in past.lost) + ["history_ended"] * any(one.stock for one in lot.products())
+            self.assertCountEqual([doubt["cause"] for doubt in got["doubts"]], causes, got["incomplete"])
             self.assertEqual(sum(int(one["balance"]["unexplained"]) for one in got["batches"]), 40 * (lot in past.lost))
         found = review(self.cluster, plant)
         self.assertEqual((found["supplier_lots"], found["accounted"]), (len(past.bought), len(past.bought) - len(past.lost)))
