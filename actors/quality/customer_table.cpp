@@ -22,11 +22,13 @@ lines sum_sent(const std::vector<customer_goods>& sent) {
   struct sum {
     decimal unnamed;
     std::set<std::string> serials;  // a hold can learn of a unit twice
+    bool not_recorded = false;
   };
   std::map<std::tuple<std::string, std::string, std::string, std::string>, sum> sums;
   for (const auto& one : sent) {
     auto& to = sums[{one.customer, one.material, one.unit, one.plant}];
     if (one.serials.empty()) to.unnamed += one.quantity;
+    to.not_recorded |= one.serials.empty() && one.quantity.is_zero();
     to.serials.insert(one.serials.begin(), one.serials.end());
   }
   lines out;
@@ -34,6 +36,7 @@ lines sum_sent(const std::vector<customer_goods>& sent) {
     const auto& [customer, material, unit, plant] = key;
     out.push_back({plant, customer, material, unit,
                    total.unnamed + decimal::from_units(std::ssize(total.serials))});
+    out.back().not_recorded = total.not_recorded;
   }
   return out;
 }
@@ -98,7 +101,8 @@ void add_record(std::span<customer_line> of_customer, const customer_record& rec
     for (const auto& one : of_customer)
       if (product_of(one) == product_of(line) && (!has_shipped || one.plant == record.plant))
         sent += one.sent;
-    if (row.lists_products && product.sent < sent) continue;
+    const bool is_new = line.not_recorded && found == row.products.end();
+    if (row.lists_products && (is_new || product.sent < sent)) continue;
     const bool is_later = product.informed_at.given();
     line.informed_at = is_later ? product.informed_at : row.informed_at;
     line.replied_at = is_later ? product.replied_at : row.replied_at;
@@ -141,7 +145,9 @@ std::vector<customer_line> customer_table(const std::vector<customer_goods>& sen
   }
   for (auto& line : table) {
     const auto back = std::max(line.returned, line.returned_as_recorded.value_or(decimal()));
-    const auto rest = std::max(decimal(), line.sent - back);
+    const auto out =
+        line.not_recorded ? std::max(line.sent, line.on_hand.value_or(decimal())) : line.sent;
+    const auto rest = std::max(decimal(), out - back);
     line.open = rest - std::min(rest, line.destroyed.value_or(decimal()));
   }
   return table;

@@ -31,8 +31,12 @@ struct customer_line {
   decimal open = {};  // sent, less the larger of the two returns, less destroyed
   timestamp informed_at = {}, replied_at = {};
   std::string method = {}, by = {}, note = {};
+  /// A shipment was imported without its quantity, so only `on_hand` says how much is out there.
+  bool not_recorded = false;
 
-  [[nodiscard]] bool is_open() const { return !informed_at.given() || open.is_positive(); }
+  [[nodiscard]] bool is_open() const {
+    return !informed_at.given() || open.is_positive() || (not_recorded && !on_hand);
+  }
 };
 
 /// A lot reports a departure again when its hold grows. The result has each departure once.

@@ -160,7 +160,7 @@ std::string note_product(step& s, const process::InformCustomerT& c, process::Cu
   const auto& meant = products.front();
   for (const auto& [name, quantity] :
        {std::pair{"on_hand", c.on_hand.get()}, {"destroyed", c.destroyed.get()}})
-    if (quantity != nullptr && *quantity > meant.sent)
+    if (quantity != nullptr && !meant.not_recorded && *quantity > meant.sent)
       return '`' + std::string(name) + "` exceeds the " + meant.sent.to_string() + ' ' +
              meant.unit + " of this hold that " + c.customer +
              " has got. If more was sent, report that first.";

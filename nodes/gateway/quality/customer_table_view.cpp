@@ -20,6 +20,7 @@ json_value line_json(const actors::customer_line& line) {
                                       {"returned", line.returned.to_string()},
                                       {"open", line.open.to_string()},
                                       {"status", status_of(line)}});
+  if (line.not_recorded) out.set("not_recorded", true);
   for (const auto& [name, text] : {std::pair{"customer", &line.customer},
                                    {"method", &line.method},
                                    {"by", &line.by},

@@ -34,6 +34,7 @@ class customer_table_view {
 inline constexpr const char* customer_line_type = R"({plant, customer?, material, unit,
     sent: DecimalString, informed_at?: Time, method?, by?, replied_at?: Time,
     on_hand?: DecimalString, returned: DecimalString "As the warehouse has booked it",
+    not_recorded?: boolean "Some shipments have no quantity, so more than this was sent",
     returned_as_recorded?: DecimalString "By inform-customer", destroyed?: DecimalString,
     open: DecimalString "Sent, less the larger of the two returns, less destroyed",
     status: `not_informed`|`informed`|`replied`|`settled`, note?})";
