@@ -52,6 +52,22 @@ result<std::string> signature_of(const std::string& name, EVP_PKEY* key, std::st
   return out;
 }
 
+result<key_ptr> private_key_in(const std::string& name, std::string_view pem) {
+  const bio_ptr in(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())), &BIO_free);
+  const auto no_passphrase = [](char*, int, int, void*) { return -1; };  // a node must not prompt
+  key_ptr key(in ? PEM_read_bio_PrivateKey(in.get(), nullptr, no_passphrase, nullptr) : nullptr,
+              &EVP_PKEY_free);
+  if (key && EVP_PKEY_id(key.get()) == EVP_PKEY_ED25519) return key;
+  ERR_clear_error();  // this thread's TLS connections read the same queue
+  return no_key(name, "holds no unencrypted private Ed25519 key in PEM");
+}
+
+std::string written_pem(const bio_ptr& written) {
+  std::string out(BIO_ctrl_pending(written.get()), '\0');
+  BIO_read(written.get(), out.data(), static_cast<int>(out.size()));
+  return out;
+}
+
 }  // namespace
 
 result<key_pair> make_key() {
@@ -62,12 +78,7 @@ result<key_pair> make_key() {
           1 ||
       PEM_write_bio_PUBKEY(open.get(), key.get()) != 1)
     return no_key("a new key", "cannot be generated");
-  const auto text_of = [](const bio_ptr& written) {
-    std::string out(BIO_ctrl_pending(written.get()), '\0');
-    BIO_read(written.get(), out.data(), static_cast<int>(out.size()));
-    return out;
-  };
-  return key_pair{text_of(secret), text_of(open)};
+  return key_pair{written_pem(secret), written_pem(open)};
 }
 
 result<std::string> sign(const std::string& key_file, std::string_view text) {
@@ -78,14 +89,18 @@ result<std::string> sign(const std::string& key_file, std::string_view text) {
 
 result<std::string> sign_with_pem(const std::string& name, std::string_view pem,
                                   std::string_view text) {
-  const bio_ptr in(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())), &BIO_free);
-  const auto no_passphrase = [](char*, int, int, void*) { return -1; };  // a node must not prompt
-  const key_ptr key(
-      in ? PEM_read_bio_PrivateKey(in.get(), nullptr, no_passphrase, nullptr) : nullptr,
-      &EVP_PKEY_free);
-  if (key && EVP_PKEY_id(key.get()) == EVP_PKEY_ED25519) return signature_of(name, key.get(), text);
-  ERR_clear_error();  // this thread's TLS connections read the same queue
-  return no_key(name, "holds no unencrypted private Ed25519 key in PEM");
+  const auto key = private_key_in(name, pem);
+  if (!key) return key.error();
+  return signature_of(name, key->get(), text);
+}
+
+result<std::string> public_pem_of(const std::string& name, std::string_view pem) {
+  const auto key = private_key_in(name, pem);
+  if (!key) return key.error();
+  const bio_ptr out(BIO_new(BIO_s_mem()), &BIO_free);
+  if (!out || PEM_write_bio_PUBKEY(out.get(), key->get()) != 1)
+    return no_key(name, "has no public key");
+  return written_pem(out);
 }
 
 result<bool> is_signed_by(const std::string& key_file, std::string_view text,

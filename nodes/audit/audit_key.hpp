@@ -15,8 +15,10 @@ inline constexpr std::size_t signature_bytes = 64;
 struct key_pair {
   std::string private_pem, public_pem;
 };
-/// A new key, for the demo. Error: audit.key.
+/// A new key. Error: audit.key.
 [[nodiscard]] result<key_pair> make_key();
+/// The public half of a private key. `name` stands for the key in the error audit.key.
+[[nodiscard]] result<std::string> public_pem_of(const std::string& name, std::string_view pem);
 
 /// 64 bytes. Error: audit.key (no private Ed25519 key in the file, or others may read it).
 [[nodiscard]] result<std::string> sign(const std::string& key_file, std::string_view text);

@@ -110,6 +110,8 @@ result<void> install_endpoints(world& w, const std::vector<scenario_system>& sys
           {{"url", w.simulator_url(one->name)}, {"secrets", json_value().push("signing-key")}});
       if (!one->mapping.empty()) settings.set("mapping", simulator::built_in_mapping(one->mapping));
       post("plants/" + site + "/endpoints", rest_endpoint(system, system, settings).dump(), "ops");
+      post("plants/" + site + "/bind-system",
+           json_value::make_object({{"system", system}, {"adapter", "rest"}}).dump(), "ops");
     }
   }
   const auto items = json_value::make_object({{"mapping", items_mapping}});

@@ -170,6 +170,8 @@ class WireConformance(unittest.TestCase):
         self.post("/v1/clients/line/revoke", WHY)
         self.post("/v1/secrets/erp-token", WHY | {"value": "example"})
         self.send("GET", "/v1/secrets")
+        self.post("/v1/recall-drill-key", WHY)
+        self.send("GET", "/v1/recall-drill-key")
         self.post("/v1/secret-key/rotate", WHY)
         self.post("/v1/secrets/erp-token/remove", WHY | {"force": False})
         self.post("/v1/certificate-authority/start-rotation", WHY)

@@ -5,9 +5,13 @@
 
 namespace millrace::actors::doubts {
 
-bool plant_systems::may_have(System system) const {
-  return declared.empty() || std::ranges::count(declared, system) != 0 ||
+bool plant_systems::has(System system) const {
+  return std::ranges::count(declared, system) != 0 ||
          std::ranges::count(connections, system, &connection::system) != 0;
+}
+
+bool plant_systems::may_have(System system) const {
+  return has(system) || (declared.empty() && !has_only_files);
 }
 
 bool concerns(System system, question asked) {

@@ -36,8 +36,15 @@ struct plant_systems {
   history_start history = {};
   std::map<std::uint32_t, period> open_gaps = {};  // by the generation that started after each
   bool has_late_conflicts = false;                 // open ones, although all gaps are closed
+  /// It has imported its history, and has never declared or connected a system.
+  bool has_only_files = false;
 
-  /// False only if the plant has declared its systems without this one, and has no trace of it.
+  /// Whether the system is declared, connected or missing.
+  [[nodiscard]] bool has(System system) const;
+  [[nodiscard]] bool has_stock_system() const {
+    return has(System::erp) || has(System::wms) || has(System::mes);
+  }
+  /// False only if the plant has no trace of it, and has only files or has declared other systems.
   [[nodiscard]] bool may_have(System system) const;
 };
 

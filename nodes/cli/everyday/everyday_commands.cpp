@@ -20,7 +20,7 @@ namespace {
 struct drill_options {
   bool run = false;
   unsigned wait_s = 20;
-  std::vector<std::string> systems;
+  std::vector<std::string> systems, counts;
   std::string report, verify, key;
 };
 
@@ -150,6 +150,16 @@ result<int> run_drill(const everyday_options& o, const query_parameters& query) 
   request.set("wait_s", o.drill.wait_s);
   if (!o.session.plant.empty()) request.set("plant", o.session.plant);
   request.set("systems", json_value::array(o.drill.systems.begin(), o.drill.systems.end()));
+  json_value::array counts;
+  for (const auto& one : o.drill.counts) {
+    const auto equals = one.rfind('=');
+    const auto counted = parse_actor_name(one.substr(0, equals), {});
+    if (!counted || equals == std::string::npos)
+      return wrong_usage("--count takes PLANT/LOT=QUANTITY.");
+    counts.push_back(json_value::make_object(
+        {{"plant", counted->plant}, {"batch", counted->id}, {"quantity", one.substr(equals + 1)}}));
+  }
+  if (!counts.empty()) request.set("counts", std::move(counts));
   auto patient = o.session;
   patient.timeout_s += o.drill.wait_s;
   patient.starts_at_ready_node = true;
@@ -167,6 +177,9 @@ void add_drill_options(CLI::App& recall, everyday_options& o) {
       ->delimiter(',')
       ->allow_extra_args(false)
       ->check(CLI::IsMember({"erp", "wms", "mes"}))
+      ->needs(drill);
+  recall.add_option("--count", o.drill.counts, "counted stock as PLANT/LOT=QUANTITY; repeatable")
+      ->allow_extra_args(false)
       ->needs(drill);
   recall.add_option("--wait", o.drill.wait_s, "seconds to wait for the systems")
       ->check(CLI::Range(1, 45))

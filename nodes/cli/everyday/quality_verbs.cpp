@@ -105,6 +105,10 @@ void print_drill(const json_value& report) {
   print_section(report, "systems", "Stock in each system",
                 {"plant", "material", "system", "result", "as_of", "reason"});
   print_section(
+      report, "counts", "Counted stock",
+      {"plant", "batch", "serial", "millrace", "counted", "unit", "source", "as_of", "result"});
+  print_section(report, "history", "Imported history", {"plant", "last_day", "files"});
+  print_section(
       report, "differences", "Differences",
       {"plant", "batch", "system", "type", "location", "millrace", "reported", "unit", "cause"});
   terminal::line("");

@@ -125,7 +125,8 @@ result<int> show_recall(api_session& api, const std::string& view, const query_p
         "Mass balance",
         {"plant", "batch", "serial", "unit", "balance/entered", "balance/in_stock",
          "balance/in_transit", "balance/consumed", "balance/moved_to_lots", "balance/shipped",
-         "balance/scrapped", "balance/returned", "balance/unexplained", "balance/unposted"}},
+         "balance/scrapped", "balance/returned", "balance/unexplained", "balance/unposted",
+         "balance/not_recorded"}},
        {"batches",
         "Stock by location",
         {"plant", "batch", "location", "type", "quantity", "unit"},
@@ -150,12 +151,14 @@ result<int> show_recall(api_session& api, const std::string& view, const query_p
         "Possibly affected, and shipped",
         {"customer", "plant", "shipment", "batch", "serial", "quantity", "at"}},
        {"doubts", "Doubts", terminal::doubt_columns(), terminal::doubt_rows},
+       {"history", "Imported history", {"plant", "last_day", "files"}},
        {"inputs", "Limits of inputs", {"plant", "endpoint", "may_miss"}, limited_inputs},
        {"orders", "Orders", {"plant", "order", "relation", "batch", "quantity"}},
        {"allocations",
         "Allocations that would be revoked",
         {"customer", "plant", "shipment", "item", "batch", "quantity"}},
-       {"not_notified", "Systems that would not be notified", {"plant", "system"}}});
+       {"not_notified", "Systems that would not be notified", {"plant", "system"}},
+       {"without_systems", "Plants where only Millrace would block the stock", {"plant"}}});
 }
 
 result<int> show_trace_records(api_session& api, const query_parameters& query,

@@ -5,6 +5,8 @@
 
 #include "actors/system/client_set.hpp"
 #include "actors/system/secret_set.hpp"
+#include "nodes/audit/audit_key.hpp"
+#include "nodes/audit/drill_file.hpp"
 #include "nodes/common/utf8.hpp"
 #include "nodes/gateway/operator_request.hpp"
 #include "nodes/gateway/routes/route_table.hpp"
@@ -90,6 +92,20 @@ result<json_value> set_secret(const secret_call& in, const secret_set::StateT& s
        {"new_key", new_key},
        {"key_file", in.store.ring().file().string()},
        {"unconfirmed_nodes", unconfirmed_nodes(in.store.exchange().holders())}});
+}
+
+/// An existing key stays, because auditors verify earlier reports with it.
+result<json_value> create_drill_key(const secret_call& in, const secret_set::StateT& state) {
+  auto put = in;
+  put.name = audit::drill_key_secret;
+  if (std::ranges::any_of(state.secrets, [&](const auto& one) { return one.name == put.name; }))
+    return json_value::make_object({{"name", put.name}, {"created", false}});
+  const auto key = audit::make_key();
+  if (!key) return error{"config.invalid", key.error().detail};
+  put.body.set("value", key->private_pem);
+  auto stored = set_secret(put, state);
+  if (stored) stored->set("created", true);
+  return stored;
 }
 
 /// As "plant/endpoint".
@@ -334,6 +350,13 @@ void add_secret_routes(route_table& routes) {
               .response = "{values: integer, key_file, unconfirmed_nodes: integer[]}",
               .tag = "access"},
              secret_route(rotate_key, {"reason"}));
+  routes.add({.route = "POST /v1/recall-drill-key",
+              .summary = "Create the key that signs drill reports, unless the cluster has one",
+              .request = "{reason?}",
+              .response = R"({name, created: boolean, key_file?, unconfirmed_nodes?: integer[],
+                  new_key?: boolean "Keep a new copy of the key file"})",
+              .tag = "access"},
+             secret_route(create_drill_key, {"reason"}));
   add_authority_routes(routes);
 }
 

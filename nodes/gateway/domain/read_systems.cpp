@@ -9,6 +9,7 @@
 #include "nodes/gateway/endpoints/refusal_note.hpp"
 #include "nodes/gateway/feeds/feed_cursor.hpp"
 #include "nodes/services/endpoints/hold_verifier.hpp"
+#include "schemas/inventory/history_import_generated.h"
 #include "schemas/platform/endpoint_input_generated.h"
 #include "schemas/platform/plant_generated.h"
 #include "schemas/time_zone.hpp"
@@ -62,6 +63,22 @@ void take_endpoints(read_group& reads, plant_systems& out, const actor_view& v) 
   });
 }
 
+bool has_given_up_system(const actor_view& v) {
+  const auto* set = flatbuffers::GetRoot<endpoint_set::State>(v.state.data());
+  return set->missing_abandoned() != 0 || flatbuffers::VectorLength(set->abandoned()) != 0;
+}
+
+/// Opening stock comes from a system, so such a plant has more than files.
+void read_has_only_files(read_group& reads, plant_systems& out) {
+  const auto is_system = [](const auto& one) { return one.system != System::none; };
+  if (!out.declared.empty() || std::ranges::any_of(out.connections, is_system)) return;
+  reads.actor({out.plant, "history_import", "all"}, [&out](const actor_view& v) {
+    const auto imports = unpack_table<history_import::StateT>(v.state).imports;
+    out.has_only_files =
+        !imports.empty() && std::ranges::none_of(imports, &history_import::ImportT::opened);
+  });
+}
+
 timestamp first_movement_read(const endpoint_set::DefinitionT& endpoint) {
   const auto* protocol = connectors::find_connector(endpoint.connector);
   if (protocol == nullptr) return {};
@@ -107,8 +124,15 @@ void read_systems(read_group& reads, plant_systems& out) {
     for (const auto& one : unpack_table<plant::StateT>(v.state).systems)
       out.declared.push_back(one.system);
   });
+  const auto had_system = std::make_shared<bool>(false);
   reads.actor({out.plant, bindings::set_kind, bindings::set_id},
-              [&reads, &out](const actor_view& v) { take_endpoints(reads, out, v); });
+              [&reads, &out, had_system](const actor_view& v) {
+                *had_system = !v.state.empty() && has_given_up_system(v);
+                take_endpoints(reads, out, v);
+              });
+  reads.after([&reads, &out, had_system] {
+    if (!*had_system) read_has_only_files(reads, out);
+  });
   // A plant without endpoints may have kept records of `millrace ingest`.
   reads.actor({out.plant, bindings::input_kind, endpoints::documents_endpoint},
               [&out](const actor_view& v) { take_ledger(out, v, nullptr); });

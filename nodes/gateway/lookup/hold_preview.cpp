@@ -181,6 +181,7 @@ class hold_preview : public std::enable_shared_from_this<hold_preview> {
       write_orders(o.key("orders"));
       write_allocations(o.key("allocations"));
       write_not_notified(o.key("not_notified"));
+      write_without_systems(o.key("without_systems"));
     }
     call_->json(200, std::move(out));
   }
@@ -237,6 +238,12 @@ class hold_preview : public std::enable_shared_from_this<hold_preview> {
           json_object(all.next()).text("plant", name).text("system", EnumNameSystem(system));
   }
 
+  void write_without_systems(std::string& out) const {
+    json_array all(out);
+    for (const auto& [name, site] : plants_)
+      if (!site.systems.has_stock_system()) json_object(all.next()).text("plant", name);
+  }
+
   call_ptr call_;
   recall_request from_;
   recall_result found_;
@@ -269,7 +276,8 @@ void add_hold_preview_route(route_table& routes) {
       orders: {plant, order, batch, relation: `reserved`|`consumed`|`produced`,
                quantity?: DecimalString "The part of the reservation that would be revoked"}[],
       allocations: {plant, shipment, item, customer, batch, quantity: DecimalString}[],
-      not_notified: {plant, system}[]})");
+      not_notified: {plant, system}[],
+      without_systems: {plant}[] "Plants in which no ERP, WMS or MES is declared or connected"})");
   routes.add({.route = "GET /v1/views/hold-preview",
               .summary = "Preview what a hold on a scope would stop",
               .needs = api::access::read,

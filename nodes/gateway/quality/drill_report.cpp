@@ -24,6 +24,12 @@ std::string why_unanswered(const millrace::stock_reconciliation::SourceT& source
   return {};
 }
 
+/// A drill that names a system needs its answer, unless the plant is known to have none.
+bool needs_answer(const drill_plant* site, const json_value::array& asked) {
+  return site == nullptr || !site->relies_on_counts() ||
+         (!asked.empty() && site->systems.may_have(System::erp));
+}
+
 class drill_verdict {
  public:
   drill_verdict(const json_value& report, const lot_numbers& numbers) : numbers_(numbers) {
@@ -45,6 +51,10 @@ class drill_verdict {
       if (rest == nullptr)
         findings_.emplace_back("Lot " + one.text("batch") + " in " + one.text("plant") +
                                " has no mass balance, so its stock was not checked.");
+      else if (one.at("/balance/not_recorded") != nullptr)
+        findings_.emplace_back("Quantities of lot " + one.text("batch") + " in " +
+                               one.text("plant") +
+                               " were not recorded, so its mass balance cannot be checked.");
       else if (rest->text() != "0")
         findings_.emplace_back(rest->text() + ' ' + one.text("unit") + " of lot " +
                                one.text("batch") + " in " + one.text("plant") +
@@ -52,12 +62,30 @@ class drill_verdict {
     }
   }
 
-  void add(const stock_comparison& c, const json_value::array& asked) {
+  void add_counts(const json_value::array& counts) {
+    std::map<std::pair<std::string, std::string>, std::size_t> uncounted;  // by plant and reason
+    for (const auto& one : counts) {
+      if (one.text("result") == "not_counted") ++uncounted[{one.text("plant"), one.text("reason")}];
+      // A difference from the stock list is the lot's unexplained quantity, which is a finding.
+      if (one.text("result") == "differs" && one.text("source") == "count")
+        findings_.emplace_back("The count found " + one.text("counted") + ' ' + one.text("unit") +
+                               " of lot " + one.text("batch") + " in " + one.text("plant") +
+                               ", and Millrace has " + one.text("millrace") + '.');
+    }
+    for (const auto& [where, lots] : uncounted)
+      findings_.emplace_back(
+          "The stock of " + std::to_string(lots) + (lots == 1 ? " lot in " : " lots in ") +
+          where.first + " was not counted, and " + where.second +
+          ". Repeat the drill with a count, even of 0, or import a stock list with today's date.");
+  }
+
+  /// `site` is null if the plant's systems are not known.
+  void add(const stock_comparison& c, const json_value::array& asked, const drill_plant* site) {
     if (c.failure.empty() && c.sources.empty() && !traced_.contains({c.plant, c.material})) return;
     const auto subject = c.material + " in " + c.plant;
     if (!c.failure.empty())
       findings_.emplace_back("The stock of " + subject + " was not compared: " + c.failure);
-    else if (c.sources.empty())
+    else if (c.sources.empty() && needs_answer(site, asked))
       findings_.emplace_back("No system could be asked for the stock of " + subject + '.');
     for (const auto system : {System::erp, System::wms, System::mes}) {
       auto row = json_value::make_object(
@@ -66,6 +94,8 @@ class drill_verdict {
           std::ranges::find(c.sources, system, &millrace::stock_reconciliation::SourceT::system);
       if (source != c.sources.end())
         add_answer(row, c, *source);
+      else if (site != nullptr && !site->systems.may_have(system))
+        continue;
       else if (!asked.empty() && std::ranges::count(asked, json_value(EnumNameSystem(system))) == 0)
         row.set("result", "not_asked");
       else if (!c.failure.empty())
@@ -146,8 +176,18 @@ class drill_verdict {
 
 void judge_drill(json_value& report, const std::vector<stock_comparison>& comparisons,
                  const json_value::array& asked, const lot_numbers& numbers) {
+  judge_drill(report, comparisons, asked, numbers, {});
+}
+
+void judge_drill(json_value& report, const std::vector<stock_comparison>& comparisons,
+                 const json_value::array& asked, const lot_numbers& numbers,
+                 const drill_plants& plants) {
   drill_verdict verdict(report, numbers);
-  for (const auto& one : comparisons) verdict.add(one, asked);
+  if (const auto* counts = report.find("counts")) verdict.add_counts(counts->items());
+  for (const auto& one : comparisons) {
+    const auto site = plants.find(one.plant);
+    verdict.add(one, asked, site == plants.end() ? nullptr : &site->second);
+  }
   verdict.write(report);
 }
 

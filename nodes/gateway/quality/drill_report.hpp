@@ -4,6 +4,7 @@
 
 #include <map>
 
+#include "nodes/gateway/quality/drill_counts.hpp"
 #include "nodes/gateway/quality/stock_comparison.hpp"
 
 namespace millrace::gateway {
@@ -16,5 +17,10 @@ using lot_numbers = std::map<std::pair<std::string, std::string>, std::string>;
 /// `batches` and `incomplete`. `asked` lists the systems that the drill was limited to.
 void judge_drill(json_value& report, const std::vector<stock_comparison>& comparisons,
                  const json_value::array& asked, const lot_numbers& numbers);
+/// The same for a report that has `counts`. They take the place of the systems in those of `plants`
+/// that rely on counts.
+void judge_drill(json_value& report, const std::vector<stock_comparison>& comparisons,
+                 const json_value::array& asked, const lot_numbers& numbers,
+                 const drill_plants& plants);
 
 }  // namespace millrace::gateway

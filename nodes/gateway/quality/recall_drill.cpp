@@ -4,6 +4,7 @@
 #include <array>
 
 #include "actors/policy/rules.hpp"
+#include "nodes/audit/audit_key.hpp"
 #include "nodes/audit/drill_file.hpp"
 #include "nodes/common/wall_clock.hpp"
 #include "nodes/gateway/domain/read_group.hpp"
@@ -40,6 +41,8 @@ result<void> check_drill_request(const json_value& body) {
       if (!value.is_array() || value.items().size() > 3 ||
           !std::ranges::all_of(value.items(), is_stock_system))
         fault = "takes a list of erp, wms and mes";
+    } else if (name == "counts") {
+      if (!value.is_array()) fault = "takes a list of lots with their quantities";
     } else if (!is_subject_field(name)) {
       fault = "unknown field";
     } else if (!value.is_string() && (name == "plant" || !value.is_array())) {
@@ -93,10 +96,22 @@ class recall_drill : public std::enable_shared_from_this<recall_drill> {
       for (const auto& gap : doubt.find("reasons")->items())
         if (doubt.text("cause") != "more_pages" && std::ranges::count(gaps_, gap) == 0)
           gaps_.push_back(gap);
+    for (const auto& doubt : page->find("doubts")->items())
+      if (doubt.text("cause") == "history_ended")
+        for (const auto& gap : doubt.find("reasons")->items())
+          ended_[gap.text()] = doubt.text("plant");
+    if (const auto* history = page->find("history"))
+      for (const auto& one : history->items())
+        if (std::ranges::count(history_, one) == 0) history_.push_back(one);
     for (const auto& id : page->find("parked")->items())
       if (std::ranges::count(parked_, id) == 0) parked_.push_back(id);
     if (const auto cursor = page->text("next"); !cursor.empty()) return trace(cursor);
     traced_ms_ = elapsed_ms();
+    if (const auto* given = asked_.find("counts")) {
+      auto counts = counts_of_lots(given->items(), lots_);
+      if (!counts) return call_->fail(counts.error());
+      counts_ = std::move(*counts);
+    }
     const auto next = [self = shared_from_this()](const result<std::vector<plant_status>>& plants) {
       plants ? self->compare(*plants) : self->call_->fail(plants.error());
     };
@@ -143,7 +158,39 @@ class recall_drill : public std::enable_shared_from_this<recall_drill> {
             numbers_.try_emplace({material_id, spelling_key(number)}, v.where.id);
       });
     }
-    reads->run([self = shared_from_this()] { self->respond(); });
+    reads->run([self = shared_from_this()] { self->read_plants(); });
+  }
+
+  void read_plants() {
+    const auto reads = std::make_shared<read_group>(g_, call_, &unavailable_);
+    for (const auto& one : comparisons_)
+      if (one.failure.empty() && !plants_.contains(one.plant))
+        read_drill_plant(*reads, one.plant, lots_, plants_[one.plant]);
+    // The endpoints of a node's file bind a system before the plant has recorded them.
+    reads->endpoints([this](const std::vector<endpoint_view>& all) {
+      for (const auto& one : all)
+        if (const auto site = plants_.find(one.plant); site != plants_.end())
+          site->second.systems.connections.push_back(
+              {.system = one.system, .endpoint = {}, .output = true});
+    });
+    reads->run([self = shared_from_this()] {
+      for (const auto& site : self->unavailable_) self->plants_.erase(site);
+      self->respond();
+    });
+  }
+
+  /// A count of all that a plant's history has left shows that nothing was taken since its end.
+  void drop_gaps_closed_by(const json_value::array& counts) {
+    std::map<std::string, bool> confirmed;  // by plant
+    for (const auto& [name, site] : plants_) confirmed[name] = site.relies_on_counts();
+    for (const auto& one : counts)
+      if (one.text("millrace") != "0" &&
+          (one.text("source") != "count" || one.text("result") != "agrees"))
+        confirmed[one.text("plant")] = false;
+    std::erase_if(gaps_, [&](const json_value& gap) {
+      const auto ended = ended_.find(gap.text());
+      return ended != ended_.end() && confirmed[ended->second];
+    });
   }
 
   [[nodiscard]] std::int64_t elapsed_ms() const {
@@ -169,11 +216,14 @@ class recall_drill : public std::enable_shared_from_this<recall_drill> {
                                            {"trace_ms", traced_ms_},
                                            {"duration_ms", took_ms}});
     if (!by.on_behalf_of.empty()) report.set("on_behalf_of", by.on_behalf_of);
+    auto counts = compare_counts(lots_, counts_, plants_, now);
+    drop_gaps_closed_by(counts);
+    report.set("counts", std::move(counts)).set("history", std::move(history_));
     report.set("batches", std::move(lots_)).set("shipments", std::move(shipments_));
     report.set("incomplete", std::move(gaps_)).set("parked", std::move(parked_));
     std::ranges::sort(comparisons_, {},
                       [](const auto& c) { return std::tie(c.plant, c.material); });
-    judge_drill(report, comparisons_, systems(), numbers_);
+    judge_drill(report, comparisons_, systems(), numbers_, plants_);
     return report;
   }
 
@@ -247,10 +297,14 @@ class recall_drill : public std::enable_shared_from_this<recall_drill> {
   json_value asked_, response_;
   actors::scopes::definition scope_;
   std::optional<std::string> key_;
-  json_value::array lots_, shipments_, gaps_, parked_;
+  json_value::array lots_, shipments_, gaps_, parked_, history_;
+  std::map<std::string, std::string> ended_;  // the gaps `history_ended`, with their plants
   std::int64_t traced_ms_ = 0;
   std::vector<stock_comparison> comparisons_;
   lot_numbers numbers_;
+  lot_counts counts_;
+  drill_plants plants_;
+  std::set<std::string> unavailable_;
 };
 
 void post_recall_drill(core& g, const call_ptr& c) {
@@ -270,6 +324,15 @@ void post_recall_drill(core& g, const call_ptr& c) {
   if (!key) return c->fail(key.error());
   std::make_shared<recall_drill>(g, c, std::move(*body), std::move(*scope), std::move(*key))
       ->trace();
+}
+
+void get_drill_key(core& g, const call_ptr& c) {
+  const auto key = drill_key_of(g);
+  if (!key) return c->fail(key.error());
+  if (!*key) return c->json(200, "{}");
+  const auto pem = audit::public_pem_of(std::string(audit::drill_key_secret), **key);
+  if (!pem) return c->fail({"config.invalid", pem.error().detail});
+  c->json(200, json_value::make_object({{"public_key", *pem}}).dump());
 }
 
 }  // namespace
@@ -292,6 +355,10 @@ void add_recall_drill_route(route_table& routes) {
       systems: {plant, material, system,
                 result: `agrees`|`differs`|`no_answer`|`not_connected`|`not_asked`, reason?,
                 as_of?: Time, reconciliation?, run?: integer}[],
+      history?: {plant, last_day?, files: string[]}[],
+      counts?: {plant, batch, serial?, material, unit?, millrace: DecimalString,
+                result: `agrees`|`differs`|`no_stock`|`not_counted`, reason?,
+                counted?: DecimalString, source?: `count`|`stock_list`, as_of?: Time}[],
       differences: {plant, batch, system, type, location, millrace: DecimalString,
                     reported: DecimalString, unit, cause}[]})");
   routes.add({.route = "POST /v1/recall-drills",
@@ -300,12 +367,20 @@ void add_recall_drill_route(route_table& routes) {
               .plants = api::scope::filtered,
               .request = R"({...DrillSubject,
                 systems?: (`erp`|`wms`|`mes`)[] "Default: all that are connected",
+                counts?: {plant?, batch, serial?, quantity: DecimalString "In the lot's unit"}[],
                 wait_s?: integer "For the systems' reports; 1 to 45, default 20"})",
               .response = R"({report: RecallDrill, signed: boolean,
                 kept_in? "The plant whose `drills` has the report; absent if it could not be kept",
                 file "The report and its signature. Save it unchanged for `millrace recall --verify`"})",
               .tag = "traceability"},
              post_recall_drill);
+  routes.add({.route = "GET /v1/recall-drill-key",
+              .summary = "Show the public key with which an auditor verifies drill reports",
+              .needs = api::access::read,
+              .plants = api::scope::filtered,
+              .response = R"({public_key? "As PEM; absent if reports are not signed"})",
+              .tag = "traceability"},
+             get_drill_key);
 }
 
 }  // namespace millrace::gateway
