@@ -21,6 +21,9 @@ await run({
     }
 
     await page.goto(world.page.match(/<(http:.*?)>/)[1]);
+    await choose("Use my own name");
+    await user.submit("Continue", { "Your name": "Anna Berg" });
+    await user.sees("Anna Berg", page.getByRole("banner"));
     await choose("Create a plant");
     await shows(["Name", "Time zone"], user.dialog);
     await user.dialog.getByLabel("Time zone").selectOption("Europe/Berlin");
@@ -33,12 +36,15 @@ await run({
     await shows(["Preview"]);
     await shows(["3000 pcs"], user.row("Made", user.card("Preview")));
     await shows(["2300 pcs"], user.row("Shipped", user.card("Preview")));
-    await picture(page, "import", user.card("Preview"));
+    await picture(page, "import", user.card("goods-in.csv"));
     await choose("Import");
     await shows(["Supplier lots accounted for", "3 of 3"]);
 
     await user.search("L-17");
     await choose("Supplier lot L-17");
+    await shows(["Doubts"]);
+    await choose("Sign…");
+    await user.submit("Sign", { Reason: "Counted today" });
     await shows(["Trace complete"]);
     const customers = user.card("Affected customers");
     const rows = table.slice(2);
@@ -49,7 +55,7 @@ await run({
     await picture(page, "recall", customers);
 
     await choose("Place hold");
-    await shows(["Reason", "Not notified"], user.dialog);
+    await shows(["Reason", "Block the stock by hand too"], user.dialog);
     await user.fill({ Reason: "Salmonella" });
     await choose("Hold 3 lots", user.dialog);
     await user.dialog.waitFor({ state: "detached" });
@@ -60,6 +66,16 @@ await run({
     await shows(["Recalled receipts", "Mass balance", "Affected customers", "Signature", "Print"]);
     await picture(page, "report", user.card("Totals by material"));
     await Promise.all([page.waitForEvent("download"), choose("Export Excel")]);
+
+    await choose("Back");
+    await user.card("Plants and systems").waitFor();
+    await choose("Record…");
+    await user.submit("Record as informed");
+    await choose("Close recall");
+    await user.submit("Close recall", { Reason: "All were called" });
+    await choose("Release…");
+    await user.submit("Release everywhere", { Reason: "The retest is clean" });
+    await user.sees("Anna Berg", user.row("The retest is clean", user.card("Decisions")));
 
     const unseen = phrases.filter((phrase) => !seen.includes(phrase));
     assert.deepEqual(unseen, []);

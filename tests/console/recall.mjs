@@ -29,7 +29,7 @@ await run({
 
     await user.sees("Equipment LINE-2; made from 3 Nov 2025 14:00");
     const totals = user.card("Totals by customer");
-    await user.sees("40 pcs", user.row(/Corner Market\s*BUN/, totals));
+    await user.sees("BUN (40 pcs)", user.row("Corner Market", totals));
     await user.sees("85 pcs", user.row("Total", totals));
     assert.equal(await user.row(/Kiosk|Canteen/).count(), 0);
     await user.sees("LOAF-1", doubts);

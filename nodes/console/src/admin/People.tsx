@@ -18,15 +18,19 @@ import { Time } from "../ui/values";
 
 type Client = Item<"/v1/clients">;
 
-const ROLES: Record<string, { systems: string[]; read_only: boolean }> = {
+/** For the person who runs a small plant's Millrace alone. */
+export const OWNER_ROLE = "Quality and administrator";
+
+export const ROLES: Record<string, { systems: string[]; read_only: boolean }> = {
   Quality: { systems: ["qms", "sqm"], read_only: false },
   Production: { systems: ["mes"], read_only: false },
   Warehouse: { systems: ["wms"], read_only: false },
   Administrator: { systems: ["ops"], read_only: false },
+  [OWNER_ROLE]: { systems: ["qms", "sqm", "ops"], read_only: false },
   Viewer: { systems: ["qms"], read_only: true },
 };
 
-const roleOf = ({ systems, read_only }: Client) =>
+export const roleOf = ({ systems, read_only }: Client) =>
   Object.entries(ROLES).find(
     ([, role]) => role.read_only === read_only && role.systems.toSorted().join() === systems.toSorted().join(),
   )?.[0];

@@ -3,7 +3,7 @@ import { post } from "../api/client";
 import { Action } from "../forms/Action";
 import type { Form } from "../forms/FormDialog";
 import { type Schema, TEXT, object } from "../forms/schema";
-import { quantity, totalByUnit } from "../lib/format";
+import { movedTotal, quantity, totalByUnit } from "../lib/format";
 import { unique } from "../lib/util";
 import { saveCsv } from "../lots/csv";
 import { Badge } from "../ui/Badge";
@@ -32,18 +32,23 @@ const CSV_COLUMNS: (keyof Line)[] = [
   "open",
   "status",
   "note",
+  "not_recorded",
 ];
 
 const amount = (name: Amount) => (line: Line) =>
   line[name] && <span class="nowrap">{quantity({ quantity: line[name], unit: line.unit })}</span>;
+
+const sentText = ({ sent, unit, not_recorded }: Line) =>
+  movedTotal([{ quantity: sent, unit }, ...(not_recorded ? [{}] : [])]);
+const isUnknown = ({ not_recorded, on_hand }: Line) => not_recorded && !on_hand;
 
 /** A sentence for each line that is not settled. */
 export const openLines = ({ customer_table }: WholeHold) =>
   customer_table
     .filter(({ status }) => status !== "settled")
     .map(
-      ({ customer = "Unknown customer", material, open, unit, status }) =>
-        `${customer}: ${quantity({ quantity: open, unit })} of ${material} open${status === "not_informed" ? ", not informed" : ""}`,
+      (line) =>
+        `${line.customer ?? "Unknown customer"}: ${isUnknown(line) ? "an unknown quantity" : quantity({ ...line, quantity: line.open })} of ${line.material} open${line.status === "not_informed" ? ", not informed" : ""}`,
     );
 
 function recordForm({ hold, customer_table }: WholeHold, line: Line): Form {
@@ -59,7 +64,7 @@ function recordForm({ hold, customer_table }: WholeHold, line: Line): Form {
   return {
     title: `${customer}: ${material}`,
     verb: line.informed_at ? "Save" : "Record as informed",
-    intro: `${quantity({ quantity: line.sent, unit })} were sent. Enter totals in that unit. This moves no stock: the warehouse receives returns as usual.`,
+    intro: `Sent: ${sentText(line)}. Enter totals in ${quantity({ quantity: "", unit })}. This moves no stock: the warehouse receives returns as usual.`,
     schema: object(
       {},
       {
@@ -121,13 +126,13 @@ function totalsOf(lines: Line[]) {
     );
   return {
     Customer: "Total",
-    Sent: sumOf("sent"),
+    Sent: lines.some((one) => one.not_recorded) ? "Not recorded" : sumOf("sent"),
     Informed: share(({ informed_at }) => informed_at),
     Replied: share(({ replied_at }) => replied_at),
     "On hand": sumOf("on_hand"),
     Returned: sumOf("returned"),
     Destroyed: sumOf("destroyed"),
-    Open: sumOf("open"),
+    Open: lines.some(isUnknown) ? "Unknown" : sumOf("open"),
   };
 }
 
@@ -149,6 +154,7 @@ export function CustomerTable({ hold, pageSize }: { hold: WholeHold; pageSize?: 
       }
     >
       <Table
+        stacked
         rows={lines}
         pageSize={pageSize}
         columns={{
@@ -162,14 +168,18 @@ export function CustomerTable({ hold, pageSize }: { hold: WholeHold; pageSize?: 
               {material} {hasPlants && <div class="muted">from {plant}</div>}
             </>
           ),
-          Sent: amount("sent"),
+          Sent: (line) => (line.not_recorded ? sentText(line) : amount("sent")(line)),
           Informed,
           Replied: ({ replied_at, plant }) => <Time at={replied_at} plant={plant} />,
           "On hand": amount("on_hand"),
           Returned,
           Destroyed: amount("destroyed"),
           Open: (line) =>
-            line.status === "settled" ? <Badge tone="good">Settled</Badge> : <strong>{amount("open")(line)}</strong>,
+            line.status === "settled" ? (
+              <Badge tone="good">Settled</Badge>
+            ) : (
+              <strong>{isUnknown(line) ? "Unknown" : amount("open")(line)}</strong>
+            ),
           Actions: (line) =>
             line.customer && (
               <Action owners={["qms"]} form={() => recordForm(hold, line)}>

@@ -23,6 +23,7 @@ function Reason({ reason, open_customers = [], open_count = 0 }: WholeHold["deci
 export const Decisions = ({ decisions }: WholeHold) => (
   <Card title="Decisions">
     <Table
+      stacked
       rows={decisions.toSorted((a, b) => Date.parse(a.at) - Date.parse(b.at))}
       pageSize={Infinity}
       empty="No lot has been held yet"

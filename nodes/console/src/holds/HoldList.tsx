@@ -38,6 +38,7 @@ export function HoldList() {
                 </Notice>
               )}
               <Table
+                stacked
                 rows={items}
                 empty={show || problem || from || before ? "Nothing matches these filters" : "No open holds found"}
                 sortable={{ Hold: "hold", Status: "status", Reason: "reason", Placed: "placed_at" }}

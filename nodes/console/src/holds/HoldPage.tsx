@@ -1,10 +1,11 @@
 // One hold with all its plants, receipts and systems.
 import { ApiError } from "../api/client";
 import { Action } from "../forms/Action";
-import { count, label, quantity } from "../lib/format";
+import { count, label, moved } from "../lib/format";
 import { dataHref, href } from "../lib/router";
 import { sum, unique } from "../lib/util";
 import { Doubts, doubtText } from "../lots/Doubts";
+import { OnlyHere } from "../lots/ImpactTables";
 import { scopeText } from "../lots/scope";
 import { Badge, Status } from "../ui/Badge";
 import { Card, Facts, Page } from "../ui/layout";
@@ -22,28 +23,35 @@ type Part = WholeHold["parts"][number];
 const inForce = ({ status }: { status: string }) => !status.startsWith("releas");
 const scopeOf = ({ plant }: { plant: string }) => (plant === "enterprise" ? "all plants" : plant);
 
-/** The hold's process starts a moment after its lot has committed the hold. */
-export function HoldCard({ id, plant }: { id: string; plant?: string }) {
+/** The hold's process starts a moment after its lot has committed the hold. `withSteps` adds what ends a recall. */
+export function HoldCard({ id, plant, withSteps }: { id: string; plant?: string; withSteps?: boolean }) {
   const query = useHold(id, plant);
   const starting = query.error instanceof ApiError && query.error.status === 404;
   if (starting) return <Notice tone="info" title={`Waiting for hold ${id}`} />;
   return (
     <Loaded query={query}>
       {(hold) => (
-        <Card
-          title={`Hold ${id}`}
-          badge={<Status value={hold.status} />}
-          note={hold.reason}
-          actions={
-            <a class="button" href={holdHref(hold)}>
-              Open hold
-            </a>
-          }
-        >
-          <Gaps {...hold} />
-          <Obstacles {...hold} />
-          <Acknowledgements {...hold} />
-        </Card>
+        <>
+          <Card
+            title={`Hold ${id}`}
+            badge={<Status value={hold.status} />}
+            note={hold.reason}
+            actions={
+              <>
+                <a class="button" href={holdHref(hold)}>
+                  Open hold
+                </a>
+                {withSteps && <ClosingActions {...hold} />}
+              </>
+            }
+          >
+            <Gaps {...hold} />
+            <Obstacles {...hold} />
+            <WithoutSystems {...hold} />
+            <Acknowledgements {...hold} />
+          </Card>
+          {withSteps && <CustomerTable hold={hold} />}
+        </>
       )}
     </Loaded>
   );
@@ -93,6 +101,7 @@ export function HoldPage({ plant, id }: { plant: string; id: string }) {
         <Page title={`Hold ${id}`} badge={<HoldStatus {...hold} />} note={hold.reason} actions={<Actions {...hold} />}>
           <Obstacles {...hold} />
           <Risks {...hold} />
+          <WithoutSystems {...hold} />
           <Gaps {...hold} remedies />
           <Card>
             <HoldFacts {...hold} />
@@ -126,6 +135,14 @@ function Actions(hold: WholeHold) {
           Widen…
         </a>
       )}
+      <ClosingActions {...hold} />
+    </>
+  );
+}
+
+function ClosingActions(hold: WholeHold) {
+  return (
+    <>
       {hold.parts.some(({ recall, readable }) => recall && readable) && (
         <Action owners={["qms"]} form={() => closeRecallForm(hold)}>
           Close recall
@@ -138,6 +155,11 @@ function Actions(hold: WholeHold) {
       )}
     </>
   );
+}
+
+function WithoutSystems({ parts }: WholeHold) {
+  const alone = parts.filter((one) => one.readable && one.status.startsWith("enforced") && !one.systems.length);
+  return alone.length ? <OnlyHere plants={alone.map(({ plant }) => plant)} /> : null;
 }
 
 function Risks({ parts, escaped, problems }: WholeHold) {
@@ -225,7 +247,7 @@ function Proof({ plant, of }: { plant: string; of: Part["systems"][number] }) {
 function Plants(hold: WholeHold) {
   const unread = hold.unavailable.filter((plant) => !hold.parts.some((part) => part.plant === plant));
   const rows: (Partial<Part> & { plant: string })[] = [...hold.parts, ...unread.map((plant) => ({ plant }))];
-  const verifiable = hold.parts.filter((part) => part.readable && inForce(part));
+  const verifiable = hold.parts.filter((part) => part.readable && part.systems.length > 0 && inForce(part));
   return (
     <Card
       title="Plants and systems"
@@ -233,6 +255,7 @@ function Plants(hold: WholeHold) {
       actions={verifiable.length > 0 && <Action form={() => verifyForm(hold.hold, verifiable)}>Verify now</Action>}
     >
       <Table
+        stacked
         rows={rows}
         empty="No plant has a lot of this hold yet"
         columns={{
@@ -261,13 +284,14 @@ function Escapes({ escaped }: WholeHold) {
   return (
     <Card title="Affected customers">
       <Table
+        stacked
         rows={escaped}
         columns={{
           Customer: (row) => <strong>{row.customer ?? "Unknown"}</strong>,
           Shipment: (row) => <ActorLink address={`${row.plant}/shipment/${row.shipment}`} />,
           Plant: (row) => row.plant,
           Lot: (row) => <ActorLink address={`${row.plant}/batch/${row.batch}`} />,
-          Quantity: quantity,
+          Quantity: moved,
           Shipped: (row) => <Time at={row.at} plant={row.plant} />,
         }}
       />

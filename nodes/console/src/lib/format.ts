@@ -49,6 +49,15 @@ export const totalByUnit = (rows: { quantity?: string; unit?: string }[]) =>
     .map(([unit, same]) => quantity({ quantity: total(same.map((one) => one.quantity)), unit }))
     .join(", ");
 
+/** A movement that was imported without a quantity has 0. */
+export function movedTotal(rows: { quantity?: string; unit?: string }[]) {
+  const recorded = rows.filter((row) => Number(row.quantity));
+  if (recorded.length === rows.length) return totalByUnit(rows);
+  return recorded.length ? `More than ${totalByUnit(recorded)}` : "Not recorded";
+}
+export const moved = (row: { quantity?: string | number; unit?: string }) =>
+  Number(row.quantity) ? quantity(row) : "Not recorded";
+
 export function duration(ms: number): string {
   const units = [
     ["d", 86_400_000],

@@ -1,5 +1,5 @@
 // The printable trace from a product to its suppliers' lots.
-import { quantity } from "../lib/format";
+import { moved } from "../lib/format";
 import { Card, Page } from "../ui/layout";
 import { Loaded, Notice } from "../ui/states";
 import { Table } from "../ui/Table";
@@ -40,7 +40,7 @@ export function BackwardPage() {
                   Product: described,
                   "Input lot": (row) => <ActorLink address={`${row.input_plant}/batch/${row.input_batch}`} />,
                   Input: (row) => described({ material: row.input_material, description: row.input_description }),
-                  Used: (row) => quantity({ quantity: row.input_quantity, unit: row.input_unit }),
+                  Used: (row) => moved({ quantity: row.input_quantity, unit: row.input_unit }),
                   Order: ({ document }) => document,
                 }}
               />

@@ -1,10 +1,13 @@
 // The mass balance of a recall: where everything that entered each lot is now.
 import type { ComponentChildren } from "preact";
+import { Action } from "../forms/Action";
 import { label, quantity } from "../lib/format";
+import { total } from "../lib/util";
 import { Badge } from "../ui/Badge";
 import { Card } from "../ui/layout";
 import { type Columns, Table } from "../ui/Table";
 import { ActorLink } from "../ui/values";
+import { explainForm } from "./explainForm";
 import type { Impact } from "./impact";
 
 type Row = Impact["lots"][number];
@@ -23,6 +26,15 @@ export const QUANTITIES = {
   unexplained: "Unexplained",
 };
 const RARE: Quantity[] = ["in_transit", "moved_to_lots", "returned"];
+
+/** The sum over lots with one unit. Where movements have no quantity, it is only a lower bound. */
+export function balanceText(lots: Row[], name: Quantity) {
+  if (lots.some(({ balance }) => !balance)) return "Unknown";
+  const sum = lots.length === 1 ? lots[0]!.balance![name] : total(lots.map(({ balance }) => balance![name]));
+  const text = quantity({ quantity: sum, unit: lots[0]!.unit });
+  if (!lots.some(({ balance }) => balance!.not_recorded)) return text;
+  return Number(sum) && name !== "unexplained" ? `${text} recorded` : "Not recorded";
+}
 
 function Part({ amount, children }: { amount?: string; children: ComponentChildren }) {
   return amount ? (
@@ -60,9 +72,11 @@ interface Props {
   lots: Row[];
   pageSize: number;
   lotLink: (row: Row) => ComponentChildren;
+  /** Offers to explain missing stock. A loss within the tolerance has no doubt, but fails a drill. */
+  mayExplain?: (row: Row) => boolean;
 }
 
-export function BalanceTable({ lots, pageSize, lotLink }: Props) {
+export function BalanceTable({ lots, pageSize, lotLink, mayExplain }: Props) {
   const columns: Columns<Row> = {
     Lot: (row) => (
       <>
@@ -77,7 +91,7 @@ export function BalanceTable({ lots, pageSize, lotLink }: Props) {
     if (RARE.includes(name) && lots.every(({ balance }) => !Number(balance?.[name]))) continue;
     columns[QUANTITIES[name]] = (row) => {
       if (!row.balance) return "Unknown";
-      const amount = quantity({ quantity: row.balance[name], unit: row.unit });
+      const amount = balanceText([row], name);
       return (
         <>
           {name === "unexplained" && Number(row.balance[name]) ? <Badge tone="warn">{amount}</Badge> : amount}
@@ -86,9 +100,17 @@ export function BalanceTable({ lots, pageSize, lotLink }: Props) {
       );
     };
   }
+  const isShort = (row: Row) => Number(row.balance?.unexplained) > 0 && !row.balance?.not_recorded && mayExplain?.(row);
+  if (lots.some(isShort))
+    columns.Actions = (row) =>
+      isShort(row) && (
+        <Action owners={["qms"]} form={() => explainForm({ ...row, quantity: row.balance!.unexplained })}>
+          Explain…
+        </Action>
+      );
   return (
     <Card title="Mass balance" note="What entered a lot is the sum of the other columns.">
-      <Table rows={lots} pageSize={pageSize} columns={columns} />
+      <Table stacked rows={lots} pageSize={pageSize} columns={columns} />
     </Card>
   );
 }

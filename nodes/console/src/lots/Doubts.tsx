@@ -12,6 +12,7 @@ import { randomHex, unique } from "../lib/util";
 import { Card } from "../ui/layout";
 import { Table } from "../ui/Table";
 import { Prose } from "../ui/values";
+import { explainForm } from "./explainForm";
 
 export type Doubt = Schemas["Doubt"];
 
@@ -22,7 +23,19 @@ interface Context {
   hold?: HoldName;
 }
 
-export const doubtText = (text: string) => capitalize(text).replace("this client's", "your");
+/** The node's remedies name commands. The console has buttons for them. */
+const PLAIN_WORDS: [RegExp, string][] = [
+  [/this client's/, "your"],
+  [
+    /report where the stock went with made-from, or sign explain-difference at that lot/,
+    "add the missing use or shipment to the records, or explain the loss",
+  ],
+  [/sign explain-difference (with doubt \S+ at (that lot|lot \S+)|[^;]*)/, "sign this doubt"],
+  [/send add-supplier-lot with .* to that lot/, "confirm that it is the same delivery"],
+];
+
+export const doubtText = (text: string) =>
+  capitalize(PLAIN_WORDS.reduce((plain, [from, to]) => plain.replace(from, to), text));
 
 const findingsOf = ({ reasons, remedy }: Doubt) =>
   unique(reasons.map((text) => doubtText(remedy ? text.replace(`; ${remedy}`, "") : text)));
@@ -108,8 +121,30 @@ async function holdLotsForm(doubt: Doubt, placed?: HoldName): Promise<Form> {
   };
 }
 
-/** The command that the button Sign sends. */
-const SIGNATURE = /sign explain-difference with doubt \S+ at (that lot|lot \S+$)/;
+function sameDeliveryForm(doubt: Doubt, { plant, batch }: NonNullable<Doubt["sign_at"]>, supplier?: string): Form {
+  return {
+    title: `Lot ${batch} is from supplier lot ${doubt.subject}`,
+    verb: "Sign",
+    intro: (
+      <>
+        <Findings doubt={doubt} />
+        <p>The lot and everything made from it then belong to this recall.</p>
+      </>
+    ),
+    schema: object(
+      { reason: TEXT },
+      { supplier: { ...TEXT, description: "As the recall names it. If empty: the lot's own." } },
+    ),
+    initial: { supplier },
+    submit: (fields) =>
+      post(
+        "/v1/plants/{plant}/batches/{id}/add-supplier-lot",
+        { plant, id: batch },
+        { ...fields, supplier_lot: doubt.subject, signature: { meaning: "approved", reason: fields.reason } },
+      ).then(({ parked }) => (parked ? "The signature waits under Problems." : "The supplier lot is recorded.")),
+  };
+}
+
 const WRONG_NAMES = ["name_unmatched", "parameter_unknown", "no_receipt", "unit_unknown"];
 const OF_ENDPOINTS = /^(input_.*|push_refused|blocks_unread)$/;
 
@@ -130,9 +165,20 @@ function pageFor({ cause, reasons, plant, subject, sign_at }: Doubt, scopeHref: 
 function Remedies({ doubt, scopeHref, hold }: Context & { doubt: Doubt }) {
   const { sign_at, lots, cause, plant, subject } = doubt;
   const [name, page] = pageFor(doubt, scopeHref) ?? [];
+  const supplier = new URLSearchParams(scopeHref.split("?")[1]).get("supplier") ?? undefined;
   const canHold = lots.length > 0 && !(hold && cause === "lot_undecided");
   return (
     <div class="remedies actions">
+      {sign_at && ["count_loss", "history_missing_row"].includes(cause) && (
+        <Action owners={["qms"]} form={() => explainForm({ ...doubt, ...sign_at })}>
+          Explain…
+        </Action>
+      )}
+      {sign_at && subject && ["other_spelling", "own_number"].includes(cause) && (
+        <Action owners={["qms"]} form={() => sameDeliveryForm(doubt, sign_at, supplier)}>
+          Same delivery…
+        </Action>
+      )}
       {sign_at && (
         <Action owners={["qms"]} form={() => signForm(doubt, sign_at)}>
           Sign…
@@ -159,11 +205,12 @@ export function Doubts({ doubts, pageSize = 10, ...context }: Context & { doubts
   return (
     <Card title="Doubts" note="Each of these could hide affected stock.">
       <Table
+        stacked
         rows={doubts}
         pageSize={pageSize}
         columns={{
           Finding: (doubt) => <Findings doubt={doubt} max={pageSize === Infinity ? Infinity : SHOWN_MAX} />,
-          Remedy: ({ remedy }) => remedy && <Prose text={capitalize(remedy.replace(SIGNATURE, "sign this doubt"))} />,
+          Remedy: ({ remedy }) => remedy && <Prose text={doubtText(remedy)} />,
           Actions: (doubt) => <Remedies doubt={doubt} {...context} />,
         }}
       />

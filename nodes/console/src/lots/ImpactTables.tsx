@@ -1,11 +1,11 @@
-import { count, number, quantity, totalByUnit } from "../lib/format";
+import { count, moved, movedTotal, number, quantity } from "../lib/format";
 import { unique } from "../lib/util";
 import { Badge } from "../ui/Badge";
 import { Card, Stat } from "../ui/layout";
 import { Notice } from "../ui/states";
 import { Table } from "../ui/Table";
 import { ActorLink, Day, Time } from "../ui/values";
-import { BalanceTable } from "./BalanceTable";
+import { BalanceTable, balanceText } from "./BalanceTable";
 import { doubtText } from "./Doubts";
 import { lotHref } from "./Graph";
 import type { Impact } from "./impact";
@@ -22,8 +22,21 @@ const lotLink = (lot: Lot) => (
 const distinct = <T extends { plant: string }>(rows: T[], id: keyof T) =>
   unique(rows.map((row) => [row.plant, row[id]].join("/"))).length;
 
+export const OnlyHere = ({ plants }: { plants: string[] }) => (
+  <Notice tone="warn" title="Block the stock by hand too">
+    No other system is connected in {plants.join(" and ")}, so the hold is only in Millrace.
+  </Notice>
+);
+
 /** With `listed`, the notice names the gaps. Otherwise the page has a card for them. */
-export function Warnings({ complete, gaps, parked, notNotified, listed }: Impact & { listed?: boolean }) {
+export function Warnings({
+  complete,
+  gaps,
+  parked,
+  notNotified,
+  withoutSystems,
+  listed,
+}: Impact & { listed?: boolean }) {
   return (
     <>
       {!complete && (
@@ -45,6 +58,7 @@ export function Warnings({ complete, gaps, parked, notNotified, listed }: Impact
           A system that is not connected or not live gets no hold. Block the stock there by hand.
         </Notice>
       )}
+      {listed && !notNotified.length && withoutSystems.length > 0 && <OnlyHere plants={withoutSystems} />}
     </>
   );
 }
@@ -53,7 +67,7 @@ export function Totals({ lots, orders, allocated, shipped, possiblyShipped, cust
   const known = new Set(shipped.map(({ customer }) => customer));
   const possible = unique(possiblyShipped.map(({ customer }) => customer)).filter((one) => !known.has(one)).length;
   const named = customers.filter(({ name }) => name).length;
-  const unexplained = lots.filter(({ balance }) => !balance || Number(balance.unexplained));
+  const unexplained = lots.filter(({ balance }) => !balance || balance.not_recorded || Number(balance.unexplained));
   const reserved = orders.filter(({ relation }) => relation === "reserved");
   return (
     <div class="card stats">
@@ -91,47 +105,60 @@ export function Totals({ lots, orders, allocated, shipped, possiblyShipped, cust
 
 type Shipment = Impact["allocated" | "shipped"][number];
 const shipmentColumns = {
-  Customer: ({ customer }: Shipment) =>
+  Customer: ({ customer }: { customer?: string }) =>
     customer ? <strong>{customer}</strong> : <Badge tone="bad">Unknown customer</Badge>,
   Shipment: (row: Shipment) => <ActorLink address={`${row.plant}/shipment/${row.shipment}`} />,
   Plant: (row: Shipment) => row.plant,
   Lot: lotLink,
-  Quantity: quantity,
+  Quantity: moved,
 };
 
-/** What each customer got of each product. */
-export function CustomerTotals({ impact, pageSize }: { impact: Impact; pageSize: number }) {
-  const byCustomer = (rows: Shipment[]) =>
-    Map.groupBy(rows, ({ customer, material }) => JSON.stringify([customer ?? "", material]));
-  const [sent, possible] = [byCustomer(impact.shipped), byCustomer(impact.possiblyShipped)];
-  const rows = unique([...sent.keys(), ...possible.keys()])
-    .sort((a, b) => a.localeCompare(b))
-    .map((key) => ({ sent: sent.get(key) ?? [], possible: possible.get(key) ?? [] }))
-    .map((row) => ({ ...row, all: [...row.sent, ...row.possible] }));
-  if (!rows.length) return null;
-  const all = [...impact.shipped, ...impact.possiblyShipped];
+type Sent = Pick<Shipment, "customer" | "plant" | "shipment" | "material" | "quantity" | "unit">;
+
+function Products({ rows }: { rows: Sent[] }) {
+  const products = [...Map.groupBy(rows, ({ material = "" }) => material)].sort(([a], [b]) => a.localeCompare(b));
+  return (
+    <>{products.map(([name, same]) => (products.length > 1 ? `${name} (${movedTotal(same)})` : name)).join(", ")}</>
+  );
+}
+
+/** One row for each customer. */
+export function CustomerTotals({
+  shipped,
+  possiblyShipped = [],
+  pageSize,
+}: {
+  shipped: Sent[];
+  possiblyShipped?: Sent[];
+  pageSize: number;
+}) {
+  const byCustomer = (rows: Sent[]) => Map.groupBy(rows, ({ customer }) => customer ?? "");
+  const [sent, possible] = [byCustomer(shipped), byCustomer(possiblyShipped)];
+  const names = unique([...sent.keys(), ...possible.keys()]).sort((a, b) => a.localeCompare(b));
+  if (!names.length) return null;
+  const totalIn = (of: typeof sent) => (name: string) => {
+    const rows = of.get(name);
+    if (!rows) return "None";
+    return (
+      <>
+        <strong>{movedTotal(rows)}</strong> in {count(distinct(rows, "shipment"), "shipment")}
+        <div class="muted">
+          <Products rows={rows} />
+        </div>
+      </>
+    );
+  };
   return (
     <Card title="Totals by customer">
       <Table
-        rows={rows}
+        rows={names}
         pageSize={pageSize}
         columns={{
-          Customer: (row) => shipmentColumns.Customer(row.all[0]!),
-          Product: (row) => row.all[0]!.material,
-          Shipments: (row) => distinct(row.all, "shipment"),
-          Lots: (row) => distinct(row.all, "batch"),
-          Sent: (row) => totalByUnit(row.sent) || "None",
-          ...(possible.size > 0 && {
-            "Sent from lots in doubt": (row: (typeof rows)[number]) => totalByUnit(row.possible),
-          }),
+          Customer: (customer) => shipmentColumns.Customer({ customer }),
+          Sent: totalIn(sent),
+          ...(possible.size > 0 && { "In doubt": totalIn(possible) }),
         }}
-        totals={{
-          Customer: "Total",
-          Shipments: distinct(all, "shipment"),
-          Lots: distinct(all, "batch"),
-          Sent: totalByUnit(impact.shipped) || "None",
-          "Sent from lots in doubt": totalByUnit(impact.possiblyShipped),
-        }}
+        totals={{ Customer: "Total", Sent: movedTotal(shipped) || "None", "In doubt": movedTotal(possiblyShipped) }}
       />
     </Card>
   );
@@ -142,12 +169,13 @@ function PossibleTables({ impact, pageSize }: { impact: Impact; pageSize: number
     <>
       {impact.possiblyShipped.length > 0 && (
         <Card title="Customers that may be affected" note="These shipments are of lots that are in doubt.">
-          <Table rows={impact.possiblyShipped} pageSize={pageSize} columns={shipmentColumns} />
+          <Table stacked rows={impact.possiblyShipped} pageSize={pageSize} columns={shipmentColumns} />
         </Card>
       )}
       {impact.possibleLots.length > 0 && (
         <Card title="Lots that may be affected" note="These lots are in doubt. Hold or clear them under Doubts.">
           <Table
+            stacked
             rows={impact.possibleLots}
             pageSize={pageSize}
             columns={{
@@ -170,6 +198,7 @@ function WhereaboutsTables({ impact, pageSize }: { impact: Impact; pageSize: num
       {impact.returns.length > 0 && (
         <Card title="Returned by customers">
           <Table
+            stacked
             rows={impact.returns}
             pageSize={pageSize}
             columns={{ Customer: (row) => row.customer, Lot: lotLink, Quantity: quantity }}
@@ -179,6 +208,7 @@ function WhereaboutsTables({ impact, pageSize }: { impact: Impact; pageSize: num
       {impact.packed.length > 0 && (
         <Card title="Pallets and cases in the plants">
           <Table
+            stacked
             rows={impact.packed}
             pageSize={pageSize}
             columns={{
@@ -202,6 +232,7 @@ function WhereaboutsTables({ impact, pageSize }: { impact: Impact; pageSize: num
 const OrderTable = ({ impact, pageSize }: { impact: Impact; pageSize: number }) => (
   <Card title="Orders">
     <Table
+      stacked
       rows={impact.orders.toSorted((a, b) => b.relation.localeCompare(a.relation))}
       pageSize={pageSize}
       empty="No order uses these lots"
@@ -221,11 +252,18 @@ export function ImpactTables({ impact, pageSize, trace }: { impact: Impact; page
   const customers = new Map(
     trace?.records.map((one) => [one.customer, [one.customer_name, one.customer_address].filter(Boolean).join(", ")]),
   );
+  // A loose end probably says where the stock went.
+  const mayExplain = ({ plant, batch, serial }: Lot) =>
+    !serial &&
+    !impact.doubts.some(
+      ({ cause, sign_at }) => cause === "history_loose_end" && sign_at?.plant === plant && sign_at.batch === batch,
+    );
   const detailsOf = ({ plant, batch }: Lot) => lots.get(`${plant}/${batch}`);
   return (
     <>
       <Card title="Affected customers" note="These shipments have left. A hold cannot stop them.">
         <Table
+          stacked
           rows={impact.customers.flatMap(({ shipments }) => shipments)}
           pageSize={pageSize}
           empty={impact.complete ? "Nothing has been shipped" : "No shipment found so far"}
@@ -249,12 +287,13 @@ export function ImpactTables({ impact, pageSize, trace }: { impact: Impact; page
       <PossibleTables impact={impact} pageSize={pageSize} />
       {impact.allocated.length > 0 && (
         <Card title="Shipments that a hold stops">
-          <Table rows={impact.allocated} pageSize={pageSize} columns={shipmentColumns} />
+          <Table stacked rows={impact.allocated} pageSize={pageSize} columns={shipmentColumns} />
         </Card>
       )}
-      <BalanceTable lots={impact.lots} pageSize={pageSize} lotLink={lotLink} />
+      <BalanceTable lots={impact.lots} pageSize={pageSize} lotLink={lotLink} mayExplain={mayExplain} />
       <Card title="Lots">
         <Table
+          stacked
           rows={impact.lots}
           pageSize={pageSize}
           columns={{
@@ -265,8 +304,8 @@ export function ImpactTables({ impact, pageSize, trace }: { impact: Impact; page
               "Received or made": (row: Lot) => <Day at={detailsOf(row)?.first_at} plant={row.plant} />,
               Expires: (row: Lot) => <Day at={detailsOf(row)?.expires} plant={row.plant} />,
             }),
-            Entered: (row) => quantity({ ...row, quantity: row.balance?.entered ?? row.quantity }),
-            "In stock": (row) => (row.balance ? quantity({ ...row, quantity: row.balance.in_stock }) : "Unknown"),
+            Entered: (row) => (row.balance ? balanceText([row], "entered") : quantity(row)),
+            "In stock": (row) => balanceText([row], "in_stock"),
             Status: (row) => (
               <>
                 <Badge tone={row.held ? "bad" : "plain"}>{row.held ? "Held" : "Not held"}</Badge>{" "}

@@ -4,7 +4,7 @@ import type { Get, Item, Schemas } from "../api/types";
 import { ActorTable } from "../data/ActorList";
 import { History } from "../data/ActorPage";
 import { CommandMenu } from "../forms/commands";
-import { label, quantity } from "../lib/format";
+import { label, moved, quantity } from "../lib/format";
 import { dataHref, href, useRoute } from "../lib/router";
 import { url } from "../lib/util";
 import { MessagesAbout } from "../messages/MessageList";
@@ -159,7 +159,7 @@ function Shipments({ plant, id, unit }: Subject & { unit?: string }) {
             columns={{
               Customer: ({ customer }) => customer,
               Shipment: ({ shipment }) => <ActorLink address={`${plant}/shipment/${shipment}`} />,
-              Quantity: (row) => quantity({ ...row, unit }),
+              Quantity: (row) => moved({ ...row, unit }),
               Shipped: ({ at }) => <Time at={at} plant={plant} />,
             }}
           />

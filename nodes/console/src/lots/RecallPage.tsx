@@ -10,6 +10,7 @@ import { downloadCsv } from "./csv";
 import { Doubts } from "./Doubts";
 import { DrillButton } from "./DrillPage";
 import { Graph } from "./Graph";
+import { HistoryEnd } from "./HistoryEnd";
 import { type Impact, useImpact } from "./impact";
 import { CustomerTotals, ImpactTables, Totals, Warnings } from "./ImpactTables";
 import { isOneSupplierLot, useSubject } from "./scope";
@@ -45,7 +46,7 @@ export function RecallPage() {
           <a class="button" href={href("/recall/report", lists)}>
             Recall report
           </a>
-          {!lists.hold_plant && <DrillButton subject={subject} />}
+          {!lists.hold_plant && <DrillButton subject={subject} impact={found} />}
         </>
       )}
       {query.data && !hold && (
@@ -69,10 +70,11 @@ export function RecallPage() {
         {(impact) => (
           <>
             <Warnings {...impact} />
+            <HistoryEnd {...impact} brief />
             {found ? (
               <>
+                <CustomerTotals {...impact} pageSize={25} />
                 <Totals {...impact} />
-                <CustomerTotals impact={impact} pageSize={25} />
               </>
             ) : (
               <Empty
@@ -82,7 +84,7 @@ export function RecallPage() {
               />
             )}
             <Doubts doubts={impact.doubts} hold={hold} scopeHref={scopeHref} />
-            {hold && <HoldCard {...hold} />}
+            {hold && <HoldCard {...hold} withSteps />}
             {impact.origins.length > 0 && impact.origins.length <= DRAWN_ORIGINS_MAX && <Graph {...impact} />}
             {found && <ImpactTables impact={impact} pageSize={25} />}
           </>

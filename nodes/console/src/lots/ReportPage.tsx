@@ -3,12 +3,12 @@ import { Decisions } from "../holds/Decisions";
 import type { HoldName } from "../holds/holdFields";
 import { HoldCard } from "../holds/HoldPage";
 import { useHold } from "../holds/wholeHold";
-import { quantity } from "../lib/format";
 import { href, useRoute } from "../lib/router";
 import { total } from "../lib/util";
 import { Card, Page } from "../ui/layout";
 import { Loaded } from "../ui/states";
 import { Table } from "../ui/Table";
+import { balanceText } from "./BalanceTable";
 import { downloadCsv } from "./csv";
 import { Doubts } from "./Doubts";
 import { type Impact, useImpact } from "./impact";
@@ -30,9 +30,10 @@ function MaterialTotals({ impact, trace }: { impact: Impact; trace: Records }) {
   const descriptions = new Map(trace.lots.map(({ material, description }) => [material, description]));
   type Lots = (typeof rows)[number];
   const sumOf = (name: "entered" | "in_stock" | "consumed" | "shipped" | "scrapped") => (lots: Lots) =>
-    quantity({ quantity: total(lots.map(({ balance }) => balance?.[name])), unit: lots[0]!.unit });
+    balanceText(lots, name);
   function accounted(lots: Lots) {
     if (lots.some(({ balance }) => !balance)) return "Unknown";
+    if (lots.some(({ balance }) => balance!.not_recorded)) return "Not recorded";
     const [entered, open] = [
       total(lots.map(({ balance }) => balance!.entered)),
       total(lots.map(({ balance }) => balance!.unexplained.replace("-", ""))),
@@ -42,6 +43,7 @@ function MaterialTotals({ impact, trace }: { impact: Impact; trace: Records }) {
   return (
     <Card title="Totals by material" note="Stock that moved between lots of one material has entered each of them.">
       <Table
+        stacked
         rows={rows}
         pageSize={Infinity}
         columns={{
@@ -98,8 +100,9 @@ export function ReportPage() {
               <>
                 <ReportFacts {...trace} complete={trace.complete && impact.complete} />
                 <Warnings {...impact} />
+                <CustomerTotals {...impact} pageSize={Infinity} />
                 <Totals {...impact} />
-                {hold ? <HoldProgress {...hold} /> : <CustomerTotals impact={impact} pageSize={Infinity} />}
+                {hold && <HoldProgress {...hold} />}
                 <Doubts doubts={impact.doubts} pageSize={Infinity} hold={hold} scopeHref={scopeHref} />
                 <Receipts
                   title="Recalled receipts"

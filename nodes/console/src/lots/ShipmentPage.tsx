@@ -1,7 +1,7 @@
 import { useGet } from "../api/query";
 import type { Schemas } from "../api/types";
 import { CommandMenu } from "../forms/commands";
-import { quantity } from "../lib/format";
+import { moved } from "../lib/format";
 import { dataHref } from "../lib/router";
 import { Status } from "../ui/Badge";
 import { Card, Facts, Page } from "../ui/layout";
@@ -40,7 +40,7 @@ export function ShipmentPage({ plant, id }: { plant: string; id: string }) {
                 Carrier: state.carrier,
                 Items: state.items?.map((one) => (
                   <div key={one.item}>
-                    {quantity(one)} {one.material}
+                    {moved(one)} {one.material}
                   </div>
                 )),
                 "Stopped by":
@@ -56,7 +56,7 @@ export function ShipmentPage({ plant, id }: { plant: string; id: string }) {
               columns={{
                 Lot: ({ batch }) => <ActorLink address={`${plant}/batch/${batch}`} />,
                 Material: ({ material }) => material,
-                Quantity: quantity,
+                Quantity: moved,
                 Status: ({ status }) => <Status value={status} />,
                 Left: ({ at }) => <Time at={at} plant={plant} />,
               }}

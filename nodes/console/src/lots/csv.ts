@@ -1,5 +1,6 @@
 import { type Fields, download } from "../lib/util";
 import { QUANTITIES } from "./BalanceTable";
+import { historyEnd } from "./HistoryEnd";
 import type { Impact } from "./impact";
 import type { Records } from "./records";
 
@@ -47,10 +48,21 @@ export function downloadCsv(name: string, impact: Impact, trace?: Records) {
     ...(trace?.placed_at
       ? [{ record: "hold", at: trace.placed_at, note: `Placed by ${trace.placed_by}: ${trace.reason}` }]
       : []),
+    ...impact.history.map((one) => ({
+      record: "history",
+      plant: one.plant,
+      at: one.last_day,
+      note: `${historyEnd(one)}: ${one.files.join(", ")}`,
+    })),
     ...impact.gaps.map((note) => ({ record: "incomplete", note })),
     ...impact.parked.map((note) => ({ record: "exception", note })),
     ...impact.notNotified.map((note) => ({ record: "not_notified", note })),
-    ...impact.shipped.map((row) => ({ record: "shipped", ...row, note: row.certain ? "" : "units not recorded" })),
+    ...impact.shipped.map((row) => ({
+      record: "shipped",
+      ...row,
+      note: row.certain ? "" : "units not recorded",
+      ...(!Number(row.quantity) && { quantity: "not recorded" }),
+    })),
     ...impact.returns.map((row) => ({ record: "customer_return", ...row })),
     ...impact.packed.map((row) => ({
       record: "packed",
@@ -65,6 +77,7 @@ export function downloadCsv(name: string, impact: Impact, trace?: Records) {
       record: "lot",
       ...row,
       ...row.balance,
+      ...(row.balance?.not_recorded && { unexplained: "not recorded" }),
       note: row.received ? "origin" : row.linked ? "" : "not linked",
     })),
     ...impact.lots.flatMap(({ plant, batch, serial, material, unit, balance }) => {

@@ -72,6 +72,8 @@ function impactOf({ pages, last }: Awaited<ReturnType<typeof trace>>, hold?: Who
         ({ plant, system }) => `${label(system)} in ${plant}`,
       ),
     ),
+    withoutSystems: unique(pages.flatMap((page) => page.without_systems).map(({ plant }) => plant)),
+    history: once(pages.flatMap((page) => page.history)),
     complete: last.complete && !gaps.length,
     doubts,
     gaps,

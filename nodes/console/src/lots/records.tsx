@@ -1,12 +1,13 @@
 // The parts of a report that come from the trace's records: what was received, and what the lots are.
 import { useQuery } from "../api/query";
 import type { Get } from "../api/types";
-import { quantity } from "../lib/format";
+import { moved } from "../lib/format";
 import { type Params, download } from "../lib/util";
 import { Card, Facts } from "../ui/layout";
 import { Table } from "../ui/Table";
 import { toast } from "../ui/Toast";
 import { ActorLink, Day, Time } from "../ui/values";
+import { HistoryEnd } from "./HistoryEnd";
 import { requestView, withPeriods } from "./scope";
 
 export type Records = Get<"/v1/views/trace-records">;
@@ -42,6 +43,7 @@ export function ReportFacts({
   complete,
   limits,
   lots,
+  history,
 }: Records) {
   const plant = lots[0]?.plant;
   return (
@@ -58,6 +60,7 @@ export function ReportFacts({
           Limits: limits.join(" ") || undefined,
         }}
       />
+      <HistoryEnd history={history} />
     </Card>
   );
 }
@@ -68,6 +71,7 @@ export function Receipts({ title, records }: { title: string; records: Records["
   return (
     <Card title={title}>
       <Table
+        stacked
         rows={rows}
         pageSize={Infinity}
         columns={{
@@ -75,7 +79,7 @@ export function Receipts({ title, records }: { title: string; records: Records["
           "Supplier lot": ({ supplier_lot }) => <strong>{supplier_lot}</strong>,
           Material: described,
           Lot: ({ plant, batch }) => <ActorLink address={`${plant}/batch/${batch}`} />,
-          Quantity: quantity,
+          Quantity: moved,
           Received: ({ at, plant }) => <Day at={at} plant={plant} />,
           "Delivery note": ({ document }) => document,
         }}
@@ -89,6 +93,7 @@ export function CustomFields({ custom_fields }: Records) {
   return (
     <Card title="Custom fields">
       <Table
+        stacked
         rows={custom_fields}
         pageSize={Infinity}
         columns={{

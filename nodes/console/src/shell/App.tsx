@@ -1,4 +1,4 @@
-import { useEffect, useErrorBoundary, useRef } from "preact/hooks";
+import { useEffect, useErrorBoundary, useRef, useState } from "preact/hooks";
 import { get, reachable, writes } from "../api/client";
 import { credentials } from "../api/credentials";
 import { followChanges } from "../api/live";
@@ -10,6 +10,7 @@ import { useRoute } from "../lib/router";
 import { useStore } from "../lib/store";
 import { ErrorNotice, Failure, Notice } from "../ui/states";
 import { Toast } from "../ui/Toast";
+import { OwnName } from "./OwnName";
 import { pageAt } from "./routes";
 import { Shortcuts } from "./Shortcuts";
 import { Sidebar } from "./Sidebar";
@@ -42,20 +43,22 @@ function Shell() {
   const { path } = useRoute();
   const connected = useStore(reachable);
   const main = useRef<HTMLElement>(null);
+  const [hasMenu, setMenu] = useState(false); // only a phone hides it
   useEffect(() => {
     scrollTo(0, 0);
     if (!document.activeElement?.matches("input")) main.current?.focus({ preventScroll: true });
   }, [path]);
   return (
-    <div class="shell">
-      <Sidebar />
-      <TopBar />
+    <div class={hasMenu ? "shell with-menu" : "shell"}>
+      <Sidebar onChoice={() => setMenu(false)} />
+      <TopBar hasMenu={hasMenu} onMenu={() => setMenu(!hasMenu)} />
       <main ref={main} tabIndex={-1} class="stack">
         {!connected && (
           <Notice tone="bad" title="Disconnected from this node">
             The data below may be out of date. The console keeps trying, and every other node serves it too.
           </Notice>
         )}
+        <OwnName />
         <CurrentPage key={path} />
       </main>
       <FormHost />

@@ -19,7 +19,7 @@ function isOffered(name: string, user: User) {
   return !(isQualityOnly(user) ? FOR_OPERATORS : ["people", "audit"]).includes(name);
 }
 
-export function Sidebar() {
+export function Sidebar({ onChoice }: { onChoice: () => void }) {
   const user = useUser();
   const [section = "overview"] = useRoute().segments;
   return (
@@ -35,7 +35,7 @@ export function Sidebar() {
             {Object.values(sections)
               .filter((name) => isOffered(name, user))
               .map((name) => (
-                <a key={name} href={`#/${name}`} aria-current={name === section && "page"}>
+                <a key={name} href={`#/${name}`} aria-current={name === section && "page"} onClick={onChoice}>
                   <Icon name={name} />
                   {label(name)}
                 </a>

@@ -15,11 +15,14 @@ function search(event: SubmitEvent) {
   input.blur();
 }
 
-export function TopBar() {
+export function TopBar({ hasMenu, onMenu }: { hasMenu: boolean; onMenu: () => void }) {
   const user = useUser();
   const connected = useStore(reachable);
   return (
     <header class="topbar">
+      <button class="menu-switch" aria-expanded={hasMenu} onClick={onMenu}>
+        Menu
+      </button>
       <form role="search" onSubmit={search}>
         <Icon name="search" />
         <input
