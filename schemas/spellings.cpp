@@ -87,6 +87,66 @@ void add_paddings(const std::string& number, std::set<std::string>& out) {
   });
 }
 
+enum class glyph : std::uint8_t { letter, digit, separator };
+
+glyph glyph_of(char c) {
+  if (c >= '0' && c <= '9') return glyph::digit;
+  const bool is_letter =
+      (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || static_cast<unsigned char>(c) >= 0x80;
+  return is_letter ? glyph::letter : glyph::separator;
+}
+
+std::vector<std::string> glyph_runs(std::string_view text) {
+  std::vector<std::string> out;
+  auto before = glyph::separator;
+  for (const char c : text) {
+    const auto is = glyph_of(c);
+    if (is != glyph::separator && is != before) out.emplace_back();
+    if (is != glyph::separator) out.back() += c;
+    before = is;
+  }
+  return out;
+}
+
+std::string joined_runs(const std::vector<std::string>& runs, std::string_view separator) {
+  std::string out;
+  for (const auto& one : runs) out.append(out.empty() ? std::string_view() : separator).append(one);
+  return out;
+}
+
+void add_separators(const std::string& number, std::set<std::string>& out) {
+  const auto runs = glyph_runs(number);
+  if (runs.empty()) return;
+  for (const std::string_view separator : {"", "-", " ", "/", ".", "_"}) {
+    std::string replaced;
+    for (const char c : number)
+      replaced += glyph_of(c) == glyph::separator ? separator : std::string_view(&c, 1);
+    for (const auto& one : {replaced, joined_runs(runs, separator)})
+      out.insert({one, fold_case(one)});
+  }
+}
+
+/// "bros" for "brothers", or a mistyped word. Numbers and short codes have to be equal.
+bool may_be_same_word(std::string_view a, std::string_view b) {
+  constexpr std::size_t word_letters_min = 3;
+  if (a.size() > b.size()) std::swap(a, b);
+  if (a == b || a.size() < word_letters_min || glyph_of(a[0]) == glyph::digit) return a == b;
+  std::size_t met = 0;
+  for (const char c : b)
+    if (met < a.size() && a[met] == c) ++met;
+  return (a[0] == b[0] && met == a.size()) ||
+         (b.size() > word_letters_min && is_one_slip_apart(a, b));
+}
+
+std::vector<std::string> without_legal_form(std::vector<std::string> words) {
+  constexpr std::string_view forms =
+      " ag and bv co company corp corporation gmbh inc kg limited llc ltd nv plc sa sarl spa srl "
+      "und ";
+  while (words.size() > 1 && forms.find(' ' + words.back() + ' ') != std::string_view::npos)
+    words.pop_back();
+  return words;
+}
+
 }  // namespace
 
 std::string spelling_key(std::string_view number) {
@@ -99,10 +159,54 @@ std::string spelling_key(std::string_view number) {
   return person_key(out.append(number.substr(copied)));
 }
 
+std::vector<std::string> name_parts(std::string_view name) { return glyph_runs(fold_case(name)); }
+
+std::string number_spelling(std::string_view number) {
+  std::string out;
+  for (const auto& run : glyph_runs(spelling_key(number))) {
+    if (!out.empty() && glyph_of(out.back()) == glyph::digit && glyph_of(run[0]) == glyph::digit)
+      out += '-';
+    out += run;
+  }
+  return out.empty() ? std::string(number) : out;
+}
+
+std::string bare_spelling(std::string_view number) {
+  return spelling_key(joined_runs(glyph_runs(number), {}));
+}
+
+bool is_same_number(std::string_view a, std::string_view b) {
+  const auto first = number_spelling(a), second = number_spelling(b);
+  return first == second || first == bare_spelling(b) || second == bare_spelling(a);
+}
+
+bool is_one_slip_apart(std::string_view a, std::string_view b) {
+  if (a.size() > b.size()) std::swap(a, b);
+  if (a == b || b.size() - a.size() > 1) return false;
+  const auto at = static_cast<std::size_t>(std::ranges::mismatch(a, b).in1 - a.begin());
+  if (a.size() != b.size()) return a.substr(at) == b.substr(at + 1);
+  return a.substr(at + 1) == b.substr(at + 1) ||
+         (a[at] == b[at + 1] && a[at + 1] == b[at] && a.substr(at + 2) == b.substr(at + 2));
+}
+
+bool may_be_same_name(std::string_view a, std::string_view b) {
+  if (a.empty() || b.empty() || a == b || is_same_number(a, b) ||
+      (is_one_slip_apart(a, b) && std::ranges::is_permutation(a, b)))
+    return true;
+  auto few = without_legal_form(name_parts(a)), many = without_legal_form(name_parts(b));
+  if (few.size() > many.size()) std::swap(few, many);
+  if (is_same_number(joined_runs(few, " "), joined_runs(many, " "))) return true;
+  std::size_t met = 0;
+  for (const auto& word : many)
+    if (met < few.size() && may_be_same_word(few[met], word)) ++met;
+  return met == few.size();
+}
+
 std::set<std::string> spellings_of(const std::string& number) {
   std::set<std::string> out{number};
   add_letter_cases(number, out);
   add_paddings(number, out);
+  add_separators(number, out);
   return out;
 }
 

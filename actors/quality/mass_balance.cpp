@@ -148,6 +148,26 @@ lot_past::lot_past(const millrace::batch::State& state)
   if (!imported->has_movements() && !reported.is_zero()) return;
   entered_in_history = imported->has_origin();
   is_made |= imported->made();
+  not_recorded = imported->not_recorded();
+  imported_stock = value_of(imported->carried());
+  has_imported_stock =
+      imported_stock.is_positive() || (not_recorded && !imported->confirmed() && !opening_stock);
+  if (!has_imported_stock) return;
+  millrace::batch::PastT past;
+  imported->UnPackTo(&past);
+  reported_since = value_of(state.consumed()) != past.consumed ||
+                   value_of(state.shipped()) != past.shipped ||
+                   value_of(state.counted()) != past_totals(past).counted ||
+                   (!not_recorded && flatbuffers::VectorLength(state.stock()) == 0);
+}
+
+history_loss::history_loss(const millrace::batch::PastT& past) {
+  const auto counted = past_totals(past).counted;
+  unweighed = std::min<decimal>(past.unweighed, past.counted - counted);
+  lost = at_least_zero(-counted - unweighed);
+  if (past.may_be_in.empty()) return;
+  is_unconfirmed = past.carried.is_positive() && !past.confirmed;
+  has_suspects = past.not_recorded || (lost.is_positive() && lost >= past.suspect_loss);
 }
 
 lot_account::lot_account(const millrace::batch::State& state, timestamp stamp)
@@ -305,6 +325,7 @@ balance_judgement judge_lot(const lot_account& account, const outcome_lookup& ou
   b.consumed += draw(lost, destinations.cover(lost));
   b.unexplained = remainder_of(b);
 
+  if (account.imported) draw(lost, history_loss(*account.imported).unweighed);
   if (lost > percent_of(b.entered, tolerance_percent))
     out.gaps.push_back({stock_gap::cause::count, lost});
   if (unaccounted.is_positive()) out.gaps.push_back({stock_gap::cause::unaccounted, unaccounted});
@@ -350,15 +371,42 @@ doubts::reasons history_gaps(const millrace::batch::PastT& past, const genealogy
                    .unit = node.unit});
   };
   const auto tolerance = percent_of(past.entered, tolerance_percent);
-  if (past.untraced.is_positive()) add("history_untraced", past.untraced);
-  if (const auto excess = past_totals(past).excess; excess > tolerance)
+  if (past.untraced.is_positive() || past.untraced_unweighed)
+    add("history_untraced", past.untraced);
+  if (past.untraced_unweighed) out.back().words["amount"] = "an unknown quantity";
+  if (const auto excess = past_totals(past).excess;
+      excess > tolerance && !(past.not_recorded && past.opening.is_positive()))
     add("history_excess", excess);
-  if (past.carried > tolerance && !past.may_be_in.empty()) {
+  const history_loss loss(past);
+  auto suspects = past.mistaken_for;
+  if (loss.has_suspects && !loss.is_unconfirmed)
+    suspects.insert(suspects.end(), past.may_be_in.begin(), past.may_be_in.end());
+  if (!suspects.empty())
+    out.push_back(reason_with_lots("history_loose_end", node, suspects, past));
+  else if (past.missing_row && loss.lost.is_positive() && loss.lost <= tolerance)
+    add("history_missing_row", loss.lost);
+  if (loss.is_unconfirmed) {
     add("history_unconfirmed", past.carried);
     for (const auto& other : past.may_be_in) out.back().lots.push_back({node.plant, other});
   }
   if (!past.returned_as.empty()) add("history_returned", {});
   for (const auto& other : past.returned_as) out.back().lots.push_back({node.plant, other});
+  return out;
+}
+
+doubts::reason reason_with_lots(doubts::cause why, const genealogy_node& node,
+                                const std::vector<std::string>& others,
+                                const millrace::batch::PastT& past) {
+  std::set<lot_id> lots;
+  for (const auto& other : others) lots.insert({node.plant, other});
+  doubts::reason out{.why = why,
+                     .plant = node.plant,
+                     .batch = node.batch,
+                     .material = node.material,
+                     .lots = {lots.begin(), lots.end()}};
+  if (past.more_lots) out.words["further"] = "further";
+  lots.insert({node.plant, node.batch, history_loss(past).lost.to_string()});
+  out.recalled = {{node.plant, node.batch}, doubts::recalled_stock::of(lots).digest};
   return out;
 }
 

@@ -45,6 +45,10 @@ struct lot_past {
   bool is_made = false;          // by an order, or from another lot
   /// Of a lot in the imported history: whether that has its receipt or production.
   std::optional<bool> entered_in_history;
+  bool not_recorded = false;        // the history has movements of it without a quantity
+  bool has_imported_stock = false;  // the history has left stock in it, or may have
+  bool reported_since = false;      // a count, a use or a shipment, or that no stock is left
+  decimal imported_stock;
 
   lot_past() = default;
   explicit lot_past(const millrace::batch::State& state);
@@ -150,9 +154,24 @@ using outcome_lookup = std::function<order_outcome(const std::string& order)>;
 [[nodiscard]] balance_judgement judge_unit(unit_fate fate, const std::string& used_by,
                                            const balance_judgement& whole);
 
+/// What a lot's imported history shows as lost, and may have gone elsewhere. The recall and the
+/// history's review both judge by it.
+struct history_loss {
+  decimal unweighed;            // missing, but movements without a quantity can have taken it
+  decimal lost;                 // missing beyond that
+  bool is_unconfirmed = false;  // the lots of `may_be_in` may have taken its remainder
+  bool has_suspects = false;    // they may have taken what is missing
+
+  explicit history_loss(const millrace::batch::PastT& past);
+};
+
 /// What the lot's imported history leaves open, apart from missing stock.
 [[nodiscard]] doubts::reasons history_gaps(const millrace::batch::PastT& past,
                                            const genealogy_node& node, decimal tolerance_percent);
+/// A doubt about the node's imported history. Its id changes with `others`.
+[[nodiscard]] doubts::reason reason_with_lots(doubts::cause why, const genealogy_node& node,
+                                              const std::vector<std::string>& others,
+                                              const millrace::batch::PastT& past);
 /// Without the time of its evidence.
 [[nodiscard]] doubts::reason reason_of(const stock_gap& gap, const genealogy_node& node);
 /// The reason for `incomplete`, with the action that removes it.

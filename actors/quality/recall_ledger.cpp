@@ -96,9 +96,10 @@ std::set<std::string> recall_ledger::settle(
     auto& account = accounts[nodes[0]];
     const auto whole = judge_lot(account, outcome_of, tolerances.at(first.plant).count_percent);
     if (account.imported)
-      std::ranges::move(
-          history_gaps(*account.imported, first, tolerances.at(first.plant).count_percent),
-          std::back_inserter(reasons));
+      for (auto& gap :
+           history_gaps(*account.imported, first, tolerances.at(first.plant).count_percent))
+        if (gap.why != "history_missing_row" || whole.balance.unexplained.is_positive())
+          reasons.push_back(std::move(gap));
     period stocked{account.received_at, account.emptied_at()};
     if (may_be_left_over(account, first, orders, tolerances.at(first.plant).input_percent))
       stocked.to = {};

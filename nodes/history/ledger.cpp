@@ -3,12 +3,15 @@
 #include "nodes/history/ledger.hpp"
 
 #include <algorithm>
+#include <numeric>
 #include <set>
 
 #include "actors/common/row_keys.hpp"
 #include "actors/inventory/history/past.hpp"
 #include "actors/inventory/stock_lines.hpp"
 #include "cluster/base/sha256.hpp"
+#include "nodes/history/stock_away.hpp"
+#include "nodes/history/suspects.hpp"
 
 namespace millrace::past {
 namespace {
@@ -73,8 +76,10 @@ void each_lot(movements& all, Visit visit) {
 
 ledger::ledger(movements all, bool opened) : all_(std::move(all)), opened_(opened) {
   keep_latest_stock_list();
+  answers_ = apply_answers(all_);
   drop_repeats(all_);
-  std::ranges::stable_sort(all_, {}, [](const auto& m) { return std::tie(m.lot, m.at); });
+  each_lot(all_,
+           [](std::span<movement> moved) { std::ranges::stable_sort(moved, {}, &movement::at); });
   cancel_reversals();
   counted_ = listed_at_ && *listed_at_ >= span_of(all_).second;
   each_lot(all_, [this](std::span<movement> moved) {
@@ -84,8 +89,12 @@ ledger::ledger(movements all, bool opened) : all_(std::move(all)), opened_(opene
   for (auto& [id, lot] : lots_) {
     add_up(id, lot);
     if (!opened_) close(lot);
+    if (lot.totals.not_recorded) allow_for_unweighed(id, lot);
   }
-  if (!opened_ && !counted_) doubt_remainders();
+  slip_search search(*this, lots_, answers_.ends);
+  doubt_sources(search);
+  doubt_misplaced_rows(search);
+  doubt_deliveries(search);
   follow_returns();
 }
 
@@ -102,12 +111,15 @@ void ledger::keep_latest_stock_list() {
 }
 
 void ledger::cancel_reversals() {
+  settle_partner_stock(all_);
   each_lot(all_, [](std::span<movement> moved) {
     for (auto& m : moved)
       if (m.quantity.is_negative() && m.what < action::count) cancel(m, moved);
   });
-  std::erase_if(all_,
-                [](const auto& m) { return m.quantity.is_zero() && m.what != action::block; });
+  settle_transit(all_);
+  std::erase_if(all_, [](const auto& m) {
+    return m.quantity.is_zero() && !m.unweighed && m.what != action::block;
+  });
 }
 
 /// A subcontractor's output is received against the purchase order to which its inputs were issued.
@@ -139,6 +151,7 @@ void ledger::add_up(std::string_view id, lot_history& lot) const {
     if (!t.first_at.given()) t.first_at = m.at;
     if (m.until.given() && id != lot.material && (!t.expires.given() || m.until < t.expires))
       t.expires = m.until;
+    t.not_recorded |= m.unweighed;
     t.made |= m.what == action::output;
     if (m.what == action::receipt) {
       if (source == nullptr) source = &m;
@@ -181,54 +194,32 @@ void ledger::close(lot_history& lot) const {
   lot.totals.carried = actors::quantity_in(stock);
 }
 
-/// A row that is missing or names the wrong lot leaves stock in one lot, and a hole in another.
-void ledger::doubt_remainders() {
-  using names = std::set<std::string_view>;
-  std::map<std::string_view, names> used_for;  // by lot: the materials of its inputs
-  for (const auto& m : all_)
-    if (m.what == action::issue)
-      for (const auto output : outputs_of(m)) used_for[output].insert(m.material);
-  std::map<std::string_view, std::map<std::string_view, std::size_t>>
-      recipes;  // lots with each input
-  std::map<std::string_view, std::size_t> made;
-  names bought;
-  for (const auto& [id, lot] : lots_) {
-    if (lot.totals.has_origin && !lot.totals.made) bought.insert(lot.material);
-    if (!used_for.contains(id)) continue;
-    ++made[lot.material];
-    for (const auto input : used_for[id]) ++recipes[lot.material][input];
+/// A use without a weight may have taken all that was left, so the history leaves no stock for it.
+/// An arrival without one has brought at least what is known to have been there.
+void ledger::allow_for_unweighed(std::string_view id, lot_history& lot) const {
+  auto& t = lot.totals;
+  t.confirmed = is_counted();
+  std::size_t outflows = 0;
+  bool has_arrival = false, is_listed = listed_at_.has_value();
+  for (const auto& m : lot.moved) {
+    has_arrival |= m.unweighed && is_arrival(m.what);
+    if (!m.unweighed || !is_outflow(m.what)) continue;
+    ++outflows;
+    is_listed = is_listed && m.at <= listed_at_;
+    t.untraced_unweighed |= m.what == action::issue && outputs_of(m).empty();
   }
-  // By the material that they may have taken, or "" for any.
-  std::map<std::string_view, std::set<std::pair<timestamp, std::string_view>, std::greater<>>>
-      holes;
-  for (const auto& [id, lot] : lots_) {
-    const auto& t = lot.totals;
-    const auto last = lot.moved.empty() || !lot.moved.back().at.given()
-                          ? timestamp::from_micros(timestamp::last_us)
-                          : lot.moved.back().at;
-    const bool lacks_source = !t.has_origin || actors::past_totals(t).excess.is_positive();
-    const auto inputs = used_for.find(id);
-    if (lacks_source) holes[lot.material].emplace(last, id);
-    if (!t.made && t.has_origin) continue;
-    if (!made.contains(lot.material) &&
-        (t.made || (t.shipped.is_positive() && !bought.contains(lot.material))))
-      holes[{}].emplace(last, id);
-    for (const auto& [input, lots] : recipes[lot.material])
-      if (inputs == used_for.end() ||
-          (!inputs->second.contains(input) && 2 * lots > made[lot.material]))
-        holes[input].emplace(t.made && t.first_at.given() ? timestamp(t.first_at) : last, id);
-  }
-  for (auto& [id, lot] : lots_) {
-    names suspects;
-    for (const auto material_id : {lot.material, std::string_view()})
-      for (const auto& [at, other] : holes[material_id]) {
-        if (lot.totals.stock.empty() || at < lot.totals.first_at ||
-            suspects.size() == suspects_named_max)
-          break;
-        if (other != id) suspects.insert(other);
-      }
-    lot.totals.may_be_in.assign(suspects.begin(), suspects.end());
-  }
+  if (has_arrival) t.entered += actors::past_totals(t).excess;
+  if (const auto shared = answers_.shared.find(id);
+      shared != answers_.shared.end() && shared->second.size() >= outflows)
+    t.unweighed = std::accumulate(shared->second.begin(), shared->second.end(), decimal());
+  else if (outflows != 0)
+    t.unweighed = std::max(t.carried, t.entered + std::max(t.counted, decimal()));
+  if (!is_listed && t.unweighed.is_positive()) actors::take_last(t.stock, t.unweighed);
+  t.carried = actors::quantity_in(t.stock);
+}
+
+timestamp ledger::last_at() const {
+  return std::max(span_of(all_).second, listed_at_.value_or(timestamp()));
 }
 
 /// Goods that come back under a number that has not been shipped may be of any lot that their

@@ -5,7 +5,7 @@
 #include <map>
 #include <span>
 
-#include "nodes/history/movement.hpp"
+#include "nodes/history/answers.hpp"
 
 namespace millrace::past {
 
@@ -14,6 +14,7 @@ struct lot_history {
   std::span<const movement> moved;  // by time, without those that were reversed
   batch::PastT totals = {};
 };
+using lot_map = std::map<std::string_view, lot_history>;
 
 class ledger {
  public:
@@ -23,10 +24,17 @@ class ledger {
   ledger(const ledger&) = delete;
   ledger& operator=(const ledger&) = delete;
 
-  [[nodiscard]] const std::map<std::string_view, lot_history>& lots() const { return lots_; }
+  [[nodiscard]] const lot_map& lots() const { return lots_; }
   [[nodiscard]] const movements& all() const { return all_; }
   /// Whether a stock list or the opening stock shows the end of the history.
   [[nodiscard]] bool is_counted() const { return counted_ || opened_; }
+  [[nodiscard]] bool is_opened() const { return opened_; }
+  /// Of its last movement or stock list.
+  [[nodiscard]] timestamp last_at() const;
+  /// Open and answered ones.
+  [[nodiscard]] const std::map<numbered_lot, loose_end>& loose_ends() const {
+    return answers_.ends;
+  }
   /// The lots that an issue went into.
   [[nodiscard]] std::span<const std::string_view> outputs_of(const movement& issue) const;
   /// The rows that the lot keeps, by key. None if the history lacks the lot.
@@ -38,13 +46,14 @@ class ledger {
   void index_outputs();
   void add_up(std::string_view id, lot_history& lot) const;
   void close(lot_history& lot) const;
-  void doubt_remainders();
+  void allow_for_unweighed(std::string_view id, lot_history& lot) const;
   void follow_returns();
 
   movements all_;
   bool opened_, counted_ = false;
   std::optional<timestamp> listed_at_;
-  std::map<std::string_view, lot_history> lots_;
+  lot_map lots_;
+  applied_answers answers_;
   std::map<std::string_view, std::vector<std::string_view>> outputs_;  // by order
 };
 

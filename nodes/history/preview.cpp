@@ -8,17 +8,19 @@ namespace {
 
 json_value::array totals_of(const upload& read, const plant_picture& site) {
   struct total {
-    std::size_t movements = 0;
+    std::size_t movements = 0, unweighed = 0;
     std::set<std::string_view> lots = {};
     std::map<std::string_view, decimal> by_unit = {};
   };
   std::map<action, total> totals;
   for (const auto& row : read.rows) {
+    if (is_answer(row.what)) continue;
     auto& one = totals[row.what];
+    one.unweighed += row.unweighed ? 1 : 0;
     ++one.movements;
     one.lots.insert(one.lots.end(), row.lot);
     const auto known = site.materials.find(row.material);
-    if (row.what != action::block)
+    if (row.what != action::block && !row.unweighed)
       one.by_unit[known != site.materials.end()
                       ? known->second.base_unit
                       : read.new_materials.at(std::string(row.material)).base_unit] += row.quantity;
@@ -31,6 +33,7 @@ json_value::array totals_of(const upload& read, const plant_picture& site) {
           json_value::make_object({{"quantity", quantity.to_string()}, {"unit", unit}}));
     out.push_back(json_value::make_object({{"action", EnumNameAction(what)},
                                            {"movements", one.movements},
+                                           {"unweighed", one.unweighed},
                                            {"lots", one.lots.size()},
                                            {"quantities", std::move(quantities)}}));
   }
@@ -62,8 +65,11 @@ json_value preview_of(const upload& read, const plant_picture& site) {
     materials.push_back(json_value::make_object({{"material", id}, {"unit", define.base_unit}}));
   auto out = json_value::make_object(
       {{"tables", std::move(tables)},
+       {"questions", read.asked.listed()},
        {"totals", totals_of(read, site)},
-       {"movements", read.rows.size()},
+       {"movements", std::ranges::count_if(read.rows, std::not_fn(is_answer), &movement::what)},
+       {"loose_ends", read.loose_ends},
+       {"open_loose_ends", read.open_loose_ends},
        {"known", read.known},
        {"replaces", json_value::array(read.replaces.begin(), read.replaces.end())},
        {"new_materials", std::move(materials)},

@@ -6,48 +6,87 @@
 
 #include "actors/common/percent.hpp"
 #include "actors/inventory/history/past.hpp"
+#include "actors/quality/mass_balance.hpp"
 #include "nodes/adapters/kit/erp_commands.hpp"
+#include "nodes/history/loose_ends.hpp"
+#include "nodes/history/suspects.hpp"
+#include "schemas/spellings.hpp"
 #include "schemas/time_zone.hpp"
 
 namespace millrace::past {
 namespace {
 
 struct gap {
-  std::string_view cause, lot;
-  decimal quantity, percent;  // of what entered the lot
+  std::string_view cause, lot;  // without a cause, it is only confirmed stock
+  decimal quantity, percent;    // of what entered the lot
 };
 
-std::optional<gap> gap_of(std::string_view id, const lot_history& lot, const plant_picture& site,
-                          const review_terms& terms) {
+/// With opening stock, only the lot knows what the history has left in it.
+batch::PastT reviewed_totals(std::string_view id, const lot_history& lot,
+                             const plant_picture& site) {
   auto past = lot.totals;
   if (const auto known = site.lots.find(id); known != site.lots.end()) {
     past.opening = known->second.opening;
     past.carried = known->second.carried;
   }
+  return past;
+}
+
+/// Nullopt if no movement of the lot passes the test.
+template <class Test>
+std::optional<decimal> quantity_where(const lot_history& lot, Test test) {
+  std::optional<decimal> sum;
+  for (const auto& m : lot.moved)
+    if (test(m)) sum = sum.value_or(decimal()) + m.quantity;
+  return sum;
+}
+
+bool has_other_spelling(const lot_history& lot, const ledger& history) {
+  return std::ranges::any_of(lot.totals.other_spellings, [&](const std::string& id) {
+    const auto& other = history.lots().at(id);
+    return &other != &lot && may_be_same_name(lot.totals.supplier, other.totals.supplier);
+  });
+}
+
+std::optional<gap> gap_of(std::string_view id, const batch::PastT& past, const ledger& history,
+                          const review_terms& terms) {
+  const auto& lot = history.lots().at(id);
   const actors::past_totals totals(past);
+  const actors::history_loss loss(past);
   const auto entered = past.has_origin
                            ? decimal(past.entered)
                            : totals.arrived + past.opening - std::min(totals.counted, decimal());
   const auto tolerance = actors::percent_of(entered, terms.tolerance_percent);
-  decimal elsewhere;
-  for (const auto& m : lot.moved)
-    if (m.what == action::departure && m.partner.starts_with(connectors::other_site_prefix))
-      elsewhere += m.quantity;
   const auto found = [&](std::string_view cause, decimal quantity) {
     return gap{
         cause, id, quantity,
         decimal::proportion(quantity, decimal::from_units(100), entered).value_or(decimal())};
   };
-  if (-totals.counted > tolerance) return found("missing", -totals.counted);
-  if (past.untraced.is_positive()) return found("untraced", past.untraced);
-  if (totals.excess > tolerance) return found("excess", totals.excess);
-  if (elsewhere.is_positive()) return found("other_plant", elsewhere);
-  if (past.carried > tolerance && !past.may_be_in.empty())
-    return found("unconfirmed", past.carried);
+  if (loss.lost > tolerance) return found("missing", loss.lost);
+  if (past.untraced.is_positive() || past.untraced_unweighed)
+    return found("untraced", past.untraced);
+  if (totals.excess > tolerance && !(past.not_recorded && past.opening.is_positive()))
+    return found("excess", totals.excess);
+  if (const auto elsewhere = quantity_where(lot, [](const movement& m) {
+        return m.what == action::departure && m.partner.starts_with(connectors::other_site_prefix);
+      }))
+    return found("other_plant", *elsewhere);
+  if (loss.is_unconfirmed) return found("unconfirmed", past.carried);
   if (!past.returned_as.empty()) return found("returned", {});
+  if (loss.has_suspects || !past.mistaken_for.empty()) return found("loose_end", loss.lost);
+  if (past.missing_row && loss.lost.is_positive()) return found("missing", loss.lost);
   if (terms.unread_materials.contains("") ||
       terms.unread_materials.contains(std::string(lot.material)))
     return found("unread", {});
+  if (const auto sent = quantity_where(
+          lot, [](const movement& m) { return m.what == action::departure && m.partner.empty(); }))
+    return found("no_customer", *sent);
+  if (const auto received = quantity_where(lot, lacks_supplier_lot))
+    return found("no_supplier_lot", *received);
+  if (!past.other_deliveries.empty() || has_other_spelling(lot, history))
+    return found("other_delivery", {});
+  if (!history.is_counted() && (past.carried.is_positive() || past.not_recorded))
+    return found("ended", past.carried);
   return std::nullopt;
 }
 
@@ -122,11 +161,23 @@ json_value review_of(const ledger& history, const plant_picture& site, const rev
   std::vector<gap> gaps;
   std::size_t older = 0;
   for (const auto& [id, lot] : history.lots()) {
-    if (const auto found = gap_of(id, lot, site, terms)) gaps.push_back(*found);
+    const auto past = reviewed_totals(id, lot, site);
+    if (const auto found = gap_of(id, past, history, terms))
+      gaps.push_back(*found);
+    else if (past.carried.is_positive())
+      gaps.push_back({{}, id, {}, {}});
     older += lot.totals.has_origin || id == lot.material ? 0 : 1;
   }
-  std::ranges::stable_sort(gaps, std::greater(), &gap::percent);
-  const auto deliveries = supplier_lots_of(history, spread_upwards(gaps, history));
+  std::ranges::stable_sort(gaps, std::greater(), [](const gap& one) {
+    return std::tuple(!one.cause.empty(), one.cause != "ended", one.percent);
+  });
+  auto deliveries = supplier_lots_of(history, spread_upwards(gaps, history));
+  std::size_t in_stock = 0;
+  for (auto& one : deliveries)
+    if (one.worst != nullptr && one.worst->cause.empty()) {
+      one.worst = nullptr;
+      ++in_stock;
+    }
   std::map<std::string, std::array<std::size_t, 2>> by_month;  // all, and accounted for
   std::map<std::string_view, std::size_t> by_cause;
   json_value::array worst, months, causes;
@@ -150,11 +201,15 @@ json_value review_of(const ledger& history, const plant_picture& site, const rev
        {"stock_confirmed", history.is_counted()},
        {"supplier_lots", deliveries.size()},
        {"accounted", std::ranges::count(deliveries, nullptr, &delivery::worst)},
+       {"left_in_stock", in_stock},
        {"months", std::move(months)},
        {"causes", std::move(causes)},
        {"gaps", std::move(worst)}});
   if (const auto [first, last] = span_of(history.all()); first.given())
     out.set("first_at", first.to_string()).set("last_at", last.to_string());
+  if (const auto last = std::min(history.last_at(), site.now); last.given())
+    out.set("last_day", local_date(last, site.zone));
+  add_loose_ends(out, history, site, terms.limit);
   add_incidents(out, history, site, terms.limit);
   return out;
 }

@@ -8,6 +8,10 @@
 #include "actors/inventory/history/history_import.hpp"
 #include "actors/masterdata/material.hpp"
 #include "nodes/adapters/kit/value_reader.hpp"
+#include "nodes/history/factors.hpp"
+#include "nodes/history/loose_ends.hpp"
+#include "nodes/history/undo/import_entry.hpp"
+#include "nodes/history/undo/link_limit.hpp"
 #include "schemas/text.hpp"
 #include "schemas/time_zone.hpp"
 
@@ -15,29 +19,6 @@ namespace millrace::past {
 namespace {
 
 using level = remarks::level;
-
-/// Between units of mass, or of volume.
-std::optional<decimal> convert_standard(decimal quantity, std::string_view from,
-                                        std::string_view to) {
-  struct unit {
-    std::string_view code;
-    bool is_mass;
-    std::int64_t size;
-  };
-  constexpr auto units = std::to_array<unit>({{"MGM", true, 100},
-                                              {"GRM", true, 100'000},
-                                              {"KGM", true, 100'000'000},
-                                              {"TNE", true, 100'000'000'000},
-                                              {"LBR", true, 45'359'237},
-                                              {"MLT", false, 1},
-                                              {"LTR", false, 1'000},
-                                              {"HLT", false, 100'000},
-                                              {"MTQ", false, 1'000'000}});
-  const auto* a = std::ranges::find(units, from, &unit::code);
-  const auto* b = std::ranges::find(units, to, &unit::code);
-  if (a == units.end() || b == units.end() || a->is_mass != b->is_mass) return std::nullopt;
-  return decimal::scaled(quantity, a->size, b->size);
-}
 
 std::string loose_spelling(std::string_view number) {
   auto out = fold_case(number);
@@ -51,6 +32,18 @@ std::string loose_spelling(std::string_view number) {
   return out.erase(0, out.find_first_not_of('0'));
 }
 
+/// A clerk who does not know the customer or the supplier's lot often writes something all the
+/// same.
+void drop_placeholders(movement& row) {
+  constexpr std::string_view words = " n/a n.a. k.a. none unknown unbekannt tbd tbc #n/a ";
+  constexpr std::size_t word_bytes_max = 9;
+  for (auto* text : {&row.partner, &row.supplier_lot})
+    if (text->find_first_not_of("-?./") == std::string_view::npos ||
+        (text->size() <= word_bytes_max &&
+         words.find(' ' + fold_case(*text) + ' ') != std::string_view::npos))
+      *text = {};
+}
+
 class matcher {
  public:
   matcher(draft& read, const plant_picture& site, text_pool& texts, upload& out)
@@ -62,9 +55,17 @@ class matcher {
       return std::tie(m.at, m.material, m.lot, m.source, m.line);
     });
     name_materials();
+    std::ranges::for_each(rows, drop_placeholders);
     index_lots();
+    std::vector<movement*> unknown;
+    for (auto& row : rows)
+      if (row.material.empty() && !row.lot.empty() &&
+          (is_outflow(row.what) || row.what == action::stock) && lots_named(row.lot, {}).empty())
+        unknown.push_back(&row);
+    ask_unknown_numbers(unknown, ids_, out_);
     for (std::uint32_t i = 0; i < out_.sheets.size(); ++i) doubt_unused_columns(i);
     std::erase_if(rows, [this](auto& row) { return !find_lot(row); });
+    factors_.name_units(rows, texts_);
     define_materials();
     std::erase_if(rows, [this](auto& row) { return !to_base_unit(row) || is_reported(row); });
     std::erase_if(out_.new_materials, [](const auto& one) { return one.first.empty(); });
@@ -111,11 +112,13 @@ class matcher {
   void add_lot(std::string_view number, std::string_view material_id) {
     if (material_id.empty() || ids_.contains({number, material_id})) return;
     if (!number.empty()) with_lots_.insert(material_id);
-    std::string id(number.empty() ? material_id : number);
-    for (; taken_.contains(id) || site_.lots.contains(id); id += '@' + std::string(material_id))
-      if (const auto lot = site_.lots.find(id);
-          lot != site_.lots.end() && lot->second.material == material_id)
-        break;
+    const auto use_of = [&](const std::string& candidate) {
+      using enum actors::lot_id_use;
+      const auto lot = site_.lots.find(candidate);
+      if (lot == site_.lots.end()) return taken_.contains(candidate) ? other_lot : unused;
+      return lot->second.material == material_id ? this_lot : other_lot;
+    };
+    const auto id = actors::lot_id_for(std::string(number), std::string(material_id), use_of);
     taken_.insert(ids_[{number, material_id}] = texts_.keep(id));
   }
 
@@ -269,9 +272,11 @@ class matcher {
       }
       if (!is_unit_code(define.base_unit))
         define.base_unit =
-            counts.empty() ? "EA" : std::ranges::max_element(counts, {}, [](const auto& one) {
-                                      return one.second;
-                                    })->first;
+            counts.empty()
+                ? "EA"
+                : factors_.base_unit(id, std::ranges::max_element(counts, {}, [](const auto& one) {
+                                           return one.second;
+                                         })->first);
       define.batch_managed = with_lots.contains(id) || !ids_.contains({{}, id});
     }
   }
@@ -287,7 +292,7 @@ class matcher {
     if (row.unit.empty() || row.unit == base) return true;
     auto quantity =
         is_new ? std::nullopt : actors::convert(known->second, row.quantity, row.unit, base);
-    if (!quantity) quantity = convert_standard(row.quantity, row.unit, base);
+    if (!quantity) quantity = factors_.convert(row, base);
     if (!quantity)
       return unread(row, "Material " + std::string(row.material) + " is kept in " + base +
                              ", and has no conversion from " + std::string(row.unit));
@@ -317,6 +322,7 @@ class matcher {
   const plant_picture& site_;
   text_pool& texts_;
   upload& out_;
+  unit_factors factors_{out_.sheets, out_.asked};
   std::map<lot_name, std::string_view> ids_;
   std::set<std::string_view> taken_, with_lots_;  // ids, and materials
   std::set<std::pair<lot_name, std::string_view>>
@@ -356,9 +362,11 @@ void doubt_reported_lots(upload& out, const plant_picture& site, const movements
 void compare_with_stored(upload& out, const plant_picture& site) {
   const auto& stored = site.stored;
   constexpr std::uint32_t own = 0;  // imports count from 1
-  auto all = stored;
+  movements all;
+  all.reserve(stored.empty() ? 0 : stored.size() + out.rows.size());
+  std::ranges::remove_copy_if(stored, std::back_inserter(all), is_answer, &movement::what);
   std::map<std::uint32_t, std::size_t> lacking;  // by import: its movements that the upload lacks
-  for (const auto& row : stored) ++lacking[row.source];
+  for (const auto& row : all) ++lacking[row.source];
   if (stored.empty()) return;
   for (std::uint32_t i = 0; i < out.rows.size(); ++i) {
     all.push_back(out.rows[i]);
@@ -367,7 +375,9 @@ void compare_with_stored(upload& out, const plant_picture& site) {
   }
   std::vector<std::vector<std::uint32_t>> repeats(all.size());  // their sources
   drop_repeats(all, [&](const movement& kept, const movement& repeat) {
-    repeats[static_cast<std::size_t>(&kept - all.data())].push_back(repeat.source);
+    const auto position = static_cast<std::size_t>(&kept - all.data());
+    repeats[position].push_back(repeat.source);
+    if (repeat.source == own) all[position].line = repeat.line;
   });
   using subject =
       std::tuple<action, std::string_view, std::string_view, std::string_view, timestamp>;
@@ -381,11 +391,14 @@ void compare_with_stored(upload& out, const plant_picture& site) {
       only_stored[{row.what, row.lot, row.reference, row.output, row.at}] = row.source;
     if (is_uploaded && sources.size() == 1) only_new.push_back(out.rows[row.line - 1]);
     for (const auto source : sources)
-      if (is_uploaded && source != own) --lacking[source];
+      if (is_uploaded && source != own && !has_more_detail(row, out.rows[row.line - 1]))
+        --lacking[source];
   }
   out.known = out.rows.size() - only_new.size();
   for (const auto& [number, count] : lacking)
-    if (count == 0 && may_correct(out, site, number)) out.replaces.push_back(number);
+    if (count == 0 && std::ranges::count(site.replaced, number) == 0 &&
+        may_correct(out, site, number))
+      out.replaces.push_back(number);
   doubt_reported_lots(out, site, only_new);
   for (const auto& row : only_new)
     if (const auto other = only_stored.find({row.what, row.lot, row.reference, row.output, row.at});
@@ -393,7 +406,8 @@ void compare_with_stored(upload& out, const plant_picture& site) {
       out.noted.add(level::ambiguous, row.source, row.line,
                     "Import " + std::to_string(other->second) +
                         " has a different movement of this lot, date and "
-                        "reference. Both count. If this row corrects it, remove that import first");
+                        "reference. Both count. If this row corrects it, replace or remove that "
+                        "import first");
 }
 
 constexpr std::size_t unpacked_bytes_max = 256U << 20U;
@@ -422,10 +436,11 @@ result<upload> read_upload(const std::vector<uploaded_file>& files,
                            text_pool& texts) {
   constexpr auto most = actors::history_import::movements_max;
   upload out;
+  out.asked = questions(choices);
   draft read;
   std::size_t rows = 0, unpacked = 0;
   for (const auto& file : files)
-    for (auto& one : sheets_of(file, site.id, choices)) {
+    for (auto& one : sheets_of(file, site.id, choices, out.asked)) {
       if (rows += is_read(one) ? one.rows : 0; rows > most)
         return too_many_rows(rows, "with " + one.name() + " the files have");
       if (unpacked += one.text.text.size(); unpacked > unpacked_bytes_max)
@@ -438,6 +453,7 @@ result<upload> read_upload(const std::vector<uploaded_file>& files,
     if (is_read(out.sheets[i])) read_rows(out.sheets[i], i, site.zone, texts, read);
     out.sheets[i].text = {};
   }
+  note_origins(read, site, out);
   matcher(read, site, texts, out).run();
   read.rows.insert(read.rows.end(), out.rows.begin(), out.rows.end());
   out.rows = std::move(read.rows);
@@ -448,6 +464,8 @@ result<upload> read_upload(const std::vector<uploaded_file>& files,
     out.noted.add(level::left_out, repeat.source, repeat.line,
                   "Movements that another of these tables has too");
   });
+  if (const auto fits = check_links(out.rows, site.stored); !fits) return fits.error();
+  out.replaces = site.replaced;
   compare_with_stored(out, site);
   if (read.first_stop && !site.reports_from.given() &&
       std::ranges::count(out.rows, action::stock, &movement::what) == 0)
@@ -460,6 +478,8 @@ result<upload> read_upload(const std::vector<uploaded_file>& files,
   if (rows = out.rows.size() + static_cast<std::size_t>(std::ranges::count_if(site.stored, stays));
       rows > most)
     return too_many_rows(rows, "with these files it would have");
+  ask_loose_ends(out, site);
+  for (auto& one : out.sheets) one.answers = out.asked.answers_of(one.name());
   return out;
 }
 

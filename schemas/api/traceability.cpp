@@ -82,6 +82,7 @@ void declare_recall(description& out) {
       returned: DecimalString, unexplained: DecimalString "Negative if more left than entered",
       samples?: DecimalString "Part of scrapped", destroyed?: DecimalString "Part of scrapped",
       unposted?: DecimalString "Reported as consumed, but parked",
+      not_recorded?: boolean "Imported movements lack quantities, which unexplained includes",
       stock: {location?, type, quantity: DecimalString}[],
       running_orders: {order, quantity: DecimalString "Part of consumed"}[]})";
   out.types["Doubt"] =
@@ -98,6 +99,8 @@ void declare_recall(description& out) {
   out.types["RecallQuery"] = R"({batch? "Each field of a Scope can be repeated", serial?,
       supplier_lot?, supplier?, material?, contains?, equipment?, made?, received?, expires?,
       plant? "Default: all", hold? "Instead of a scope: all that this hold covers"})";
+  out.types["ImportedPeriod"] =
+      R"({plant, last_day? "Of its imported history; absent if no row has a date", files: string[]})";
   out.types["Recall"] =
       R"({scopes: Scope[], unknown_parameters: string[], supplier?, supplier_lot?, batches: {batch, serial?, plant,
       material, quantity: DecimalString, unit?, carried: DecimalString, received: boolean,
@@ -111,6 +114,7 @@ void declare_recall(description& out) {
         held: boolean}[] "The doubts' lots and what was made from them; on the first page",
       possible_shipments: {...ShippedItem, quantity: DecimalString, handling_units?: string[]}[] "Of those lots",
       searched: {plant, history_from?: Time}[] "The plants that were searched for receipts",
+      history: ImportedPeriod[],
       inputs: {plant, endpoint, read_until?: Time, may_miss?, current: boolean}[], doubts: Doubt[],
       parked: string[], received: integer, made_of_it: integer, next?, complete: boolean,
       incomplete: string[]})";

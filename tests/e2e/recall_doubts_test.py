@@ -106,7 +106,7 @@ class BackflushedLots(Recalls):
 
 
 class Spellings(Recalls):
-    OTHER = "lot @{} was received as supplier lot {}, which differs only in letter case or leading zeros"
+    OTHER = "lot @{} was received as supplier lot {}, which differs only in spelling"
 
     def unreceived(self, *others, query):
         """The reasons of a recall that finds no receipt in its own spelling."""

@@ -1,5 +1,6 @@
 """Scopes over imported history, whose rows have days, seldom times, and no equipment."""
 
+import datetime
 import unittest
 
 from history_files import load
@@ -28,8 +29,10 @@ TIMED = {"timed.csv": b"""Date,Time,Batch,Product,Qty made,Ingredient lot,Qty us
 
 
 class ImportedHistory(Scopes):
-    def load(self, files=FILES):
-        load(self.cluster, self.plant, files, accept=True)
+    def load(self, files=FILES, left=b"B20,6\nB26,10\nR25,6\n"):
+        """With today's stock list, because what an old history leaves is in doubt."""
+        load(self.cluster, self.plant, files | {"stock.csv": b"Lot,Qty\n" + left}, accept=True,
+             choices=[{"name": "stock.csv", "content": "stock", "as_of": str(datetime.datetime.now(datetime.UTC).date())}])
 
     def test_each_field_finds_imported_lots(self):
         self.load()
@@ -53,7 +56,7 @@ class ImportedHistory(Scopes):
         self.assert_recalls("", "N1 R25", material="NUT", received="2025-12-22T14:00..")
 
     def test_a_row_with_a_time_is_decided(self):
-        self.load({"in.csv": FILES["in.csv"]} | TIMED)
+        self.load({"in.csv": FILES["in.csv"]} | TIMED, b"F2,10\nN1,10\nNOON,10\nNIGHT,10\n")
         self.assert_recalls("NOON", material="CAKE", made="2025-12-23T13:00..2025-12-23T14:00")
 
     def test_imported_production_may_have_run_on_any_line(self):

@@ -38,7 +38,8 @@ class Case(unittest.TestCase):
         return recall(self.cluster, self.plant, supplier_lot=supplier_lot)
 
     def causes(self, supplier_lot="L-17"):
-        return [doubt["cause"] for doubt in self.recall(supplier_lot)["doubts"]]
+        """These files end in 2025, so all stock that they leave has the doubt history_ended. loose_ends_test.py checks that one."""
+        return [doubt["cause"] for doubt in self.recall(supplier_lot)["doubts"] if doubt["cause"] != "history_ended"]
 
     def balance(self, batch):
         balance = recall(self.cluster, self.plant, batch=batch)["batches"][0]["balance"]

@@ -16,7 +16,8 @@ class Rows(Case):
         self.load(BAKERY)
         self.assertEqual(self.balance("B-1"), {"entered": "1000", "shipped": "1000"})
         self.assertEqual(self.balance("DOUGH-1"), {"entered": "500", "consumed": "480", "in_stock": "20"})
-        self.assertTrue(self.recall()["complete"])
+        self.assertTrue(self.recall("S-1")["complete"])
+        self.assertEqual([(doubt["cause"], doubt["quantity"]) for doubt in self.recall()["doubts"]], [("history_ended", "20")])
         self.assertEqual(self.recall()["searched"][0]["history_from"], "2025-02-28T23:00:00Z")
         self.assertEqual(self.cluster.state(self.plant, "shipments/D-1")["life"], "shipped")
 
@@ -32,7 +33,7 @@ class Rows(Case):
         self.assertEqual(send(self.cluster, self.plant, wrong).json["outcome"], "refused")
         self.load(wrong, accept=True)
         self.assertEqual((self.causes("S-1"), self.causes("L-17")), (["history_unread"], []))
-        self.assertEqual([gap["cause"] for gap in review(self.cluster, self.plant)["gaps"]], ["unread"])
+        self.assertEqual([gap["cause"] for gap in review(self.cluster, self.plant)["gaps"]], ["unread", "ended"])
         self.assertEqual(self.load(BAKERY | {"in.csv": wrong["in.csv"].replace(b"ten", b"10")})["replaces"], [1])
         self.assertEqual((self.causes("S-1"), self.stock("SEED-2"), self.stock("DOUGH-1")), ([], 10, 20))
 
@@ -98,7 +99,8 @@ class Gaps(Case):
         self.load(BAKERY | {"out.csv": b"Date,Customer,Product,Batch,Quantity\n2025-03-09,Kiosk,BUN,B-2,50\n"})
         self.assertEqual((self.causes(), self.recall()["possible_shipments"][0]["customer"]), (["history_unconfirmed"] * 2, "Kiosk"))
         self.load({"stock.csv": b"Item,Lot,Quantity\nBUN,B-1,1000\n"})
-        self.assertEqual((self.causes(), self.causes("S-1"), self.balance("DOUGH-1")["unexplained"]), (["count_loss"], [], "20"))
+        self.assertEqual((self.causes(), self.causes("S-1"), self.balance("DOUGH-1")["unexplained"]),
+                         (["history_loose_end", "count_loss"], [], "20"))
         self.assertEqual([doubt["cause"] for doubt in recall(self.cluster, self.plant, batch="B-2")["doubts"]], ["before_history"])
 
     def test_more_shipped_than_made(self):
@@ -260,8 +262,7 @@ class CommandLine(unittest.TestCase):
             leader = cluster.leader("a")
             with subprocess.Popen([PROGRAM, "history", "import", *files, "--choices", saved], env=env, stdout=subprocess.DEVNULL) as client:
                 state = eventually("it has begun", lambda: (found := cluster.state("a", "history-imports/all")).get("done") and found)
-                self.assertEqual(cluster.command("qms", "a", "history-imports/all/remove", {"number": 1, "reason": "x"}).json["code"],
-                                 "history_import.busy")
+                self.assertEqual(cluster.request("GET", "/v1/plants/a/history/review").json["code"], "history_import.busy")
                 leader.kill()
                 self.assertLess(state["done"], state["total"])
                 self.assertEqual(client.wait(), 0)

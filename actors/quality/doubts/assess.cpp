@@ -5,6 +5,7 @@
 
 #include "actors/quality/doubts/counts.hpp"
 #include "actors/quality/doubts/discarded_reports.hpp"
+#include "actors/quality/doubts/imported_history.hpp"
 #include "actors/quality/doubts/misfits.hpp"
 #include "actors/quality/doubts/signatures.hpp"
 #include "actors/quality/doubts/wrong_clock.hpp"
@@ -73,6 +74,9 @@ assessment assess(records& known, const recall_evidence& evidence) {
   name_recalled_stock(all, traced);
 
   append(all, std::move(past));
+  auto imported = imported_periods(known, evidence);
+  for (const auto& one : imported) append(all, stock_at_end(known, evidence, one));
+  append(all, other_deliveries(known, evidence, receipts));
   append(all, wrong_clocks(known, evidence));
   append(all, count_gains(known, traced, ledger));
   for (const auto& one : receipts) {
@@ -83,6 +87,7 @@ assessment assess(records& known, const recall_evidence& evidence) {
   append(all, regraded_stock(known, traced, evidence.reports, evidence.trace.orders));
   append(all, discarded_reports(known, evidence.returns.plants, traced, evidence.returns.at));
   auto met = evidence.met;
+  join_by_plant(met, "history_no_customer");
   for (auto& loss : held_losses(known, traced, ledger))
     if (std::ranges::none_of(met, [&](const reason& one) {
           return one.why == loss.why && one.plant == loss.plant && one.batch == loss.batch;
@@ -93,7 +98,7 @@ assessment assess(records& known, const recall_evidence& evidence) {
     all.push_back(std::move(one));
   }
   if (!known.suffices()) return {};
-  return {without_signed(known, std::move(all)), std::move(starts)};
+  return {without_signed(known, std::move(all)), std::move(starts), std::move(imported)};
 }
 
 }  // namespace millrace::actors::doubts

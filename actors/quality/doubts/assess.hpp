@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/quality/doubts/history_start.hpp"
+#include "actors/quality/doubts/imported_period.hpp"
 #include "actors/quality/doubts/misnamed_outputs.hpp"
 #include "actors/quality/doubts/receipts.hpp"
 #include "actors/quality/doubts/returns.hpp"
@@ -22,11 +23,13 @@ struct recall_evidence {
   reasons met;                                     // while the trace was made and balanced
   std::vector<receipt_search> more_receipts = {};  // of further supplier lots
   std::vector<recalled_period> periods = {};
+  timestamp now = {};
 };
 
 struct assessment {
   reasons open;                               // that no signature settles
   std::map<std::string, timestamp> searched;  // for receipts, with the start of their history
+  std::vector<imported_period> imported = {};
 };
 
 /// The result counts only if `known` suffices afterwards.

@@ -104,6 +104,11 @@ inline constexpr auto rows = std::to_array<cause_row>({
      "the history of plant {plant} lacks {quantity} rows[ of import {subject}] that could not be "
      "read or applied",
      "import the corrected files, or sign explain-difference with doubt {id} at lot {lot}"},
+    {"history_ended", unread, doubt,
+     "the imported history ends[ on {subject}] with {amount} of lot {lot} in stock, and nothing "
+     "has reported on it since",
+     "import the later rows and a current stock list, or check the stock and sign "
+     "explain-difference with doubt {id} at lot {signed_at}"},
 
     {"history_untraced", unknown_destination, doubt,
      "the history issues {amount} of lot {lot} without naming what was made from it",
@@ -116,6 +121,18 @@ inline constexpr auto rows = std::to_array<cause_row>({
      "no stock list confirms the {amount} that the history leaves in lot {lot}, and the sources of "
      "other lots are incomplete, such as {lots}",
      "import a stock list, or sign explain-difference with doubt {id} at that lot"},
+    {"history_loose_end", unknown_destination, doubt,
+     "the history may have stock of lot {lot} under another name or in a missing row, so it may be "
+     "in {lots}[, and in {further} lots that are not listed]",
+     "answer the loose ends in the history's review, import the corrected files, or sign "
+     "explain-difference with doubt {id} at lot {lot}"},
+    {"history_missing_row", unknown_destination, doubt,
+     "the stock list lacks {amount} of lot {lot}, which may be a use or a shipment without a row",
+     "import the missing row, or sign explain-difference with doubt {id} at that lot"},
+    {"history_no_customer", unknown_destination, doubt,
+     "shipment {order} of lot {lot} names no customer",
+     "import the corrected file, or find the customer and sign explain-difference with doubt {id} "
+     "at lot {signed_at}"},
     {"history_returned", unknown_destination, doubt,
      "in the history, a customer of lot {lot} has returned goods under another number, such as "
      "{lots}",
@@ -173,9 +190,14 @@ inline constexpr auto rows = std::to_array<cause_row>({
      "trace it in the earlier records, then sign explain-difference with doubt {id} at that lot"},
     {"other_spelling", unknown_origin, material,
      "lot {lot} was received as supplier lot {spelling}[ of {from}], which differs only in "
-     "letter case or leading zeros",
+     "spelling",
      "send add-supplier-lot with {subject}[ and supplier {supplier}] to that lot, or sign "
      "explain-difference with its material there"},
+    {"history_other_delivery", unknown_origin, doubt,
+     "the history names no supplier lot for {lots}[ and {further} lots that are not listed], which "
+     "may be from the same one as lot {lot}",
+     "import those receipts, answer the loose ends in the history's review, or sign "
+     "explain-difference with doubt {id} at lot {lot}"},
     {"own_number", unknown_origin, material,
      "lot {lot} has the number {subject}, and no receipt says which supplier lot it is",
      "send add-supplier-lot with {subject} to that lot, or sign explain-difference with its "

@@ -32,6 +32,7 @@ std::string value_in(const reason& one, std::string_view name) {
   if (name == "quantity") return one.quantity.to_string();
   if (name == "amount") return one.quantity.to_string() + ' ' + one.unit;
   if (name == "lots") return names_of(one.lots);
+  if (name == "signed_at") return signed_at(one).plant + '/' + signed_at(one).batch;
   if (name == "id") return id_of(one);
   return {};
 }

@@ -43,7 +43,7 @@ origin_search::origin_search(const definition& given, std::vector<std::string> p
   digest_ = sha256_hex(std::string(packed.begin(), packed.end()));
   const auto supplier = given.supplier.size() == 1 ? given.supplier.front() : std::string();
   for (const auto& number : given.supplier_lot) {
-    by_spelling_.emplace(spelling_key(number), receipts.size());
+    by_spelling_.emplace(number_spelling(number), receipts.size());
     receipts.push_back({supplier, number});
   }
 }
@@ -182,12 +182,12 @@ void origin_search::take_receipt(plant_search& site, const std::string& lot,
   }
   // If its first receipt named no supplier, a lot's state has that of a later one.
   if (scopes::has(given_.supplier_lot, number)) site.lots.insert(lot);
-  const auto is_its_supplier = [key = spelling_key(from.supplier)](const std::string& name) {
-    return key.empty() || spelling_key(name) == key;
+  const auto is_its_supplier = [&from](const std::string& name) {
+    return may_be_same_name(name, from.supplier);
   };
   const bool is_spelling =
       given_.supplier.empty() || std::ranges::any_of(given_.supplier, is_its_supplier);
-  for (auto [one, end] = by_spelling_.equal_range(spelling_key(number)); one != end; ++one)
+  for (auto [one, end] = by_spelling_.equal_range(number_spelling(number)); one != end; ++one)
     receipts[one->second].near.push_back(
         {{site.asked.plant, lot}, from.supplier, number, is_spelling});
 }

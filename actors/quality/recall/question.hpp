@@ -3,6 +3,7 @@
 
 #include "actors/common/scope/scope.hpp"
 #include "actors/policy/rules.hpp"
+#include "actors/quality/doubts/imported_period.hpp"
 #include "actors/quality/recall_ledger.hpp"
 
 namespace millrace::actors::recall {
@@ -61,6 +62,7 @@ struct outcome {
   /// The lots of the reasons and what was made from them. It may include lots of `traced`.
   genealogy_result possible;
   std::vector<departure> possible_shipments;
+  std::vector<doubts::imported_period> imported = {};
 };
 
 }  // namespace millrace::actors::recall

@@ -317,10 +317,20 @@ void search::settle_balances() {
 
 void search::add_departures(doubts::recall_evidence& evidence) const {
   for (const auto& s : found_.shipments) {
-    const auto& node = found_.traced.nodes[index_->nodes_of(s.lot.plant, s.lot.batch)[0]];
+    const auto position = index_->nodes_of(s.lot.plant, s.lot.batch)[0];
+    const auto& node = found_.traced.nodes[position];
     auto& first =
         evidence.returns.first_departures.try_emplace(node.material, s.row.at).first->second;
     first = std::min(first, accounts_.times_of(s.lot.plant).earliest(s.row.at));
+    if (s.row.customer.empty() &&
+        found_.ledger.entries[position].past.entered_in_history.has_value())
+      evidence.met.push_back({.why = "history_no_customer",
+                              .plant = node.plant,
+                              .batch = node.batch,
+                              .material = node.material,
+                              .order = s.row.shipment,
+                              .quantity = s.row.quantity,
+                              .unit = node.unit});
     // The trace ends where stock went to a site whose movements no plant reads.
     if (!is_other_site(s.row.customer)) continue;
     evidence.met.push_back(doubts::sent_to_other_site(s.lot, s.row));
@@ -355,7 +365,8 @@ void search::collect_evidence() {
       .receipts = {},
       .starts = starts_,
       .returns = {{unlinked_plants_.begin(), unlinked_plants_.end()}, {}, asked_.at, *index_},
-      .met = std::exchange(met_, {})});
+      .met = std::exchange(met_, {}),
+      .now = around_.now});
   std::ranges::move(found_.ledger.reasons, std::back_inserter(evidence.met));
   if (!decided_) {
     std::ranges::move(inputs_behind_, std::back_inserter(evidence.met));
@@ -377,6 +388,7 @@ void search::assess_evidence() {
   if (!known.suffices()) return;
   found_.reasons = std::move(assessed.open);
   found_.searched = std::move(assessed.searched);
+  found_.imported = std::move(assessed.imported);
   for (const auto& n : found_.traced.nodes)
     if (!reported_.empty() && !linked_.contains({n.plant, n.batch, n.serial}))
       found_.unlinked.insert({n.plant, n.batch, n.serial});

@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 
+#include "actors/quality/doubts/imported_period.hpp"
 #include "actors/quality/recall_ledger.hpp"
 #include "nodes/common/json_text.hpp"
 #include "nodes/gateway/domain/input_freshness.hpp"
@@ -39,6 +40,7 @@ struct recall_result {
   actors::genealogy_result possible = {};
   std::vector<tracing::shipped> possible_shipments = {};
   traced_whereabouts whereabouts = {};
+  std::vector<actors::doubts::imported_period> imported = {};
 
   void add(actors::doubts::reason one) {
     gaps.push_back(text_of(one));
@@ -82,6 +84,8 @@ void find_hold_doubts(core& g, const call_ptr& c, hold_reach hold,
 void find_hold_gaps(core& g, const call_ptr& c, hold_reach hold,
                     std::function<void(std::vector<std::string>)> then);
 void write_recall(json_object& o, const recall_origin& from, const recall_result& found);
+/// A list of the API's type ImportedPeriod.
+[[nodiscard]] json_value imported_json(const std::vector<actors::doubts::imported_period>& all);
 /// Writes `complete` and `incomplete`.
 void write_completeness(json_object& o, const std::vector<std::string>& gaps);
 

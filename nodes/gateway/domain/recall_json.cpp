@@ -72,6 +72,7 @@ void write_balance(std::string& out, const actors::ledger_entry& entry) {
   for (const auto& [name, quantity] :
        {std::pair{"samples", b.samples}, {"destroyed", b.destroyed}, {"unposted", entry.unposted}})
     if (!quantity.is_zero()) o.text(name, quantity.to_string());
+  if (entry.past.not_recorded) o.flag("not_recorded", true);
   {
     json_array lines(o.key("stock"));
     for (const auto& line : entry.stock)
@@ -166,6 +167,16 @@ void write_possible(json_object& o, const recall_result& found) {
 
 }  // namespace
 
+json_value imported_json(const std::vector<actors::doubts::imported_period>& all) {
+  auto out = json_value::make_array();
+  for (const auto& one : all) {
+    auto entry = json_value::make_object({{"plant", one.plant}, {"files", json_texts(one.files)}});
+    if (!one.last_day.empty()) entry.set("last_day", one.last_day);
+    out.push(std::move(entry));
+  }
+  return out;
+}
+
 void write_recall(json_object& o, const recall_origin& from, const recall_result& found) {
   o.some("supplier", from.supplier).some("supplier_lot", trim_blanks(from.supplier_lot));
   write_lots(o, found);
@@ -173,6 +184,7 @@ void write_recall(json_object& o, const recall_origin& from, const recall_result
   write_packed(o, found);
   write_returns(o, found);
   write_possible(o, found);
+  imported_json(found.imported).dump_to(o.key("history"));
   {
     json_array plants(o.key("searched"));
     for (const auto& [site, start] : found.searched)

@@ -92,10 +92,7 @@ void find_near_receipts(read_group& reads, const receipt_query& wanted,
                                                                const std::string& from) {
       const bool same_supplier = wanted.supplier.empty() || from.empty() || from == wanted.supplier;
       if (same_supplier && spelling == number) return visit(id, from);
-      near.push_back({{wanted.plant, id},
-                      from,
-                      spelling,
-                      same_supplier || spelling_key(from) == spelling_key(wanted.supplier)});
+      near.push_back({{wanted.plant, id}, from, spelling, may_be_same_name(from, wanted.supplier)});
     };
     find_receipts(reads, {wanted.plant, {}, spelling == number ? wanted.supplier_lot : spelling},
                   take);

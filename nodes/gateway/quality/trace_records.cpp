@@ -98,6 +98,7 @@ class trace_records : public std::enable_shared_from_this<trace_records> {
       if (!input.may_miss.empty())
         limits_.insert("Endpoint " + input.endpoint + " of " + input.plant + " can miss " +
                        input.may_miss + '.');
+    imported_ = found.imported;
     take(found.traced, found.shipments, {});
     take(found.possible, found.possible_shipments, "May be affected");
     read_details();
@@ -225,6 +226,10 @@ class trace_records : public std::enable_shared_from_this<trace_records> {
       const auto& [site, id] = one.first;
       reads->actor({site, "batch", id}, [this, &group = *reads, &lot = one.second](
                                             const actor_view& v) { read_lot(group, v, lot); });
+      if (is_backward() && !zones_.contains(site))
+        reads->actor(actors::history_import::in_plant(site), [this](const actor_view& v) {
+          imports_[v.where.plant] = unpack_table<history_import::StateT>(v.state);
+        });
       if (const auto [zone, is_new] = zones_.try_emplace(site); is_new)
         reads->actor({site, "plant", site}, [&name = zone->second](const actor_view& v) {
           name = unpack_table<plant::StateT>(v.state).time_zone;
@@ -304,6 +309,15 @@ class trace_records : public std::enable_shared_from_this<trace_records> {
     return with_lot(record_with({{"first_at", time_text(first)}}), key).set("made", is_made);
   }
 
+  void mark_unweighed(json_value& record) const {
+    const auto lacks = [&](const std::string& side) {
+      const auto lot = lots_.find({record.text(side + "plant"), record.text(side + "batch")});
+      return lot != lots_.end() && lot->second.state.past && lot->second.state.past->not_recorded &&
+             record.text(side + "quantity") == "0";
+    };
+    if (lacks("") || lacks("input_")) record.set("not_recorded", true);
+  }
+
   /// A recall need not name the supplier, but its report does.
   void name_suppliers() {
     std::set<std::string> names{recalled_.supplier};
@@ -322,6 +336,7 @@ class trace_records : public std::enable_shared_from_this<trace_records> {
     json_value::array lots;
     for (auto& record : records_) record = completed(std::move(record));
     for (auto& [key, lot] : lots_) lots.push_back(lot_json(key, lot));
+    for (auto& record : records_) mark_unweighed(record);
     name_suppliers();
     std::ranges::stable_sort(records_, {}, [](const json_value& one) {
       return std::pair(one.text("at"), one.text("event") != "receipt");
@@ -333,6 +348,10 @@ class trace_records : public std::enable_shared_from_this<trace_records> {
     head_.set("lots", std::move(lots)).set("records", std::move(records_));
     head_.set("custom_fields", fields_.all())
         .set("limits", json_value::array(limits_.begin(), limits_.end()));
+    for (const auto& [site, state] : imports_)
+      if (!state.imports.empty())
+        imported_.push_back(actors::doubts::period_of(site, state, zones_[site]));
+    head_.set("history", imported_json(imported_));
     head_.set("complete", gaps_.empty())
         .set("incomplete", json_value::array(gaps_.begin(), gaps_.end()));
     if (call_->target.get("format") != "xlsx") return call_->json(200, head_.dump());
@@ -354,6 +373,8 @@ class trace_records : public std::enable_shared_from_this<trace_records> {
   std::map<lot_key, std::string> descriptions_;
   std::map<lot_key, history_import::CustomerT> customers_;
   std::map<std::string, std::string> zones_;
+  std::map<std::string, history_import::StateT> imports_;  // by plant
+  std::vector<actors::doubts::imported_period> imported_;
   json_value::array records_;
   std::set<std::string> gaps_, limits_, unavailable_;
   traced_fields fields_;
@@ -377,9 +398,10 @@ void add_trace_records_route(route_table& routes) {
                 quantity: DecimalString "Of a transformation: all that entered its output",
                 document?, supplier?, supplier_lot?, input_plant?, input_batch?, input_material?,
                 input_description?, input_quantity?: DecimalString, input_unit?, customer?,
-                customer_name?, customer_address?, remark?}[],
+                customer_name?, customer_address?, remark?,
+                not_recorded?: boolean "A quantity of 0 was not recorded"}[],
       custom_fields: {plant, kind, id, name, value}[],
-      limits: string[] "What the inputs cannot see",
+      limits: string[] "What the inputs cannot see", history: ImportedPeriod[],
       complete: boolean, incomplete: string[]})");
   routes.add({.route = "GET /v1/views/trace-records",
               .summary = "List the receipts, transformations and shipments of a recall, a hold or "

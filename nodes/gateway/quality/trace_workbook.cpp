@@ -46,6 +46,8 @@ tables::written_cell cell_of(const json_value& record, std::string_view member,
     const auto at = timestamp::parse(text);
     return tables::day_cell{at ? local_date(*at, zone) : ""};
   }
+  if (member.ends_with("quantity") && text == "0" && record.has("not_recorded"))
+    return std::string("not recorded");
   const auto number = decimal::parse(text);
   if (member.ends_with("quantity") && number) return *number;
   return text;
@@ -64,6 +66,11 @@ tables::written_sheet report_sheet(const json_value& trace) {
                                      {"Prepared by", "prepared_by"},
                                      {"Prepared at", "prepared_at"}})
     add(name, trace.text(member));
+  for (const auto& one : health::items(trace, "history")) {
+    add("History of " + one.text("plant") + " until",
+        one.has("last_day") ? one.text("last_day") : "Unknown, because no row has a date");
+    for (const auto& file : health::items(one, "files")) add("Imported from", file.text());
+  }
   add("Trace", health::items(trace, "incomplete").empty() ? "Complete" : "INCOMPLETE");
   for (const auto& gap : health::items(trace, "incomplete")) add("Incomplete because", gap.text());
   for (const auto& limit : health::items(trace, "limits")) add("Limit", limit.text());
