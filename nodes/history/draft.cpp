@@ -386,8 +386,6 @@ class table_reader {
     };
     const bool has_customer = !are_empty({field::customer, field::customer_name});
     const bool has_order = !is_blank(field::order);
-    if (is_blank(field::quantity_in) && is_blank(field::quantity_out))
-      cells_.fail(field::quantity_in, "is empty, and so is the quantity out");
     const bool is_return =
         has_customer && is_blank(field::supplier) &&
         cells_.text(field::quantity_out).find_first_of("123456789") == std::string_view::npos;
@@ -400,6 +398,9 @@ class table_reader {
       add(type.value_or(type_named(
               has_customer || (!has_order && !is_blank(field::partner)) ? "shipment" : "issue")),
           table_.is_out_negative ? 1 : -1, field::quantity_out);
+    for (const auto side : {field::quantity_in, field::quantity_out})
+      if (found_.empty() && is_blank(side))
+        cells_.fail(side, "is empty, and the row has no other quantity");
   }
 
   void read_movement() {

@@ -152,6 +152,9 @@ bool has_directions(column_list columns) {
   if (pair[field::quantity_in] || (type && values_fit(field::movement, columns[*type]) &&
                                    mentions(columns[*type].heading, "mov mv bw bewegung")))
     return true;
+  if (const auto from = column_named(field::from, columns);
+      from && has(field::to) && mentions(columns[*from].heading, "location"))
+    return true;
   return (has(field::quantity) || has(field::input_quantity)) && has(field::date) &&
          (type || (has(field::from) && has(field::to)));
 }

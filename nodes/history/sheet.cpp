@@ -245,6 +245,7 @@ void prepare(sheet& one, const std::string& plant_id, const json_value::array& c
     apply_choices(one, given, plant_id);
   } while (ask_for_lacking(one, given, asked));
   ask_for_plants(one, asked);
+  ask_for_locations(one, given, asked);
   if (one.problem.empty()) one.problem = lacking_columns(one.what, one.chosen);
   read_lots_as_displayed(one, workbook, decimal_comma);
 }

@@ -204,7 +204,9 @@ std::vector<wanted_column> wanted_columns(const sheet& one) {
     out.push_back({field::order,
                    "Ingredients are not linked to their batches, and the plant's own batches may "
                    "count as supplier lots.",
-                   one.has_meaning("issue production") ? ask::always : ask::if_suggested});
+                   one.has_meaning("issue production") && !one.chosen[field::order]
+                       ? ask::always
+                       : ask::if_suggested});
   return out;
 }
 
@@ -336,6 +338,31 @@ void ask_for_plants(sheet& one, questions& asked) {
                      .text = "Is " + name +
                              " part of this plant? Include the warehouses that ship your lots.",
                      .options = {{"this_plant", "Yes"}, {"ignore", "No, leave its rows out"}}});
+}
+
+void ask_for_locations(sheet& one, const json_value& given, questions& asked) {
+  for (auto& [which, values] : one.codes) {
+    const auto* stated = given.at("/values/" + std::string(row_of(which).name));
+    for (auto& [name, code] : values) {
+      if (code.meaning != "internal" || (stated != nullptr && stated->has(name)) ||
+          !mentions(name.substr(0, name.find('/')),
+                    "trans partner virtual custom client vendor suppl"))
+        continue;
+      const auto answer = asked.ask(
+          {.id = "location:" + name,
+           .table = one.name(),
+           .text = "What is the location " + name + "? Its name suggests that it is not your own.",
+           .options = {{"other_plant", "Transit, or another plant"},
+                       {"customer", "A customer"},
+                       {"supplier", "A supplier"},
+                       {"production", "Production"},
+                       {"scrap", "Scrap"},
+                       {"count", "Count differences"},
+                       {"internal", "Our own stock"}},
+           .required = !confirms_columns(given)});
+      if (!answer.empty()) code.meaning = answer;
+    }
+  }
 }
 
 }  // namespace millrace::past

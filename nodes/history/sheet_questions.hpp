@@ -16,5 +16,7 @@ void choose_reading(sheet& one, const json_value& given, questions& asked);
 
 /// Gives a meaning to those of several plants that have none.
 void ask_for_plants(sheet& one, questions& asked);
+/// An unknown location is the plant's own, unless its name suggests otherwise.
+void ask_for_locations(sheet& one, const json_value& given, questions& asked);
 
 }  // namespace millrace::past

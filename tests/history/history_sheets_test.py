@@ -229,6 +229,15 @@ class Sheets(Case):
                         {"content:card.csv": "movements"})
         self.assertEqual((self.customers(), self.stock("L-17")), (["Hotel"], 42))
 
+    def test_an_empty_quantity_beside_a_zero_is_unread(self):
+        self.assertEqual(self.remarks({"card.csv": b"Item,Lot,In Qty,Out Qty\nA,A1,,0\nA,A1,0,0\n"}),
+                         [("unread", 2, "In Qty: is empty, and the row has no other quantity")])
+
+    def test_a_location_that_may_be_transit(self):
+        self.load_after({"lines.csv": b"Product,Lot,Source Location,To,Done\nBUN,B-1,TRANS/A-B,WH/Stock,10\n"},
+                        {"location:TRANS/A-B": "other_plant"})
+        self.assertEqual(self.stock("B-1"), 10)
+
     def test_the_header_can_be_chosen(self):
         def form(lot):
             return workbooks.workbook({"Form": [["Two\nlines"], ["Supplier", "Date", "Note"], [],
