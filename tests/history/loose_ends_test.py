@@ -3,11 +3,13 @@
 import datetime
 import io
 import itertools
+import os
 import unittest
 import zipfile
 
 from history_case import Case
 from history_files import preview, recall, review, send
+from millrace_cluster import run
 
 FILES = {
     "goods-in.csv": b"Date,Item,Lot,Supplier,Supplier lot,Qty,Unit\n2025-11-03,SEED,SEED-1,ACME,L-17,500,kg\n",
@@ -157,6 +159,27 @@ class Slips(Case):
     def test_a_recent_row_confirms_no_stock(self):
         self.load({"goods-in.csv": changed("2025-11-03", str(datetime.datetime.now(datetime.UTC).date()))["goods-in.csv"]})
         self.assertEqual([doubt["cause"] for doubt in self.recall()["doubts"]], ["history_ended"])
+
+    def test_an_answer_on_the_command_line(self):
+        self.load(second_use("SEED,SEDE-1"))
+        env = os.environ | {"MILLRACE_URL": self.cluster.nodes[0].url, "MILLRACE_TOKEN": "dev-qms"}
+        self.assertIn("lot:SEED:SEDE-1", run("history", "review", "--plant", self.plant, env=env).stdout)
+        done = run("history", "import", "--plant", self.plant, "--answer", "lot:SEED:SEDE-1=SEED-1", env=env)
+        self.assertEqual((done.returncode, self.found()), (0, (BOTH, [], [])), done.stderr)
+
+    def test_an_explained_loss_is_no_missing_row(self):
+        self.load(changed("484", "476"))
+        self.assertEqual(self.causes(), ["history_missing_row"])
+        self.cluster.must("qms", self.plant, "batches/SEED-1/explain-difference", {
+            "explanation": "E", "quantity": "8", "unit": "KGM", "reason": "Spilt", "signature": {"meaning": "approval", "reason": "seen"}})
+        self.assertEqual(self.causes(), [])
+
+    def test_no_sheet_has_quantities(self):
+        self.load({"goods-in.csv": b"Date,Item,Lot,Supplier,Supplier lot\n2025-11-03,SEED,SEED-1,ACME,L-17\n",
+                   "production.csv": b"Date,Batch,Product,Ingredient lot\n2025-11-04,B-1,BUN,SEED-1\n",
+                   "dispatch.csv": b"Date,Delivery note,Customer,Batch\n2025-11-05,D-1,Market,B-1\n"})
+        self.assertEqual((self.found(), self.review()["loose_ends"]), ((["Market"], [], []), []))
+        self.assertEqual([one["balance"].get("not_recorded") for one in self.recall()["batches"]], [True, True])
 
     def test_a_sheet_without_materials(self):
         files = changed("1000,SEED,", "1000,", changed("Ingredient,", "", second_use("SEED,SEDE-1")))
