@@ -47,7 +47,8 @@ class UndoCase(Case):
 
 class Removal(UndoCase):
     def test_nothing_stays(self):
-        self.load(FILES | {"materials.csv": b"Material,Description,Unit\nSALT,Sea salt,kg\n"})
+        self.load(FILES | {"materials.csv": b"Material,Description,Unit\nSALT,Sea salt,kg\n",
+                           "salt.csv": GOODS_IN.replace(b"03,SEED,SEED-1", b"01,SALT,B-1")})
         self.assertEqual(len(contents(self.cluster, self.plant)["customers"]), 2)
         self.remove(1)
         self.assert_like_new_plant()
@@ -201,7 +202,8 @@ class Replacement(UndoCase):
         self.load(FILES)
         for files, counts in ((changed(b"11-05", b"11-08"), [0, 1, 0]), (changed(b",D-1", b",D-9"), [0, 1, 0]),
                               (changed(HOTEL, b""), [0, 0, 1]), (changed(b"L-17", b"L-18"), [0, 1, 0]),
-                              (changed(MARKET, b"2025-11-06,D-5,Kiosk,BUN,B-2,7\n"), [1, 0, 1])):
+                              (changed(MARKET, b"2025-11-06,D-5,Kiosk,BUN,B-2,7\n"), [1, 0, 1]),
+                              ({"dispatch.csv": HEADINGS + MARKET.replace(b"1000", b"900")}, [0, 1, 1])):
             got = send(self.cluster, self.plant, files).json
             self.assertEqual([got["outcome"], *picked(got["earlier"][0], "import likely new changed gone")], ["refused", 1, True, *counts])
         [row] = preview(self.cluster, self.plant, changed(b",D-1", b",D-9"))["earlier"][0]["rows"]

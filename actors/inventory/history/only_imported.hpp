@@ -19,8 +19,7 @@ namespace millrace::actors {
                          !surplus_of(state.stock, past.stock).empty();
   const bool is_claimed = !state.allocations.empty() || !state.reservations.empty() ||
                           state.more_reservations || !state.transits.empty() ||
-                          !state.packed.empty() || !state.erp_id.empty() ||
-                          !state.custom_fields.empty();
+                          !state.packed.empty() || !state.custom_fields.empty();
   const bool is_judged = state.quality != millrace::batch::Quality::released || state.restricted ||
                          !state.lots.empty() || !state.portions.empty() ||
                          state.expires != past.expires || state.more_holds ||

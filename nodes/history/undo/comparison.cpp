@@ -132,7 +132,13 @@ bool comparison::is_likely_correction(bool has_same_name) const {
              added = std::ranges::count_if(added_, counts);
   const auto shared =
       std::ranges::count_if(rows_, [&](const auto& m) { return counts(&m); }) - changed - added;
-  if (shared == 0) return has_same_name && changed != 0 && gone == 0;
+  const auto keeps_document = [](const change& one) {
+    return !one.before->reference.empty() && one.before->reference == one.after->reference &&
+           one.before->at == one.after->at && one.before->lot == one.after->lot;
+  };
+  if (shared == 0)
+    return has_same_name && changed != 0 &&
+           (gone == 0 || std::ranges::any_of(changed_, keeps_document));
   if (!has_same_name) return changed != 0 && (added == 0 || gone == 0);
   const auto period = span_of(read_->rows);
   const auto is_missed = [&](const movement* m) {

@@ -303,10 +303,12 @@ void replacement::take_over(new_import& to, const upload& read) const {
   for (const auto& one : state_.imports) {
     if (!is_replaced(one.number) || files_to_replace(one) == every_file) continue;
     take_over_entry(one, to);
+    std::unordered_set<std::string_view> partners;
     for (auto m : site_.stored) {
       if (m.source != one.number || is_answer(m.what)) continue;
       m.files = renumbered(m.files, one, to.entry);
       material_row(m.material);
+      partners.insert(m.partner);
       to.rows.push_back(m);
     }
     for (const auto& [key, facts] : stored_.materials) {
@@ -318,7 +320,8 @@ void replacement::take_over(new_import& to, const upload& read) const {
       if (row.shelf_life_days == 0) row.shelf_life_days = facts.shelf_life_days;
     }
     for (const auto& [source, known] : stored_.customers)
-      if (source == one.number) to.customers.try_emplace(known.customer, known);
+      if (source == one.number && partners.contains(known.customer))
+        to.customers.try_emplace(known.customer, known);
   }
   for (const auto& [key, facts] : stored_.materials)
     if (const auto row = to.materials.find(key.second);
