@@ -269,7 +269,8 @@ class CommandLine(unittest.TestCase):
             for lot in past.random.sample(past.bought, 40):
                 got = recall(cluster, "a", supplier_lot=lot.supplier_lot)
                 self.assertEqual(sorted((one["batch"], one["customer"], int(one["quantity"])) for one in got["shipments"]), lot.shipments())
-                self.assertEqual(got["complete"], lot not in past.lost)
+                self.assertEqual([doubt["cause"] for doubt in got["doubts"]],
+                                 ["history_ended"] * any(one.stock for one in lot.products()) + ["count_loss"] * (lot in past.lost))
             shown = run("history", "review", env=env)
             self.assertEqual(shown.returncode, 1)
             self.assertIn(f"{len(past.bought) - 1} of {len(past.bought)} supplier lots are fully accounted for", shown.stdout)
