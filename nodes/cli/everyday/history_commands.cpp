@@ -180,7 +180,7 @@ result<api_call> upload_of(const history_options& o, const std::string& plant) {
     parts.push_back(
         {"file", std::filesystem::path(path).filename(), contents.emplace_back(std::move(*bytes))});
   }
-  parts.push_back({"choices", "choices.json", contents.emplace_back(choices->dump())});
+  parts.push_back({"choices", "choices", contents.emplace_back(choices->dump())});
   const auto boundary = sha256_hex(contents.front()).substr(0, 40);
   auto body = http::write_form_data(parts, boundary);
   // The node reads all of it before it responds, so a large upload gets longer than --timeout.
