@@ -35,6 +35,10 @@ class History(unittest.TestCase):
             list_file.write_text("Wann,Was,Nummer,Wieviel\n2025-11-09,SEED,SEED-3,12.5\n2025-11-09,SEED,SEED-4,some\n")
             browse("history.mjs", cluster, workbook=str(book), list_file=str(list_file))
 
+    def test_sheets_as_people_keep_them(self):
+        with Cluster(settings=TOKENS) as cluster:
+            browse("import.mjs", cluster)
+
     def test_the_sample(self):
         with Cluster(settings=TOKENS) as cluster:
             browse("sample.mjs", cluster)

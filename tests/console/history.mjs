@@ -22,10 +22,12 @@ await run({
     await user.sees("2000 pcs", user.row("Made", user.card("Preview")));
     await user.inspect("import");
     await user.press("Import");
-    await user.sees("4 of 4");
+    await user.sees("3 of 4");
     await page.getByRole("searchbox").click();
     await user.search("L-17");
     await user.follow("Supplier lot L-17");
+    await user.press("Sign…"); // Seed was left on the last day.
+    await user.submit("Sign", { Reason: "Counted today" });
     await user.sees("Trace complete");
     const customers = user.card("Affected customers");
     await user.sees("600 pcs", user.row("Corner Market", customers));
@@ -86,13 +88,14 @@ await run({
     await user.sees("Recalled receipts");
   },
 
-  async "unknown columns are chosen from lists, and an unread row is named"(user, page) {
+  async "unknown columns are chosen above the sheet, and an unread row is named"(user, page) {
     await user.signIn();
     await user.open("/history/import?plant=bakery");
     await page.getByLabel("Files").setInputFiles(world.list_file);
     await user.sees("Choose the lot's column.");
     for (const [name, heading] of Object.entries({ Lot: "Nummer", Material: "Was", Quantity: "Wieviel" }))
-      await page.getByLabel(name, { exact: true }).selectOption(heading);
+      await page.getByLabel(`Column ${heading}`, { exact: true }).selectOption(name);
+    await user.press("Date");
     await user.sees('"some" is no decimal', user.card("Rows to check"));
     await user.inspect("import-doubts");
     await user.press("Import without 1 unread row");
@@ -100,7 +103,7 @@ await run({
     assert.equal((await state("batches/SEED-3", "bakery")).allocatable, "12.5");
     await user.press("Remove", user.row("more goods in.csv"));
     await user.submit("Remove", { Reason: "Wrong file" });
-    await user.sees("4 of 4");
+    await user.sees("3 of 4");
   },
 
   async "an administrator adds a person, who sees only her pages"(user, page) {
@@ -121,7 +124,7 @@ await run({
     await page.goto(link);
     await user.sees("maria");
     await user.follow("History");
-    await user.sees("4 of 4");
+    await user.sees("3 of 4");
     assert.equal(await page.getByRole("link", { name: /^(Audit|People|Cluster|Endpoints)$/ }).count(), 0);
   },
 

@@ -1,5 +1,6 @@
 // What an empty console offers to someone without files.
 import { run } from "./browser.mjs";
+import { onPhone } from "./phone.mjs";
 
 await run({
   async "the sample shows gaps and incidents, and each opens its recall"(user, page) {
@@ -10,6 +11,7 @@ await run({
     for (const finding of ["Used while blocked", "Shipped while blocked", "Used after expiry"])
       await user.sees(finding);
     await user.inspect("history");
+    await onPhone(user, "history");
     await user.print("history");
     await user.card("Supplier lots with a gap").getByRole("link").first().click();
     await user.sees("This trace is incomplete");

@@ -5,6 +5,7 @@ import "./styles/shell.css";
 import "./styles/controls.css";
 import "./styles/content.css";
 import "./styles/diagrams.css";
+import "./styles/history.css";
 import "./styles/lists.css";
 import "./styles/workbench.css";
 import "./styles/print.css";

@@ -41,7 +41,7 @@ export function FirstPlant() {
     setState("busy");
     const plant = await createPlant("Sample bakery", ownZone(), (await regions())[0] ?? "local");
     location.assign(href("/history", { plant }));
-    await upload(plant, [await sampleFile()], [], true);
+    await upload(plant, [await sampleFile()], {}, { accept: true });
   }
   return (
     <Card>

@@ -1,12 +1,9 @@
 // The review of a plant's imported history, and its imports.
 import { useEffect, useState } from "preact/hooks";
-import { get, post } from "../api/client";
+import { get } from "../api/client";
 import { type Query, useGet } from "../api/query";
 import type { Schemas } from "../api/types";
-import { Action } from "../forms/Action";
-import type { Form } from "../forms/FormDialog";
-import { REASON } from "../forms/schema";
-import { count, number, quantity } from "../lib/format";
+import { count, dateTime, moved, number, quantity } from "../lib/format";
 import { href, useRoute } from "../lib/router";
 import { sum } from "../lib/util";
 import { Badge } from "../ui/Badge";
@@ -14,8 +11,9 @@ import { PlantFilter, WithPlants } from "../ui/filters";
 import { Card, Page, Stat } from "../ui/layout";
 import { Empty, Loaded, Notice } from "../ui/states";
 import { Table } from "../ui/Table";
-import { Day, Time } from "../ui/values";
-import { IMPORTERS } from "./ImportPage";
+import { Day } from "../ui/values";
+import { Imports, Progress } from "./Imports";
+import { StoredLooseEnds } from "./LooseEnds";
 import { CAUSES, ReviewCharts } from "./ReviewCharts";
 
 type Review = Schemas["HistoryReview"];
@@ -62,11 +60,7 @@ function PlantHistory({ plant }: { plant: string }) {
       {() => (
         <>
           {state.imports?.some(({ status }) => status !== "imported") ? (
-            <Card title="Updating the lots" note="This continues if you leave the page, and after a restart.">
-              <div class="padded">
-                <progress aria-label="Progress" value={state.done} max={state.total || 1} />
-              </div>
-            </Card>
+            <Progress plant={plant} state={state} />
           ) : (
             <PlantReview key={state.revision} plant={plant} />
           )}
@@ -95,6 +89,7 @@ function PlantReview({ plant }: { plant: string }) {
       {(review) => (
         <>
           <Summary plant={plant} review={review} />
+          <StoredLooseEnds plant={plant} found={review} />
           {review.supplier_lots > 0 && <ReviewCharts {...review} />}
           <Incidents plant={plant} review={review} />
           <Gaps plant={plant} review={review} />
@@ -107,6 +102,21 @@ function PlantReview({ plant }: { plant: string }) {
 interface Props {
   plant: string;
   review: Review;
+}
+
+function LastDay({ plant, review: { first_at, last_day, lots } }: Props) {
+  const note = (
+    <>
+      <a href={href("/lots", { plant })}>
+        {count(lots, "lot")} of {plant}
+      </a>
+      {first_at && " since "}
+      <Day at={first_at} plant={plant} />
+    </>
+  );
+  // The node has already applied the plant's time zone.
+  const day = last_day && dateTime(last_day, "UTC").split(",")[0];
+  return <Stat name="Last day covered" value={day ?? "Unknown"} note={note} />;
 }
 
 function Summary({ plant, review }: Props) {
@@ -128,18 +138,7 @@ function Summary({ plant, review }: Props) {
           tone={blocked > 0 && "bad"}
         />
         <Stat name="Used or shipped after expiry" value={number(expired)} tone={expired > 0 && "bad"} />
-        <Stat
-          name={`Lots of ${plant}`}
-          value={number(review.lots)}
-          href={href("/lots", { plant })}
-          note={
-            review.first_at && (
-              <>
-                <Day at={review.first_at} plant={plant} /> to <Day at={review.last_at} plant={plant} />
-              </>
-            )
-          }
-        />
+        <LastDay plant={plant} review={review} />
       </div>
       {unread > 0 && (
         <Notice tone="bad" title={`The history lacks ${count(unread, "row")} that could not be read`}>
@@ -151,7 +150,12 @@ function Summary({ plant, review }: Props) {
           What the movements leave of a lot counts as in stock. Import a stock list to find what is missing.
         </Notice>
       )}
-      {older_lots > 0 && (
+      {review.left_in_stock > 0 && (
+        <Notice tone="info" title={`${count(review.left_in_stock, "supplier lot")} still had stock on the last day`}>
+          The history does not show where that stock went afterwards.
+        </Notice>
+      )}
+      {older_lots > review.open_loose_ends && (
         <Notice
           tone="info"
           title={`${count(older_lots, "lot has", "lots have")} no receipt or production in the history`}
@@ -181,6 +185,7 @@ function Incidents({ plant, review: { incidents, incident_counts } }: Props) {
       note={`The newest first.${cutNote(incidents.length, sum(Object.values(incident_counts)))}`}
     >
       <Table
+        stacked
         rows={incidents}
         pageSize={10}
         empty="The history shows none"
@@ -195,7 +200,7 @@ function Incidents({ plant, review: { incidents, incident_counts } }: Props) {
               {goods(row)}
             </>
           ),
-          Quantity: quantity,
+          Quantity: moved,
           Because: ({ kind, batch, stopped_batch, since, reason }) => (
             <>
               {batch === stopped_batch ? "It" : <>Its ingredient {recall(stopped_batch)}</>}{" "}
@@ -217,6 +222,7 @@ function Gaps({ plant, review: { gaps, supplier_lots, accounted } }: Props) {
       note={`The largest share first.${cutNote(gaps.length, supplier_lots - accounted)}`}
     >
       <Table
+        stacked
         rows={gaps}
         pageSize={10}
         empty="None"
@@ -239,49 +245,9 @@ function Gaps({ plant, review: { gaps, supplier_lots, accounted } }: Props) {
             </>
           ),
           Quantity: ({ cause, where }) =>
-            !["unread", "returned"].includes(cause) && `${quantity(where)} (${where.percent} %)`,
-        }}
-      />
-    </Card>
-  );
-}
-
-const removeForm = (plant: string, number?: number): Form => ({
-  title: `Remove import ${number}`,
-  verb: "Remove",
-  intro: "Its movements are taken back, unless another import has them too. Its materials and the empty lots stay.",
-  schema: REASON,
-  danger: true,
-  submit: (fields) =>
-    post("/v1/plants/{plant}/history-imports/{id}/remove", { plant, id: "all" }, { ...fields, number }).then(
-      () => "The import is being removed.",
-    ),
-});
-
-function Imports({ plant, state: { imports = [], failures = [] } }: { plant: string; state: Partial<State> }) {
-  return (
-    <Card title="Imports">
-      {failures.length > 0 && <Notice tone="bad" title="Not everything could be applied" items={failures} />}
-      <Table
-        rows={imports}
-        columns={{
-          Number: (row) => row.number,
-          Files: ({ files }) => files?.join(", "),
-          Movements: ({ movements = 0, unread }) => (
-            <>
-              {number(movements)} {!!unread && <Badge tone="bad">{count(unread, "unread row")}</Badge>}
-            </>
-          ),
-          Imported: ({ at, by }) => (
-            <>
-              <Time at={at} plant={plant} /> <div class="muted">by {by}</div>
-            </>
-          ),
-          Actions: (row) => (
-            <Action owners={IMPORTERS} form={() => removeForm(plant, row.number)}>
-              Remove
-            </Action>
-          ),
+            !["unread", "returned"].includes(cause) &&
+            Number(where.quantity) !== 0 &&
+            `${quantity(where)} (${where.percent} %)`,
         }}
       />
     </Card>

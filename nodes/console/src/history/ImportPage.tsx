@@ -1,8 +1,8 @@
-// From files to an import: choose them, check the preview, correct the columns, import.
-import { useEffect, useState } from "preact/hooks";
+// From files to an import: choose them, check the preview, answer its questions, import.
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { missingRight, useUser } from "../api/session";
-import { count, label, number, quantity } from "../lib/format";
-import { href } from "../lib/router";
+import { label, number } from "../lib/format";
+import { href, useRoute } from "../lib/router";
 import { download } from "../lib/util";
 import { Badge } from "../ui/Badge";
 import { PlantFilter, WithPlants } from "../ui/filters";
@@ -10,29 +10,28 @@ import { Card, Page } from "../ui/layout";
 import { ErrorNotice, Notice } from "../ui/states";
 import { Table } from "../ui/Table";
 import { toast } from "../ui/Toast";
-import { Day } from "../ui/values";
-import { TableChoices } from "./TableChoices";
-import { type Choices, type Preview, sampleFile, upload } from "./upload";
-
-export const IMPORTERS = ["qms", "erp", "ops"];
-const ACTIONS: Record<string, string> = {
-  receipt: "Received",
-  output: "Made",
-  issue: "Used",
-  departure: "Shipped",
-  count: "Count differences",
-  stock: "In stock",
-  block: "Blocks",
-};
+import { LooseEnds } from "./LooseEnds";
+import { type Preview, type Reading, forOtherFiles, hasWarnings, merged } from "./reading";
+import { Replacement } from "./Replacement";
+import { Sheet } from "./Sheet";
+import { Totals } from "./Totals";
+import { IMPORTERS, sampleFile, upload } from "./upload";
+import { usePreview } from "./usePreview";
 
 export function ImportPage() {
+  // `replace` is PLANT/NUMBER, so it does not apply after the user has switched to another plant.
+  const [owner, earlier] = useRoute().query.replace?.split("/") ?? [];
   return (
     <Page
       title="Import history"
       note="Nothing is stored until you choose Import. History is never sent to another system."
       actions={<PlantFilter required />}
     >
-      <WithPlants>{([plant]) => <Import key={plant} plant={plant} />}</WithPlants>
+      <WithPlants>
+        {([plant]) => (
+          <Import key={`${plant}/${earlier}`} plant={plant} replaces={owner === plant ? Number(earlier) : 0} />
+        )}
+      </WithPlants>
     </Page>
   );
 }
@@ -48,20 +47,24 @@ function FileChoice({ files, onChange }: { files: File[]; onChange: (files: File
   };
   return (
     <Card>
-      <label class="drop" onDragOver={(event) => event.preventDefault()} onDrop={drop}>
+      <label class={files.length ? "drop filled" : "drop"} onDragOver={(event) => event.preventDefault()} onDrop={drop}>
         <strong>
           {files.length ? files.map(({ name }) => name).join(", ") : "Drop CSV or Excel files here, or choose them"}
         </strong>
         <small>
-          Sheets for goods in, production, dispatch, stock and blocks. Or a list of goods movements, such as SAP's MB51
-          or Odoo's moves history.
+          {files.length
+            ? "Drop or choose other files"
+            : "Sheets for goods in, production, dispatch, stock and blocks. Or a list of goods movements, such as SAP's MB51 or Odoo's moves history."}
         </small>
         <input
           type="file"
           class="sr-only"
           aria-label="Files"
           multiple
-          onChange={(event) => onChange([...(event.currentTarget.files ?? [])])}
+          onChange={({ currentTarget: input }) => {
+            onChange([...(input.files ?? [])]);
+            input.value = ""; // Otherwise, choosing the same file after correcting it raises no event.
+          }}
         />
       </label>
       {!files.length && (
@@ -75,104 +78,93 @@ function FileChoice({ files, onChange }: { files: File[]; onChange: (files: File
   );
 }
 
-function Import({ plant }: { plant: string }) {
+function Import({ plant, replaces }: { plant: string; replaces: number }) {
   const missing = missingRight(useUser(), IMPORTERS);
   const [files, setFiles] = useState<File[]>([]);
-  const [choices, setChoices] = useState<Choices[]>([]);
-  const [{ preview, error, busy }, setState] = useState<{ preview?: Preview; error?: Error; busy?: boolean }>({});
-  useEffect(() => {
-    if (!files.length) return setState({});
-    let current = true;
-    setState((before) => ({ preview: before.preview, busy: true }));
-    upload(plant, files, choices).then(
-      (found) => current && setState({ preview: found }),
-      (failure: Error) => current && setState({ error: failure }),
-    );
-    return () => void (current = false);
-  }, [plant, files, choices]);
-  async function commit() {
-    setState({ preview, busy: true });
-    const done = await upload(plant, files, choices, true);
-    if (done.outcome === "refused") return setState({ preview: done });
-    if (done.outcome === "unchanged") toast("The plant has all of this already.");
+  const [reading, setReading] = useState<Reading>({});
+  const [storing, setStoring] = useState<Error | "busy">();
+  const { preview, error, loading } = usePreview(plant, files, reading);
+  const busy = loading || storing === "busy";
+  // A control loses the focus while it is disabled.
+  const focused = useRef<HTMLElement | null>(null);
+  useLayoutEffect(() => {
+    if (!busy && document.activeElement === document.body) focused.current?.focus({ preventScroll: true });
+  }, [busy]);
+  function change(changed: Reading) {
+    focused.current = document.activeElement as HTMLElement | null;
+    setStoring(undefined);
+    setReading((before) => merged(before, changed));
+  }
+  function choose(chosen: File[]) {
+    setFiles(chosen);
+    setStoring(undefined);
+    setReading({ ...forOtherFiles(reading), replace: replaces ? { [replaces]: true } : undefined });
+  }
+  async function commit(shown: Preview) {
+    setStoring("busy");
+    const { outcome } = await upload(plant, files, reading, { accept: hasWarnings(shown) });
+    if (outcome === "refused") {
+      change({});
+      throw new Error("Nothing was imported. Check the preview again.");
+    }
+    if (outcome === "unchanged") toast("The plant has all of this already.");
     location.assign(href("/history", { plant }));
   }
   if (missing) return <Notice tone="warn" title={missing} />;
-  function change(changed: Choices) {
-    // The effect runs only after the next paint. A second choice before that would start from the old preview.
-    setState({ preview, busy: true });
-    setChoices([changed, ...choices.filter(({ name }) => name !== changed.name)]);
-  }
   return (
     <>
-      <FileChoice files={files} onChange={setFiles} />
+      {replaces > 0 && !files.length && (
+        <Notice tone="info" title={`Choose the corrected files of import ${replaces}`}>
+          You will see what is new, changed and gone before anything is replaced.
+        </Notice>
+      )}
+      <FileChoice files={files} onChange={choose} />
       {error && <ErrorNotice error={error} />}
-      {busy && <progress aria-label="Reading the files" />}
+      {error && <button onClick={() => setReading({ ...reading, replace: undefined })}>Try again</button>}
+      {storing instanceof Error && <ErrorNotice error={storing} />}
+      {busy && <progress class={preview && "floating"} aria-label="Reading the files" />}
       {preview && (
-        <fieldset disabled={busy} class="stack plain">
+        <fieldset disabled={busy} class="stack plain import">
           <Totals
-            plant={plant}
-            preview={preview}
-            onImport={() => void commit().catch((failure: Error) => setState({ preview, error: failure }))}
+            {...{ plant, preview, reading }}
+            onImport={error ? undefined : () => void commit(preview).catch(setStoring)}
           />
-          <Remarks {...preview} />
-          {preview.tables.map((table) => (
-            <TableChoices key={table.choices.name} table={table} onChange={change} />
-          ))}
+          <Details {...{ plant, preview, reading }} onChange={change} />
         </fieldset>
       )}
     </>
   );
 }
 
-function Totals({ plant, preview, onImport }: { plant: string; preview: Preview; onImport: () => void }) {
-  const { totals, movements, known, unread, first_at, last_at, new_materials, left_out, tables } = preview;
-  const blocked = tables.filter(({ problem }) => problem).map(({ choices }) => choices.name);
-  const skipped = tables.filter(({ choices }) => choices.content === "none").map(({ choices }) => choices.name);
-  const note = (
-    <>
-      {first_at && (
-        <>
-          <Day at={first_at} plant={plant} /> to <Day at={last_at} plant={plant} />.{" "}
-        </>
-      )}
-      {count(new_materials.length, "new material")}.{" "}
-      {known > 0 && `The plant has ${number(known)} of the ${count(movements, "movement")} already.`}
-    </>
-  );
-  const button = (
-    <button class="primary" disabled={blocked.length > 0 || !(movements + new_materials.length)} onClick={onImport}>
-      {unread ? `Import without ${count(unread, "unread row")}` : "Import"}
-    </button>
-  );
+interface DetailsProps {
+  plant: string;
+  preview: Preview;
+  reading: Reading;
+  onChange: (change: Reading) => void;
+}
+
+function Details({ plant, preview, reading, onChange }: DetailsProps) {
   return (
-    <Card title="Preview" note={note} actions={button}>
-      {blocked.length > 0 && (
-        <Notice tone="bad" title="Correct these tables below, or choose not to import them" items={blocked} />
-      )}
-      {skipped.length > 0 && (
-        <Notice
-          tone="warn"
-          title="These tables are not imported. Choose their content below if they should be"
-          items={skipped}
+    <>
+      {preview.earlier.map((one) => (
+        <Replacement
+          key={one.import}
+          earlier={one}
+          replace={reading.replace?.[one.import]}
+          onChange={(replace) => onChange({ replace: { [one.import]: replace } })}
         />
-      )}
-      <Table
-        rows={totals}
-        empty="No movement was found"
-        columns={{
-          What: ({ action }) => ACTIONS[action] ?? label(action),
-          Movements: (row) => number(row.movements),
-          Lots: ({ lots }) => number(lots),
-          Total: ({ quantities }) => quantities.map(quantity).join(", "),
-        }}
-      />
-      {left_out.map(({ cause, rows }) => (
-        <p key={cause} class="unchecked">
-          Left out: {cause} ({number(rows)})
-        </p>
       ))}
-    </Card>
+      {preview.tables.map((table) => (
+        <Sheet
+          key={table.choices.name}
+          table={table}
+          questions={preview.questions.filter((one) => one.table === table.choices.name && one.kind !== "lot")}
+          onChange={onChange}
+        />
+      ))}
+      <Remarks {...preview} />
+      <LooseEnds plant={plant} found={preview} onAnswer={(answers) => onChange({ answers })} />
+    </>
   );
 }
 
@@ -185,13 +177,14 @@ function Remarks({ remarks, unread, ambiguous }: Preview) {
       note={`${number(unread)} unread, ${number(ambiguous)} ambiguous. While the history lacks a row, the recalls that it may concern are incomplete.${more}`}
     >
       <Table
+        stacked
         rows={remarks}
         pageSize={10}
         columns={{
           Result: ({ level }) => <Badge tone={level === "unread" ? "bad" : "warn"}>{label(level)}</Badge>,
           Table: ({ table }) => table,
           Row: ({ row }) => row,
-          Cause: ({ cause }) => cause.replace(/[;,] (or )?set `\w+` to .*/, ". Choose the table's format below"),
+          Cause: ({ cause }) => cause.replace(/[;,] (or )?set `\w+` to .*/, ". Choose it under the table's Formats"),
         }}
       />
     </Card>

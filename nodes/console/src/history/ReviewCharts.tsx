@@ -12,6 +12,11 @@ export const CAUSES: Record<Schemas["HistoryGapCause"], string> = {
   unconfirmed: "Remainder not confirmed",
   returned: "Returned under another number",
   unread: "Rows could not be read",
+  loose_end: "A row may be wrong or missing",
+  no_customer: "Customer not recorded",
+  no_supplier_lot: "Supplier's lot not recorded",
+  ended: "Stock left when the history ends",
+  other_delivery: "May have another delivery",
 };
 
 const monthName = (month: string) =>

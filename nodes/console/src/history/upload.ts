@@ -1,18 +1,27 @@
 // Sends files of history to a plant. Every request brings all of them, so the node keeps no draft.
 import { ApiError, post, request, writes } from "../api/client";
-import type { Schemas } from "../api/types";
 import { sleep, url } from "../lib/util";
+import { type Preview, type Reading, choicesOf, replacedBy } from "./reading";
 
-export type Preview = Schemas["HistoryPreview"];
-export type Choices = Schemas["HistoryChoices"];
-
+export const IMPORTERS = ["qms", "erp", "ops"];
 const IMPORT_ATTEMPTS = 10;
 
-export async function upload(plant: string, files: File[], choices: Choices[], commit = false): Promise<Preview> {
+/** Without `commit`, nothing is stored. */
+export async function upload(
+  plant: string,
+  files: File[],
+  reading: Reading,
+  commit?: { accept?: boolean },
+): Promise<Preview> {
   const body = new FormData();
   for (const file of files) body.append("file", file);
-  body.append("choices", JSON.stringify(choices));
-  const path = url("/v1/plants/{plant}/history", { plant, ...(commit ? { accept: true } : { dry_run: true }) });
+  body.append("choices", JSON.stringify(choicesOf(reading)));
+  const replace = Object.keys(reading.replace ?? {}).length ? replacedBy(reading).join() || "none" : undefined;
+  const path = url("/v1/plants/{plant}/history", {
+    plant,
+    replace,
+    ...(commit ?? { dry_run: true }),
+  });
   // The same files book once, so a request with an unknown outcome can be repeated.
   for (let attempt = 1; ; attempt++) {
     try {

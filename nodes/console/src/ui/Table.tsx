@@ -20,6 +20,8 @@ interface Props<T> {
   /** The sort field of some headings. A click puts it into the URL as `sort`; the caller sorts all rows by that. */
   sortable?: Record<string, string>;
   defaultSort?: string;
+  /** On a phone, each row becomes a block with a line for each column. */
+  stacked?: boolean;
 }
 
 function SortHeading({ name, field, defaultSort }: { name: string; field: string; defaultSort?: string }) {
@@ -42,6 +44,7 @@ export function Table<T>({
   pageSize = 50,
   sortable,
   defaultSort,
+  stacked,
 }: Props<T>) {
   const [shown, setShown] = useState(pageSize);
   if (!rows.length) return <Empty title={empty} />;
@@ -52,7 +55,7 @@ export function Table<T>({
   }));
   return (
     <>
-      <div class="table" tabIndex={0}>
+      <div class={stacked ? "table stacked" : "table"} tabIndex={0}>
         <table>
           <thead>
             <tr>
@@ -71,7 +74,7 @@ export function Table<T>({
             {rows.slice(0, shown).map((row, at) => (
               <tr key={at}>
                 {cells.map(({ name, cell, style }) => (
-                  <td key={name} class={style}>
+                  <td key={name} class={style} data-heading={stacked && !style ? name : undefined}>
                     {cell(row)}
                   </td>
                 ))}
@@ -82,7 +85,7 @@ export function Table<T>({
             <tfoot>
               <tr>
                 {cells.map(({ name, style }) => (
-                  <td key={name} class={style}>
+                  <td key={name} class={style} data-heading={stacked && !style ? name : undefined}>
                     {totals[name]}
                   </td>
                 ))}
