@@ -65,6 +65,7 @@ class Counts(WithoutSystems):
         self.fails("1 lot in " + self.plant + " was not counted", counts=[count(0, "B-1")])
         self.fails("The count found 483 KGM of lot SEED-1", counts=[count(483)])
         self.fails("The count found 5 EA of lot B-1", counts=[count(484), count(5, "B-1")])
+        self.fails("No system could be asked", counts=[count(484)], systems=["erp"])
         report = self.drill(counts=[count("484.0")])
         self.assertEqual((report["passed"], report["findings"], report["systems"]), (True, [], []))
         self.assertEqual({one["batch"]: one["result"] for one in report["counts"]}, {"SEED-1": "agrees", "B-1": "no_stock"})
@@ -148,7 +149,7 @@ class Counts(WithoutSystems):
         self.cluster.must("ops", self.plant, "bind-system", {"system": "erp", "adapter": "sap"})
         self.assertEqual((self.not_notified(), self.view()["not_notified"]), (["erp"], ["erp"]))
         self.fails("No system could be asked", counts=[count(484)])
-        self.assertEqual({one["system"] for one in self.drill()["systems"]}, {"erp"})
+        self.assertEqual({one["system"] for one in self.drill()["systems"]}, {"erp", "wms", "mes"})
 
     def test_a_plant_without_history_states_that_it_has_no_systems(self):
         self.cluster.must("erp", self.plant, "materials/SEED/define", {"revision": "A", "base_unit": "KGM"})
@@ -161,7 +162,7 @@ class Counts(WithoutSystems):
 
     def test_without_quantities_a_call_settles_no_customer(self):
         self.load(files() | {"out.csv": f"Date,Delivery note,Customer,Product,Batch\n{day(30)},D-1,Market,BUN,B-1\n".encode()},
-                  choices=[{"name": "", "answers": {"lacks:out.csv:quantity": "none"}}])
+                  choices=[{"name": "out.csv", "content": "shipments", "answers": {"lacks:out.csv:quantity": "none"}}])
         self.fails("were not recorded", counts=[count(484), count(0, "B-1")])
         self.hold()
         for fields, status in ({}, "informed"), ({"on_hand": "40"}, "replied"), ({"destroyed": "40"}, "settled"):

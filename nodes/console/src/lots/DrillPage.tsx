@@ -239,12 +239,9 @@ function Counts({ counts }: Report) {
   );
 }
 
-function DrillTables(report: Report) {
+function Systems(report: Report) {
   const stocks = [...Map.groupBy(report.systems, ({ plant, material }) => `${plant}/${material}`).values()];
-  const goods = new Map(
-    report.batches.map(({ plant, batch, material, unit }) => [`${plant}/${batch}`, { material, unit }]),
-  );
-  const shipped = report.shipments.map((row) => ({ ...row, ...goods.get(`${row.plant}/${row.batch}`) }));
+  if (!stocks.length) return null;
   const systems = STOCK_SYSTEMS.filter((name) => report.systems.some(({ system }) => system === name));
   const resultOf = (system: string) => (rows: Report["systems"]) => {
     const { result, reason } = rows.find((row) => row.system === system) ?? {};
@@ -255,6 +252,27 @@ function DrillTables(report: Report) {
       </>
     );
   };
+  return (
+    <Card title="Stock in each system" note="Each system's own stock of the recalled lots, compared with Millrace's.">
+      <Table
+        stacked
+        rows={stocks}
+        pageSize={Infinity}
+        columns={{
+          Material: ([first]) => first!.material,
+          Plant: ([first]) => first!.plant,
+          ...Object.fromEntries(systems.map((system) => [label(system), resultOf(system)])),
+        }}
+      />
+    </Card>
+  );
+}
+
+function DrillTables(report: Report) {
+  const goods = new Map(
+    report.batches.map(({ plant, batch, material, unit }) => [`${plant}/${batch}`, { material, unit }]),
+  );
+  const shipped = report.shipments.map((row) => ({ ...row, ...goods.get(`${row.plant}/${row.batch}`) }));
   return (
     <>
       <Card>
@@ -269,23 +287,7 @@ function DrillTables(report: Report) {
       </Card>
       <CustomerTotals shipped={shipped} pageSize={Infinity} />
       <Counts {...report} />
-      {stocks.length > 0 && (
-        <Card
-          title="Stock in each system"
-          note="Each system's own stock of the recalled lots, compared with Millrace's."
-        >
-          <Table
-            stacked
-            rows={stocks}
-            pageSize={Infinity}
-            columns={{
-              Material: ([first]) => first!.material,
-              Plant: ([first]) => first!.plant,
-              ...Object.fromEntries(systems.map((system) => [label(system), resultOf(system)])),
-            }}
-          />
-        </Card>
-      )}
+      <Systems {...report} />
       {report.differences.length > 0 && (
         <Card title="Differences">
           <Table

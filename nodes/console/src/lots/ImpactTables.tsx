@@ -246,18 +246,19 @@ const OrderTable = ({ impact, pageSize }: { impact: Impact; pageSize: number }) 
   </Card>
 );
 
+// A loose end probably says where the stock went.
+const mayExplain = (impact: Impact, { plant, batch, serial }: Lot) =>
+  !serial &&
+  !impact.doubts.some(
+    ({ cause, sign_at }) => cause === "history_loose_end" && sign_at?.plant === plant && sign_at.batch === batch,
+  );
+
 /** With `trace`, the tables have the descriptions, dates and addresses of a report. */
 export function ImpactTables({ impact, pageSize, trace }: { impact: Impact; pageSize: number; trace?: Records }) {
   const lots = new Map(trace?.lots.map((one) => [`${one.plant}/${one.batch}`, one]));
   const customers = new Map(
     trace?.records.map((one) => [one.customer, [one.customer_name, one.customer_address].filter(Boolean).join(", ")]),
   );
-  // A loose end probably says where the stock went.
-  const mayExplain = ({ plant, batch, serial }: Lot) =>
-    !serial &&
-    !impact.doubts.some(
-      ({ cause, sign_at }) => cause === "history_loose_end" && sign_at?.plant === plant && sign_at.batch === batch,
-    );
   const detailsOf = ({ plant, batch }: Lot) => lots.get(`${plant}/${batch}`);
   return (
     <>
@@ -290,7 +291,12 @@ export function ImpactTables({ impact, pageSize, trace }: { impact: Impact; page
           <Table stacked rows={impact.allocated} pageSize={pageSize} columns={shipmentColumns} />
         </Card>
       )}
-      <BalanceTable lots={impact.lots} pageSize={pageSize} lotLink={lotLink} mayExplain={mayExplain} />
+      <BalanceTable
+        lots={impact.lots}
+        pageSize={pageSize}
+        lotLink={lotLink}
+        mayExplain={(lot) => mayExplain(impact, lot)}
+      />
       <Card title="Lots">
         <Table
           stacked
