@@ -2,6 +2,7 @@
 # suite. If it starts the program and needs more than a few seconds of processor time, it usually belongs here.
 set(LONG_TESTS  # the slowest first, because CTest starts them in this order
   input_limits_test console_pages_test console_quality_test console_connect_test console_history_test console_recall_test
+  console_alone_test drill_counts_test
   tryton_users_test erp_life_cycle_test simulation plant_model_coverage_test custom_connector_test tryton_connector_test
   simulation_mutants simulation_cluster_mutants plant_model_test opcua_connector_test simulation_cluster simulation_members
   simulation_failover sql_feed_test workbook_limits_test custom_kind_test recall_views_test monitoring_test lost_disk_test
@@ -17,8 +18,9 @@ set(LONG_TESTS  # the slowest first, because CTest starts them in this order
   endpoint_inputs_test bit_flips_test authorization_test mapped_doubts_test tutorial restore_guide_test rest_contract_test
   rest_outcomes_test released_data_test doctor_test sole_replica_test event_feed_test clients_test posting_order_test
   quality_limits_test recall_doubts_test recall_balance_test lookup_views_test message_log_test mapped_records_test
-  less_evidence_test reworded_test stock_without_lot_test history_import_test cluster_nodes_test cluster_backup_test
-  time_set_back_test waiting_holds_test released_cli_test
+  less_evidence_test reworded_test stock_without_lot_test history_import_test history_undo_test undo_model_test loose_ends_test
+  sap_codes_test sap_lists_test cluster_nodes_test cluster_backup_test
+  history_sheets_test history_slips_test time_set_back_test waiting_holds_test released_cli_test
   wrong_clock_test scope_names_test scope_making_test scope_contents_test scope_equipment_test scope_holds_test scope_cli_test
   scope_corrections_test scope_limits_test scope_import_test scope_released_data_test scope_unaccounted_work_test
   subscription_sender_test mapping_requests_test)
