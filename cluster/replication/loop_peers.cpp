@@ -283,8 +283,15 @@ result<void> loop_core::post(member& m) {
     }
     // Raft's log still counts them, but memory has let them go, and the journal too, or they are
     // damaged there: Raft itself would send the same again for ever.
-    if (const auto* lost = std::get_if<append_entries>(&out.what); lost != nullptr)
-      m.listener->on_member_behind(m.number, out.peer, lost->previous_index + 1);
+    const auto* lost = std::get_if<append_entries>(&out.what);
+    if (lost == nullptr) continue;
+    m.listener->on_member_behind(m.number, out.peer, lost->previous_index + 1);
+    // A heartbeat goes instead, because its response shows when the member has got a snapshot.
+    const auto& anchor = journal_.find(m.number)->anchor;
+    const auto previous = std::max(lost->previous_index, anchor.index);
+    const auto term = previous == lost->previous_index ? lost->previous_term : anchor.term;
+    put_out(m, out.peer,
+            append_entries{lost->term, previous, term, std::min(lost->commit, previous), {}, 0});
   }
   return {};
 }

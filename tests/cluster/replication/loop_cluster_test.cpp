@@ -604,6 +604,46 @@ BOOST_AUTO_TEST_CASE(who_needs_an_entry_that_is_damaged_is_told_of) {
     }
 }
 
+BOOST_AUTO_TEST_CASE(a_member_catches_up_although_it_never_reported_its_snapshot) {
+  for (const bool damaged : {false, true}) {
+    loop_options o;
+    o.group.cache_bytes_max = 0;
+    site s(3, o);
+    const auto leader = s.leader_of("hamburg");
+    const auto late = other_than(leader);
+    auto& m = s.machines.at(leader);
+    const auto number = m.groups["hamburg"];
+    s.isolate(late);
+    for (int i = 0; i < 100; ++i) s.propose(leader, "hamburg", std::to_string(i));
+    s.run(500);
+    BOOST_REQUIRE(m.loop->checkpointed(number, 90, s.now));
+    s.run(50);
+    if (damaged)
+      BOOST_REQUIRE(
+          m.disk->flip_bit(journal_table::entries, journal_rows::entry_key(number, 10), 300));
+    else
+      BOOST_REQUIRE(*m.loop->retain_from(number, 80));
+    s.net.cut.clear();
+    s.run(2'000);
+    BOOST_REQUIRE(s.at(leader, "hamburg").behind.contains(late));
+
+    const auto& log = *m.loop->log().find(number);
+    snapshot_head head;
+    head.of = {"hamburg", log.generation, log.snapshot.index, log.snapshot.term};
+    head.configuration_index = log.snapshot.configuration_index;
+    head.configuration = log.snapshot.configuration;
+    head.chain = *m.loop->log().chain_at(number, 90);
+    auto& l = s.machines.at(late);
+    s.at(late, "hamburg").log.clear();
+    s.isolate(late);  // the response to the installation is lost
+    BOOST_REQUIRE(l.loop->install(l.groups["hamburg"], leader, head, s.now));
+    s.run(50);
+    s.net.cut.clear();
+    s.run(2'000);
+    BOOST_TEST((l.loop->log().find("hamburg")->head == log.head), "damaged: " << damaged);
+  }
+}
+
 BOOST_AUTO_TEST_CASE(a_snapshot_is_offered_and_installed_when_its_content_is_there) {
   loop_options o;
   o.group.trailing_entries = 0;
