@@ -380,8 +380,14 @@ class Units(Steps):
         endpoint = {"name": "mes", "system": "mes", "connector": "rest", "settings": settings}
         self.assertIn(self.cluster.request("POST", f"/v1/plants/{PLANT}/endpoints", endpoint).status, (200, 201))
         self.place("H1", "S1", "S2")
+        eventually("the new endpoint has the older hold", lambda: [] in self.sent("/place"))
+        rounds = max(one["round"] for one in self.cluster.state(PLANT, "holds/H1")["acknowledgers"])
         back_up(self.cluster, "backup")
         restore(self.cluster, "backup", 2)
+        # A restore sends the holds again, and a release of units gives way to a hold that is under way.
+        eventually("the MES has the hold again", lambda: any(
+            (one["system"], one["status"]) == ("mes", "acknowledged") and one["round"] > rounds
+            for one in self.cluster.state(PLANT, "holds/H1")["acknowledgers"]))
         self.cluster.must("qms", PLANT, "batches/U/release-hold", {"hold": "H1", "reason": "fine", "serials": ["S1"]})
         path = f"/v1/deliveries?plant={PLANT}&key=batch/U"
         eventually("the release is decided", lambda: self.sent("/lift") or "gaps are closed" in str(self.cluster.get(path)))
