@@ -323,7 +323,7 @@ class Blocks(Steps):
 
     def test_a_release_after_the_closing_is_retried_with_the_same_body(self):
         close_cluster_gaps(self.cluster)
-        self.erp.respond = lambda request: (503, self.respond(request)[1])
+        self.erp.respond = lambda request: (503 if request.json["type"] == "quality.hold.lift.v1" else 200, self.respond(request)[1])
         self.cluster.must("qms", PLANT, "batches/X/release-hold", {"hold": "H", "reason": "fine"})
         eventually("it is booked", lambda: self.freed)
         self.place("X")
@@ -381,13 +381,14 @@ class Units(Steps):
         self.assertIn(self.cluster.request("POST", f"/v1/plants/{PLANT}/endpoints", endpoint).status, (200, 201))
         self.place("H1", "S1", "S2")
         eventually("the new endpoint has the older hold", lambda: [] in self.sent("/place"))
-        rounds = max(one["round"] for one in self.cluster.state(PLANT, "holds/H1")["acknowledgers"])
         back_up(self.cluster, "backup")
+        backed_up = now()
         restore(self.cluster, "backup", 2)
         # A restore sends the holds again, and a release of units gives way to a hold that is under way.
-        eventually("the MES has the hold again", lambda: any(
-            (one["system"], one["status"]) == ("mes", "acknowledged") and one["round"] > rounds
-            for one in self.cluster.state(PLANT, "holds/H1")["acknowledgers"]))
+        for hold in ("H", "H1"):
+            eventually(f"the MES has {hold} again", lambda: any(
+                (one["system"], one["status"]) == ("mes", "acknowledged") and datetime.datetime.fromisoformat(one["asked_at"]) > backed_up
+                for one in self.cluster.state(PLANT, f"holds/{hold}")["acknowledgers"]))
         self.cluster.must("qms", PLANT, "batches/U/release-hold", {"hold": "H1", "reason": "fine", "serials": ["S1"]})
         path = f"/v1/deliveries?plant={PLANT}&key=batch/U"
         eventually("the release is decided", lambda: self.sent("/lift") or "gaps are closed" in str(self.cluster.get(path)))
