@@ -247,11 +247,13 @@ const OrderTable = ({ impact, pageSize }: { impact: Impact; pageSize: number }) 
 );
 
 // A loose end probably says where the stock went.
-const mayExplain = (impact: Impact, { plant, batch, serial }: Lot) =>
-  !serial &&
-  !impact.doubts.some(
-    ({ cause, sign_at }) => cause === "history_loose_end" && sign_at?.plant === plant && sign_at.batch === batch,
-  );
+const mayExplain =
+  (impact: Impact) =>
+  ({ plant, batch, serial }: Lot) =>
+    !serial &&
+    !impact.doubts.some(
+      ({ cause, sign_at }) => cause === "history_loose_end" && sign_at?.plant === plant && sign_at.batch === batch,
+    );
 
 /** With `trace`, the tables have the descriptions, dates and addresses of a report. */
 export function ImpactTables({ impact, pageSize, trace }: { impact: Impact; pageSize: number; trace?: Records }) {
@@ -291,12 +293,7 @@ export function ImpactTables({ impact, pageSize, trace }: { impact: Impact; page
           <Table stacked rows={impact.allocated} pageSize={pageSize} columns={shipmentColumns} />
         </Card>
       )}
-      <BalanceTable
-        lots={impact.lots}
-        pageSize={pageSize}
-        lotLink={lotLink}
-        mayExplain={(lot) => mayExplain(impact, lot)}
-      />
+      <BalanceTable lots={impact.lots} pageSize={pageSize} lotLink={lotLink} mayExplain={mayExplain(impact)} />
       <Card title="Lots">
         <Table
           stacked
