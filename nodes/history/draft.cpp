@@ -7,6 +7,7 @@
 #include "nodes/history/list_lines.hpp"
 #include "nodes/history/movement_types.hpp"
 #include "nodes/history/row_cells.hpp"
+#include "nodes/history/stop_marks.hpp"
 
 namespace millrace::past {
 namespace {
@@ -56,6 +57,7 @@ class table_reader {
       return leave_out("Stock at a customer or subcontractor");
     read_common();
     read_content();
+    note_mark(row);
     if (!cells_.fault.empty())
       out_.noted.add(level::unread, number_, base_.line, cells_.fault,
                      table_.what == content::production ? "" : base_.material);
@@ -229,6 +231,17 @@ class table_reader {
                      "The status is " + std::string(status) + ", but the row counts as shipped");
   }
 
+  void note_mark(const tables::row& row) {
+    const auto is_free = [](const typed_row& one) {
+      return one.row.type == batch::StockType::unrestricted;
+    };
+    if (!cells_.fault.empty() || (base_.lot.empty() && base_.material.empty()) ||
+        (table_.what == content::stock && std::ranges::none_of(found_, is_free)))
+      return;
+    if (const auto mark = marks_.find_in(row); !mark.empty())
+      out_.marks.emplace_back(base_).reference = texts_.keep(mark);
+  }
+
   void block_if_stopped() {
     if (found_.empty() || base_.lot.empty() || !cells_.says_stopped()) return;
     auto row = base_;
@@ -368,8 +381,16 @@ class table_reader {
   void read_block() {
     auto row = base_;
     row.what = action::block;
-    const bool stays = is_among(plain_name(cells_.text(field::until)), "no n open nein offen") ||
-                       cells_.has_value("rejected");
+    const auto release = plain_name(cells_.text(field::until));
+    bool stays =
+        is_among(release, "no n open nein offen pending notyet") || cells_.has_value("rejected");
+    if (!stays && cells_.fault.empty() && !cells_.text(field::until).empty() &&
+        release.find_first_of("0123456789") == std::string::npos &&
+        !is_among(release, "yes y x true ja ok released")) {
+      stays = true;
+      out_.noted.add(level::ambiguous, number_, row.line,
+                     "The release is not a date, so the block stays open");
+    }
     row.until = stays ? timestamp() : cells_.time(field::until, tables::date_means::start_of_day);
     row.reference = texts_.keep(cells_.text(field::reason));
     if (row.reference.size() > description_bytes_max)
@@ -477,6 +498,7 @@ class table_reader {
   text_pool& texts_;
   draft& out_;
   movement base_;
+  stop_marks marks_{table_};
   bool has_issues_ = table_.has_meaning("issue");
   struct {
     movement row;

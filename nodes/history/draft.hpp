@@ -53,6 +53,7 @@ struct draft {
   std::map<std::string, history_import::CustomerT, std::less<>> customers;
   std::optional<movement> first_stop;  // a row that blocks stock, or puts it into inspection
   remarks noted;
+  movements marks = {};  // rows that may show stopped stock; see stop_marks.hpp
 };
 
 /// Adds the rows of the table, which is the upload's table `number`. Dates are in `zone`.

@@ -2,6 +2,7 @@
 #include "nodes/history/row_cells.hpp"
 
 #include <algorithm>
+#include <chrono>
 
 #include "nodes/history/evidence.hpp"
 #include "nodes/history/factors.hpp"
@@ -11,6 +12,22 @@ namespace millrace::past {
 namespace {
 
 constexpr decimal amount_max = decimal::from_units(1'000'000'000);
+
+/// The last day of a month such as "Nov-26" or "Nov 2026". Any other text stays as it is.
+std::string with_month_end(std::string_view text) {
+  constexpr std::string_view months = "jan feb mar apr may jun jul aug sep oct nov dec";
+  if ((text.size() != 6 && text.size() != 8) || (text[3] != '-' && text[3] != ' ') ||
+      text.find_first_not_of("0123456789", 4) != std::string_view::npos)
+    return std::string(text);
+  const auto name = fold_case(text.substr(0, 3));
+  if (!is_among(name, months)) return std::string(text);
+  const auto month = static_cast<unsigned>(months.find(name) / 4) + 1;
+  const auto year = (text.size() == 6 ? "20" : "") + std::string(text.substr(4));
+  const auto end =
+      std::chrono::year(std::stoi(year)) / std::chrono::month(month) / std::chrono::last;
+  return year + (month < 10 ? "-0" : "-") + std::to_string(month) + '-' +
+         std::to_string(static_cast<unsigned>(end.day()));
+}
 
 }  // namespace
 
@@ -122,7 +139,10 @@ void row_cells::when(movement& to) {
 }
 
 timestamp row_cells::time(field which, tables::date_means date_only) {
-  return text(which).empty() ? timestamp() : time_in(which, std::string(text(which)), date_only);
+  if (text(which).empty()) return {};
+  return time_in(which,
+                 which == field::expires ? with_month_end(text(which)) : std::string(text(which)),
+                 date_only);
 }
 
 bool row_cells::says_stopped() const {

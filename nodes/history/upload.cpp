@@ -3,6 +3,7 @@
 #include "nodes/history/upload.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "actors/common/lot_number.hpp"
 #include "actors/inventory/history/history_import.hpp"
@@ -10,6 +11,8 @@
 #include "nodes/adapters/kit/value_reader.hpp"
 #include "nodes/history/factors.hpp"
 #include "nodes/history/loose_ends.hpp"
+#include "nodes/history/placeholders.hpp"
+#include "nodes/history/stop_marks.hpp"
 #include "nodes/history/undo/import_entry.hpp"
 #include "nodes/history/undo/link_limit.hpp"
 #include "schemas/text.hpp"
@@ -42,6 +45,8 @@ void drop_placeholders(movement& row) {
         (text->size() <= word_bytes_max &&
          words.find(' ' + fold_case(*text) + ' ') != std::string_view::npos))
       *text = {};
+  if (has_only_filler_words(row.partner)) row.partner = {};
+  if (!row.own_number && has_only_filler_words(row.supplier_lot)) row.supplier_lot = {};
 }
 
 class matcher {
@@ -65,6 +70,7 @@ class matcher {
     ask_unknown_numbers(unknown, ids_, out_);
     for (std::uint32_t i = 0; i < out_.sheets.size(); ++i) doubt_unused_columns(i);
     std::erase_if(rows, [this](auto& row) { return !find_lot(row); });
+    find_marked_lots();
     factors_.name_units(rows, texts_);
     define_materials();
     std::erase_if(rows, [this](auto& row) { return !to_base_unit(row) || is_reported(row); });
@@ -103,6 +109,7 @@ class matcher {
       rename(row.material);
       rename(row.product);
     }
+    for (auto& mark : draft_.marks) rename(mark.material);
     std::erase_if(draft_.materials, [&](const auto& one) {
       return exists(connectors::value_reader().known_id("material", one.first, exists));
     });
@@ -220,9 +227,37 @@ class matcher {
     return true;
   }
 
+  void find_marked_lots() {
+    for (const auto& mark : std::exchange(draft_.marks, {}))
+      for (const auto& lot : lots_named(mark.lot, mark.material))
+        draft_.marks.emplace_back(mark).lot = lot.first;
+  }
+
+  /// A cell that is no lot's number may list several, as "B-1 & B-3" does.
+  std::vector<lot_name> lots_blocked_by(const movement& row) {
+    auto found = lots_named(row.lot, row.material);
+    if (!found.empty()) return found;
+    std::string ids;
+    for (std::size_t at = 0; at < row.lot.size();) {
+      const auto end = std::min(row.lot.find_first_of("&,;+/", at), row.lot.size());
+      auto part = row.lot.substr(at, end - at);
+      part = part.substr(0, part.find_last_not_of(' ') + 1);
+      at = row.lot.find_first_not_of(' ', end + 1);
+      if (part.empty()) continue;
+      for (const auto& lot : lots_named(part, row.material)) {
+        found.push_back(lot);
+        ids.append(ids.empty() ? "" : ", ").append(lot.first);
+      }
+    }
+    draft_.noted.add(level::ambiguous, row.source, row.line,
+                     "No movement names lot " + std::string(row.lot) + ", so this block " +
+                         (ids.empty() ? "is not checked" : "applies to " + ids));
+    return found;
+  }
+
   bool find_lot(movement& row) {
     if (row.what == action::block) {  // it stops every lot that it may mean
-      for (const auto& [id, material_id] : lots_named(row.lot, row.material)) {
+      for (const auto& [id, material_id] : lots_blocked_by(row)) {
         out_.rows.push_back(row);
         std::tie(out_.rows.back().lot, out_.rows.back().material) = std::pair(id, material_id);
         if (!row.until.given() && reports_of(id).given())
@@ -231,10 +266,6 @@ class matcher {
                            "stock. Place a hold on lot " +
                                std::string(id));
       }
-      if (lots_named(row.lot, row.material).empty())
-        draft_.noted.add(
-            level::ambiguous, row.source, row.line,
-            "No movement names lot " + std::string(row.lot) + ", so this block is not checked");
       return false;
     }
     if (row.what != action::stock && row.at > site_.now)
@@ -359,6 +390,51 @@ void doubt_reported_lots(upload& out, const plant_picture& site, const movements
                         " have been reported to Millrace. If this is one of them, it counts twice");
 }
 
+/// A lot subtracts its reported movements from the stock that the history leaves, whatever their
+/// dates. A list that was counted after them has subtracted them already.
+void doubt_recounted_lots(upload& out, const plant_picture& site) {
+  const auto first = std::ranges::find(out.rows, action::stock, &movement::what);
+  if (site.reports_from.given() || first == out.rows.end()) return;
+  std::map<std::string_view, std::pair<decimal, const movement*>> listed;
+  timestamp listed_at;
+  for (const auto& row : out.rows) {
+    if (row.what != action::stock) continue;
+    listed.try_emplace(row.lot, decimal(), &row).first->second.first += row.quantity;
+    listed_at = std::max(listed_at, row.at);
+  }
+  // Only the latest list counts. A known one that movements have followed is no new count.
+  const bool is_old = listed_at < std::max(span_of(out.rows).second, span_of(site.stored).second);
+  for (const auto& row : site.stored)
+    if (row.what == action::stock && (is_old ? row.at >= listed_at : row.at > listed_at)) return;
+  for (const auto& [id, lot] : site.lots) {
+    if (!lot.has_reports || lot.reported_at.given()) continue;
+    const auto [quantity, row] = listed.try_emplace(id, decimal(), &*first).first->second;
+    if (quantity != lot.carried)
+      out.noted.add(
+          level::ambiguous, row->source, row->line,
+          "Uses or shipments of lot " + id +
+              " have been reported to Millrace, and are subtracted from this list. If it "
+              "was counted after them, add them to the lot's quantity, or they count twice");
+  }
+}
+
+/// The rows of lots with reports, apart from those that a replaced file had too.
+movements reported_and_changed(const plant_picture& site, const movements& rows) {
+  const auto has_reports = [&](const movement& m) {
+    const auto lot = site.lots.find(m.lot);
+    return lot != site.lots.end() && lot->second.has_reports;
+  };
+  std::map<std::tuple<action, std::string_view, timestamp, decimal>, int> before;
+  for (const auto& m : site.set_aside)
+    if (is_outflow(m.what) && has_reports(m)) ++before[{m.what, m.lot, m.at, m.quantity}];
+  movements out;
+  for (const auto& m : rows) {
+    if (!has_reports(m)) continue;
+    if (--before[{m.what, m.lot, m.at, m.quantity}] < 0) out.push_back(m);
+  }
+  return out;
+}
+
 void compare_with_stored(upload& out, const plant_picture& site) {
   const auto& stored = site.stored;
   constexpr std::uint32_t own = 0;  // imports count from 1
@@ -399,7 +475,7 @@ void compare_with_stored(upload& out, const plant_picture& site) {
     if (count == 0 && std::ranges::count(site.replaced, number) == 0 &&
         may_correct(out, site, number))
       out.replaces.push_back(number);
-  doubt_reported_lots(out, site, only_new);
+  doubt_reported_lots(out, site, reported_and_changed(site, only_new));
   for (const auto& row : only_new)
     if (const auto other = only_stored.find({row.what, row.lot, row.reference, row.output, row.at});
         other != only_stored.end() && row.what != action::stock && row.quantity.is_positive())
@@ -467,6 +543,7 @@ result<upload> read_upload(const std::vector<uploaded_file>& files,
   if (const auto fits = check_links(out.rows, site.stored); !fits) return fits.error();
   out.replaces = site.replaced;
   compare_with_stored(out, site);
+  doubt_recounted_lots(out, site);
   if (read.first_stop && !site.reports_from.given() &&
       std::ranges::count(out.rows, action::stock, &movement::what) == 0)
     out.noted.add(level::ambiguous, read.first_stop->source, read.first_stop->line,
@@ -479,6 +556,7 @@ result<upload> read_upload(const std::vector<uploaded_file>& files,
       rows > most)
     return too_many_rows(rows, "with these files it would have");
   ask_loose_ends(out, site);
+  warn_of_freed_stock(out, site, std::move(read.marks));
   for (auto& one : out.sheets) one.answers = out.asked.answers_of(one.name());
   return out;
 }

@@ -12,6 +12,7 @@ struct known_lot {
   timestamp reported_at;     // since when others than the history have reported stock of it
   bool has_reports = false;  // of uses or shipments, besides those of the history
   bool is_only_imported = false, is_held = false;
+  bool lacks_hold = false;  // its stock is blocked or rejected, and no hold would follow that stock
 };
 
 struct plant_picture {
@@ -22,9 +23,10 @@ struct plant_picture {
   std::map<std::string, known_lot, std::less<>> lots;
   movements stored;                                 // `source` is the number of their import
   std::map<std::uint32_t, std::string> incomplete;  // imports with unread rows, and their choices
-  std::vector<std::uint32_t> replaced;  // the imports that the user replaces with this upload
-  std::map<std::string, material_facts, std::less<>>
-      open_materials;  // no file has given their unit
+  std::vector<std::uint32_t> replaced = {};  // the imports that the user replaces with this upload
+  /// No file has given their unit.
+  std::map<std::string, material_facts, std::less<>> open_materials = {};
+  std::span<const movement> set_aside = {};  // of the replaced files, while the `replacement` lives
 };
 
 struct upload {
@@ -32,13 +34,13 @@ struct upload {
   movements rows;  // with lots' ids, in base units, sorted, and each once
   std::map<std::string, material::DefineT> new_materials;
   std::map<std::string, history_import::CustomerT, std::less<>> customers;
-  std::map<std::string, material_facts, std::less<>> described;  // by the files themselves
   remarks noted;
-  questions asked;
-  json_value::array loose_ends;  // of the API's type HistoryLooseEnd
-  std::size_t open_loose_ends = 0;
   std::size_t known = 0;                // of `rows`, those that earlier imports have
   std::vector<std::uint32_t> replaces;  // the imports whose movements it has all
+  std::map<std::string, material_facts, std::less<>> described = {};  // by the files themselves
+  questions asked = {};
+  json_value::array loose_ends = {};  // of the API's type HistoryLooseEnd
+  std::size_t open_loose_ends = 0;
 };
 
 /// Error: request.too_large.

@@ -61,12 +61,14 @@ void print_earlier_import(const json_value& earlier) {
     return out;
   };
   const bool is_replaced = value_at(earlier, "/replaced").truth();
+  const bool is_added = !is_replaced && !value_at(earlier, "/likely").truth();
   terminal::line("");
   terminal::line((is_replaced ? "Replaces " : "Compared with ") + joined("files") + " of import " +
                  number + ": " + earlier.text("new") + " new, " + earlier.text("changed") +
-                 " changed, " + earlier.text("gone") + " gone, " + earlier.text("same") +
+                 " changed, " + earlier.text("gone") +
+                 (is_added ? " only in that import, " : " gone, ") + earlier.text("same") +
                  " the same.");
-  if (!is_replaced && !value_at(earlier, "/likely").truth()) return;
+  if (is_added) return;
   terminal::section("Differences (up to 50 of each kind)", list_in(earlier, "rows"),
                     {"change", "action", "table", "row", "before", "after"});
   if (const auto held = joined("held_lots"); !held.empty())
@@ -92,6 +94,9 @@ void print_preview(const json_value& preview) {
                     {"level", "table", "row", "cause"});
   terminal::section("New materials", list_in(preview, "new_materials"), {"material", "unit"});
   std::ranges::for_each(list_in(preview, "earlier"), print_earlier_import);
+  if (std::ranges::any_of(totals,
+                          [](const json_value& one) { return one.text("action") == "block"; }))
+    terminal::line("A block stops only its own lot. To stop the lot's products too, place a hold.");
   print_loose_ends(preview);
   print_questions(list_in(preview, "questions"));
   terminal::line("");
@@ -312,6 +317,8 @@ result<int> remove_import(api_session& api, const history_options& o, const std:
   const auto removed = api.post(
       plant + "/history-imports/all/remove",
       json_value::make_object({{"number", o.number}, {"reason", o.reason}}), history_owners);
+  if (removed && o.session.output != "json")
+    terminal::line("Any stock that only this import has blocked becomes free. Holds stay.");
   return removed ? await_lots(api, plant) : removed.error();
 }
 

@@ -54,6 +54,7 @@ replacement::replacement(const history_import::StateT& state, stored_history sto
     if (lot.is_held) held_.insert(id);
   set_replaced_files_aside();
   settle_history(gone_, site, {.all_fixed = true});
+  site.set_aside = gone_.rows;
   uses.keeps_scale = true;
   const auto settled = settle_history(stored_, site, uses);
   site.stored = std::move(stored_.rows);

@@ -21,7 +21,9 @@ interface Props {
 const removeForm = (plant: string, number?: number, only_running?: true): Form => ({
   title: `Remove import ${number}`,
   verb: "Remove",
-  intro: "The plant will be as if only the other files had been imported. Holds and signatures stay.",
+  intro:
+    "The plant will be as if only the other files had been imported. Holds and signatures stay. " +
+    "Any stock that only this import has blocked becomes free.",
   schema: REASON,
   danger: true,
   submit: (fields) =>
