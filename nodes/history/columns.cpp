@@ -12,8 +12,6 @@ namespace {
 constexpr std::string_view content_letters = " mrphsbvhrh";
 
 constexpr std::array<field_row, field_count> field_rows{{
-    {"quantity_in", "Quantity in", "v", "inqty qtyin quantityin inquantity stockin zugang"},
-    {"quantity_out", "Quantity out", "v", "outqty qtyout quantityout outquantity stockout abgang"},
     {"input_lot", "Ingredient lot", "p",
      "ingredientlot componentlot inputlot rawmateriallot lotused usedlot consumedlot "
      "ingredientbatch componentbatch inputbatch ingredientlotno materiallot sourcelot "
@@ -101,12 +99,14 @@ constexpr std::array<field_row, field_count> field_rows{{
     {"location", "Location", "s",
      "storagelocation sloc location lagerort lort lgort bin warehouse"},
     {"plant", "Plant", "rphsbv", "plant plnt werk werks site"},
-    {"special_stock", "Special stock", "sv",
-     "specialstock specialstockindicator sobkz sonderbestand inventoryspecialstocktype"},
     {"reason", "Reason", "b", "reason grund comment note"},
     {"stock_type", "Type of stock", "s",
      "stocktype qastatus qcstatus qualitystatus lotstatus batchstatus stockstatus status "
      "bestandsart"},
+    {"quantity_in", "Quantity in", "v", "inqty qtyin quantityin inquantity stockin zugang"},
+    {"quantity_out", "Quantity out", "v", "outqty qtyout quantityout outquantity stockout abgang"},
+    {"special_stock", "Special stock", "sv",
+     "specialstock specialstockindicator sobkz sonderbestand inventoryspecialstocktype"},
 }};
 
 /// SAP adds the table to a field's name, as in "BUDAT_MKPF" and "MSEG-CHARG".
@@ -157,6 +157,10 @@ std::vector<field> fields_of(content what) {
     if (field_rows.at(i).contents.find(content_letters[static_cast<std::size_t>(what)]) !=
         std::string_view::npos)
       out.push_back(static_cast<field>(i));
+  std::ranges::stable_sort(out, {}, [](field which) {
+    if (which == field::quantity_in || which == field::quantity_out) return 0;
+    return which == field::reason || which == field::stock_type ? 2 : 1;
+  });
   return out;
 }
 

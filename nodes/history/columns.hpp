@@ -31,10 +31,8 @@ inline constexpr std::array<std::string_view, 11> content_names{
     "none",   "materials", "receipts",         "production",       "shipments", "stock",
     "blocks", "movements", "customer_returns", "supplier_returns", "scrap"};
 
-/// In the order in which they take columns, so the specific ones come first.
+/// The values are released, so new fields go last.
 enum class field : std::uint8_t {
-  quantity_in,
-  quantity_out,
   input_lot,
   input_quantity,
   input_unit,
@@ -70,11 +68,13 @@ enum class field : std::uint8_t {
   reference,
   location,
   plant,
-  special_stock,
   reason,
-  stock_type
+  stock_type,
+  quantity_in,
+  quantity_out,
+  special_stock
 };
-inline constexpr std::size_t field_count = static_cast<std::size_t>(field::stock_type) + 1;
+inline constexpr std::size_t field_count = static_cast<std::size_t>(field::special_stock) + 1;
 
 struct field_row {
   std::string_view name, title;
@@ -83,6 +83,7 @@ struct field_row {
   std::string_view headings;  // without blanks and punctuation, the best first
 };
 [[nodiscard]] const field_row& row_of(field which);
+/// In the order in which they take columns, so the specific ones come first.
 [[nodiscard]] std::vector<field> fields_of(content what);
 
 /// Why a column or a content is read as it is. `values` is a strong guess, and `guess` a weak one.

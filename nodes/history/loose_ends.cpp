@@ -233,6 +233,15 @@ movements stored_answer(const loose_end& end, const arrived_lots& arrived, const
   return out;
 }
 
+/// An answer with one lot moves the stock there. A hold follows it, but a block does not.
+std::string problem_with_move(const loose_end& end, const plant_picture& site) {
+  const auto known = site.lots.find(end.first.lot);
+  if (end.means.size() != 1 || known == site.lots.end() || !known->second.lacks_hold) return {};
+  return "Lot " + known->first +
+         " has stock that may not be used, and this answer could free it. First place a hold on "
+         "that lot, which follows the stock, or release the stock.";
+}
+
 std::map<numbered_lot, movements> new_answers(upload& out, const plant_picture& site) {
   movements all;
   all.reserve(site.stored.size() + out.rows.size());
@@ -252,12 +261,14 @@ std::map<numbered_lot, movements> new_answers(upload& out, const plant_picture& 
       end.is_older = answer == older_answer;
       end.means = arrived.named(end.is_older ? "" : answer, name.second);
     }
+    const auto problem = answer_text(end) == before ? "" : problem_with_move(end, site);
+    if (!problem.empty()) end.means.clear();
     if (answer_text(end) != before) answers[name] = stored_answer(end, arrived, out, site);
     out.open_loose_ends += end.is_open() ? 1 : 0;
     const bool is_wrong = end.is_open() && !answer.empty();
     if (out.loose_ends.size() >= previewed_ends_max && !is_wrong) continue;
     auto asked = arrived.question_with_options(name, end);
-    if (is_wrong) asked.problem = no_such_lot(answer);
+    if (is_wrong) asked.problem = problem.empty() ? no_such_lot(answer) : problem;
     const auto* row = end.first.source == newest_import ? &out.rows[end.first.line] : nullptr;
     list_in_preview(std::move(asked), end, kept_unit(site, &out, name.second),
                     row != nullptr && row->line != 0 ? row : nullptr, out);

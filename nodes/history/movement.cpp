@@ -81,14 +81,7 @@ movement from_stored(const history_import::Movement& stored, text_pool& texts) {
   stored.UnPackTo(&m);
   return {.what = m.action,
           .type = m.type,
-          .custody = m.custody,
           .day_only = m.day_only,
-          .unweighed = m.unweighed,
-          .own_number = m.own_number,
-          .no_material = m.no_material,
-          .no_product = m.no_product,
-          .no_date = m.no_date,
-          .files = m.files,
           .quantity = m.quantity,
           .at = m.at,
           .until = m.until,
@@ -101,7 +94,14 @@ movement from_stored(const history_import::Movement& stored, text_pool& texts) {
           .supplier_lot = texts.keep(m.supplier_lot),
           .location = texts.keep(m.location),
           .output = texts.keep(m.output),
-          .product = texts.keep(m.product)};
+          .product = texts.keep(m.product),
+          .custody = m.custody,
+          .unweighed = m.unweighed,
+          .own_number = m.own_number,
+          .no_material = m.no_material,
+          .no_product = m.no_product,
+          .no_date = m.no_date,
+          .files = m.files};
 }
 
 bool has_more_detail(const movement& one, const movement& other) {

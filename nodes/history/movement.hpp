@@ -35,18 +35,18 @@ class text_pool {
 struct movement {
   action what = action::receipt;
   batch::StockType type = batch::StockType::unrestricted;
-  history_import::Custody custody = history_import::Custody::plant;
   bool day_only = false;
-  bool unweighed = false, own_number = false;
-  bool no_material : 1 = false, no_product : 1 = false, no_date : 1 = false;
   std::uint32_t source = 0;  // its table in an upload, or its import
   std::uint32_t line = 0;    // 0 if it is stored
-  std::uint64_t files = 0;
   decimal quantity = {};
   timestamp at = {}, until = {};
   std::string_view lot = {}, material = {}, unit = {}, reference = {}, document = {};
   std::string_view partner = {}, supplier_lot = {}, location = {}, output = {};
   std::string_view product = {};
+  history_import::Custody custody = history_import::Custody::plant;
+  bool unweighed = false, own_number = false;
+  bool no_material : 1 = false, no_product : 1 = false, no_date : 1 = false;
+  std::uint64_t files = 0;
 };
 using movements = std::vector<movement>;
 
@@ -57,7 +57,7 @@ using movements = std::vector<movement>;
 }
 
 /// Without `itemized`, it has only the fields of feature level 5.
-[[nodiscard]] history_import::MovementT stored_form(const movement& one, bool itemized);
+[[nodiscard]] history_import::MovementT stored_form(const movement& one, bool itemized = false);
 [[nodiscard]] movement from_stored(const history_import::Movement& stored, text_pool& texts);
 
 /// Whether `one` has a detail that `other`, the same movement from another file, lacks.

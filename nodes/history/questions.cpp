@@ -55,8 +55,11 @@ bool questions::stop_import() const {
 
 json_value questions::answers_of(std::string_view table) const {
   json_value::object out;
+  // The import stores what a loose end means. Saved choices would apply that to next month's rows.
   for (const auto& one : asked_)
-    if (one.table == table && !one.answer.empty()) out.push_back({one.id, one.answer});
+    if (one.table == table && !one.answer.empty() &&
+        (one.remembered || !one.id.starts_with("lot:")))
+      out.push_back({one.id, one.answer});
   return out;
 }
 

@@ -46,12 +46,12 @@ struct sheet {
   std::size_t header_row = 0;
   char separator = 0;
   bool is_header_chosen = false;
-  std::vector<tables::row> top_rows,
-      first_rows;  // for the preview: around the header, and below it
+  std::vector<tables::row> top_rows = {};    // for the preview: around the header
+  std::vector<tables::row> first_rows = {};  // and below it
   basis content_basis = basis::heading;
-  std::vector<std::pair<field, std::string_view>> lacking;  // with what follows from that
-  std::set<std::size_t> displayed;  // the columns whose numbers are read as the sheet displays them
-  bool is_out_negative = false;     // most values of `quantity_out` have a minus sign
+  std::vector<std::pair<field, std::string_view>> lacking = {};  // with what follows from that
+  std::set<std::size_t> displayed = {};  // columns whose numbers are read as they are displayed
+  bool is_out_negative = false;          // most values of `quantity_out` have a minus sign
   json_value answers = json_value::make_object();
 
   [[nodiscard]] std::string name() const { return file == title ? file : file + ", " + title; }

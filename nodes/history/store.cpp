@@ -63,8 +63,8 @@ result<history_import::StateT> history_store::state() const {
   return engine_.state<history_import::StateT>(history_kind::in_plant(plant_));
 }
 
-result<stored_history> history_store::load(const history_import::StateT& state) const {
-  constexpr auto left_out = history_import::Status::removing;
+result<stored_history> history_store::load(const history_import::StateT& state,
+                                           history_import::Status left_out) const {
   stored_history out;
   std::size_t count = 0;
   for (const auto& one : state.imports) count += one.status == left_out ? 0 : one.movements;
@@ -145,6 +145,7 @@ result<plant_picture> history_store::picture(material_uses* uses, imported_actor
       auto& lot = out.lots[v.where.id] = {state.material, state.opening, {}, {}};
       if (!actors::has_only_history(state)) lot.reported_at = state.received_at;
       lot.is_held = is_stopped_by_others(state);
+      lot.lacks_hold = lot.is_held && !actors::any_hold(state) && !state.stock.empty();
       lot.is_only_imported = uses != nullptr && actors::is_only_imported(state);
       if (!lot.is_only_imported) found.fixed.insert(state.material);
       if (!state.past) return;
@@ -235,6 +236,39 @@ result<std::uint32_t> history_store::add(new_import added, const history_import:
   command.from = {by.name, command.from.systems, by.on_behalf_of};
   if (const auto done = engine_.execute(std::move(command)); !done) return done.error();
   return state.revision + 1;
+}
+
+result<movements> history_store::movements_without(const history_import::StateT& state,
+                                                   history_import::Status left_out) const {
+  auto stored = load(state, left_out);
+  if (!stored) return stored.error();
+  if (!stored->materials.empty()) {  // a later import may have changed their base units
+    const auto site = picture();
+    if (!site) return site.error();
+    settle_history(*stored, *site, {.all_fixed = true});
+  }
+  return std::move(stored->rows);
+}
+
+result<std::uint32_t> history_store::add(const upload& read, const plant_picture& site,
+                                         const history_import::StateT& state,
+                                         const principal& by) const {
+  if (const auto defined = define_materials(read, by); !defined) return defined.error();
+  auto copy = read;
+  auto added = import_from(copy, site, std::ranges::any_of(read.rows, needs_level_6));
+  if (added.rows.empty() ||
+      std::ranges::count(state.imports, added.entry.digest, &history_import::ImportT::digest) != 0)
+    return 0;
+  return add(std::move(added), state, by);
+}
+
+result<void> history_store::apply() const {
+  const auto known = state();
+  if (!known) return known.error();
+  // Only feature level 6 stores an itemized import.
+  const bool is_undoable = std::ranges::any_of(known->imports, &history_import::ImportT::itemized);
+  text_pool own_texts;
+  return history_store(engine_, plant_, own_texts).apply(is_undoable, [] { return true; });
 }
 
 }  // namespace millrace::past

@@ -15,8 +15,10 @@ class history_store {
       : engine_(engine), plant_(std::move(plant_id)), texts_(texts) {}
 
   [[nodiscard]] result<history_import::StateT> state() const;
-  /// Of the imports that are not being removed.
-  [[nodiscard]] result<stored_history> load(const history_import::StateT& state) const;
+  /// Of the imports that do not have this status.
+  [[nodiscard]] result<stored_history> load(
+      const history_import::StateT& state,
+      history_import::Status left_out = history_import::Status::removing) const;
   /// Without `reports_from` and `stored`. Also fills `uses` and the lots of `imported`, if given.
   /// Further error: actor.unknown.
   [[nodiscard]] result<plant_picture> picture(material_uses* uses = nullptr,
@@ -30,6 +32,16 @@ class history_store {
   /// Brings the plant in line with its imports. Stops when they change, or `leads` returns false.
   /// Empties the pool of texts.
   [[nodiscard]] result<void> apply(bool is_undoable, const std::function<bool()>& leads) const;
+
+  // Released in version 0.4.
+  [[nodiscard]] result<movements> movements_without(const history_import::StateT& state,
+                                                    history_import::Status left_out) const;
+  /// Defines the materials for good. Returns 0 if the plant has all of the upload already.
+  [[nodiscard]] result<std::uint32_t> add(const upload& read, const plant_picture& site,
+                                          const history_import::StateT& state,
+                                          const principal& by) const;
+  /// Keeps the pool of texts.
+  [[nodiscard]] result<void> apply() const;
 
  private:
   /// Returns the actors that cannot be read.

@@ -138,6 +138,30 @@ class Slips(Case):
         self.click()
         self.assertEqual((self.stock("SEED-1"), self.cluster.state(self.plant, "batches/SEED-1")["allocatable"]), (484, "0"))
 
+    def test_holds_beyond_the_lots_state_follow_too(self):
+        self.load(changed("SEED-1,484", "SEDE-1,484"))
+        for number in range(131):
+            self.cluster.must("qms", self.plant, "batches/SEDE-1/place-hold", {"hold": f"H{number}", "reason": "Glass"})
+        self.click()
+        state = self.cluster.state(self.plant, "batches/SEED-1")
+        self.assertEqual((len(state["holds"]), state["more_holds"]["in_force"]), (128, 3))
+
+    def test_an_answer_frees_no_blocked_stock(self):
+        self.load(changed("SEED-1,484", "SEDE-1,484"))
+        self.cluster.must("erp", self.plant, "batches/SEDE-1/transfer-stock", {"quantity": "484", "unit": "KGM", "to_stock": "blocked"})
+        got = send(self.cluster, self.plant, {}, "accept=true", answering("lot:SEED:SEDE-1", "SEED-1")).json
+        self.assertEqual((got["outcome"], self.stock("SEED-1")), ("refused", 0))
+        self.assertIn("place a hold", got["questions"][0]["problem"])
+        self.cluster.must("qms", self.plant, "batches/SEDE-1/place-hold", {"hold": "H", "reason": "Glass"})
+        self.click()
+        self.assertEqual((self.stock("SEED-1"), self.cluster.state(self.plant, "batches/SEED-1")["allocatable"]), (484, "0"))
+
+    def test_saved_choices_do_not_answer_next_months_placeholder(self):
+        files = second_use("SEED,n/a")
+        saved = [one["choices"] for one in self.load(files, choices=answering("lot:SEED:n/a", "SEED-1"))["tables"]]
+        later = {"december.csv": files["production.csv"].splitlines()[0] + b"\n2025-12-01,B-3,BUN,900,SEED,n/a,7\n"}
+        self.assertEqual(preview(self.cluster, self.plant, later, saved)["open_loose_ends"], 1)
+
     def test_a_cell_with_two_lots(self):
         self.load(changed("SEED,SEED-2,8", "SEED,SEED-1/SEED-2,10", changed("492", "490", second_delivery("ACME,L-18"))))
         self.click()
@@ -224,6 +248,24 @@ class Slips(Case):
             self.assertEqual(self.found(), (["Market"], ["Hotel"], ["history_other_delivery"]), source)
             self.assertEqual(self.gaps(), ["no_supplier_lot"] * bool(source) + ["other_delivery"])
             self.sign_all()
+
+    def test_a_supplier_lot_cell_is_not_one_number(self):
+        for cell in self.each("L-17/L-18", '"L-16, l17"', "L-16/17", "Lot L-17", "L-17 (2nd drop)", "DITTO", "label torn"):
+            self.load(second_delivery(f"ACME,{cell}"))
+            self.assertEqual(self.found(), (["Market"], ["Hotel"], ["history_other_delivery"]), cell)
+            self.assertIn("other_delivery", self.gaps(), cell)
+
+    def test_a_supplier_lot_cell_only_resembles_another(self):
+        for first, second in self.each(("25/17", "ACME,25/18"), ("L-17", "ACME,Lot L-170"), ("L-17", "ACME,XKCD"),
+                                       ("L-17", "Seed Traders,Lot L-17")):
+            self.load(changed("ACME,L-17,", f"ACME,{first},", second_delivery(second)))
+            self.assertEqual((self.found(first), self.gaps()), ((["Market"], [], []), []), second)
+
+    def test_a_customer_cell_names_nobody(self):
+        nobody, names = ["0", "same", "Various", "see invoice", "Cash sale"], ["Cash & Carry", "Customer 0", "See Hotel"]
+        rows = "".join(f"2025-11-07,E-{n},{name},BUN,B-2,125\n" for n, name in enumerate(nobody + names))
+        self.load(changed("2025-11-07,D-2,Hotel,BUN,B-2,1000\n", rows))
+        self.assertEqual(self.found(), ([""] * len(nobody) + sorted(names + ["Market"]), [], ["history_no_customer"]))
 
     def test_receipts_without_a_column_of_supplier_lots(self):
         self.load(changed("Supplier lot,", "", changed("L-17,", "")))

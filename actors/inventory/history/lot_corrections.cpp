@@ -9,6 +9,23 @@
 #include "schemas/plan.hpp"
 
 namespace millrace::actors::batches {
+namespace {
+
+/// Includes those that have overflowed into rows.
+std::vector<lot::HoldEntryT> holds_of_other_lot(step& s, const std::string& id) {
+  const auto* other = s.ctx.look_up_state<lot::schema>(id);
+  if (other == nullptr) return {};
+  auto out = other->holds;
+  for (auto key = other->more_holds ? other->more_holds->first : std::string(); !key.empty();) {
+    const auto row = s.ctx.look_up_row<lot::schema, lot::MoreHoldRowT>(id, "more_holds", key);
+    if (!row) break;
+    out.push_back(*row->entry);
+    key = row->next;
+  }
+  return out;
+}
+
+}  // namespace
 
 std::optional<made> respond_as_unknown(const step& s, const lot::CommandUnion& command) {
   // Links and holds of the removed import may still be on their way.
@@ -44,8 +61,7 @@ void drop_former_sources(step& s, const lot::RecordPastT& c, lot::PastRecordedT&
 
 void take_holds_of(step& s, const std::vector<std::string>& others) {
   for (const auto& id : others) {
-    const auto* other = s.ctx.look_up_state<lot::schema>(id);
-    for (const auto& held : other != nullptr ? other->holds : std::vector<lot::HoldEntryT>()) {
+    for (const auto& held : holds_of_other_lot(s, id)) {
       // An inherited hold comes through the links.
       if (!is_active(held) || !comes_from(held, id, {}) || s.ctx.has_row("holds", held.hold) ||
           find_hold(s, held.hold))

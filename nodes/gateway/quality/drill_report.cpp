@@ -24,10 +24,9 @@ std::string why_unanswered(const millrace::stock_reconciliation::SourceT& source
   return {};
 }
 
-/// A drill that names a system needs its answer, unless the plant is known to have none.
+/// A drill that names a system needs its answer. No count stands in for it.
 bool needs_answer(const drill_plant* site, const json_value::array& asked) {
-  return site == nullptr || !site->relies_on_counts() ||
-         (!asked.empty() && site->systems.may_have(System::erp));
+  return site == nullptr || !site->relies_on_counts() || !asked.empty();
 }
 
 class drill_verdict {
@@ -94,7 +93,7 @@ class drill_verdict {
           std::ranges::find(c.sources, system, &millrace::stock_reconciliation::SourceT::system);
       if (source != c.sources.end())
         add_answer(row, c, *source);
-      else if (site != nullptr && !site->systems.may_have(system))
+      else if (site != nullptr && site->relies_on_counts() && !site->systems.may_have(system))
         continue;
       else if (!asked.empty() && std::ranges::count(asked, json_value(EnumNameSystem(system))) == 0)
         row.set("result", "not_asked");

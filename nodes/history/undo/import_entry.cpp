@@ -111,6 +111,10 @@ void keep_choices(new_import& one, const json_value& choices) {
     one.entry.columns = std::move(text);
 }
 
+bool needs_level_6(const movement& m) {
+  return m.unweighed || is_answer(m.what) || m.custody == history_import::Custody::handed_over;
+}
+
 new_import import_from(upload& read, const plant_picture& site, bool itemized) {
   new_import out{{}, std::move(read.rows), {}, read.customers, read.replaces};
   auto& entry = out.entry;

@@ -23,6 +23,8 @@ void note_origins(draft& read, const plant_picture& site, upload& to);
 [[nodiscard]] std::vector<std::string> file_names_of(const upload& read);
 [[nodiscard]] std::string base_unit_in(const upload& read, const plant_picture& site,
                                        std::string_view material_id);
+/// Whether only an itemized import can store the movement.
+[[nodiscard]] bool needs_level_6(const movement& m);
 /// Takes the rows of `read`. Without `itemized`, the import has the form of feature level 5.
 [[nodiscard]] new_import import_from(upload& read, const plant_picture& site, bool itemized);
 [[nodiscard]] std::string digest_of(const new_import& one, bool itemized);

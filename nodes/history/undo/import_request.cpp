@@ -45,10 +45,6 @@ bool is_refused(const upload& read, const json_value::array& earlier, const impo
   return is_empty || has_problem || (is_doubted && !given.accepts);
 }
 
-bool needs_level_6(const movement& m) {
-  return m.unweighed || is_answer(m.what) || m.custody == history_import::Custody::handed_over;
-}
-
 /// Whether an import has all of the upload, and nothing else is to be replaced.
 bool is_repeat(const new_import& added, const history_import::StateT& state,
                const plant_picture& site) {
