@@ -28,9 +28,14 @@ bool has_stop_word(std::string_view text) {
 }
 
 bool states_stock_status(const sheet& table) {
-  return table.chosen[field::stock_type] || table.chosen[field::blocked] ||
-         table.chosen[field::inspection] ||
-         std::ranges::any_of(table.columns, has_stop_word, &column::heading);
+  const auto& chosen = table.chosen;
+  // "Qty held" and "Held at" say how much is kept and where.
+  for (std::size_t i = 0; i < table.columns.size(); ++i)
+    if (const auto& heading = table.columns[i].heading;
+        !chosen.uses(i) && has_stop_word(heading) &&
+        plain_name(heading).find("held") == std::string::npos)
+      return true;
+  return chosen[field::stock_type] || chosen[field::blocked] || chosen[field::inspection];
 }
 
 /// By lot: what the latest earlier stock list has stopped, if the upload may take that list's
@@ -133,7 +138,7 @@ void warn_of_freed_stock(upload& read, const plant_picture& site, movements mark
   if (site.reports_from.given() || read.sheets.empty()) return;
   auto earlier = stopped_by_earlier_list(read, site);
   std::map<std::string_view, timestamp> decided;  // by lot: the upload's last status or release
-  std::set<std::string_view> released;
+  std::map<std::string_view, timestamp> released;
   std::vector<bool> has_status;
   std::ranges::transform(read.sheets, std::back_inserter(has_status), states_stock_status);
   std::uint32_t table = 0;
@@ -144,13 +149,15 @@ void warn_of_freed_stock(upload& read, const plant_picture& site, movements mark
     auto& at = decided[m.lot];
     at = std::max(at, is_release ? m.until : m.at);
     if (is_release)
-      released.insert(m.lot);
+      released[m.lot] = std::max(released[m.lot], m.until);
     else
       earlier.erase(m.lot);
   }
-  for (const auto& m : site.set_aside)
-    if (m.what == action::block && !m.until.given() && !released.contains(m.lot))
-      earlier[m.lot] = decimal();
+  for (const auto& m : site.set_aside) {
+    if (m.what != action::block || m.until.given()) continue;
+    const auto last = released.find(m.lot);  // a release without a time covers its whole day
+    if (last == released.end() || last->second.plus_ms(day_ms) <= m.at) earlier[m.lot] = decimal();
+  }
   std::erase_if(marks, [&](const movement& m) {
     const auto last = decided.find(m.lot);
     return read.sheets[m.source].what != content::stock && last != decided.end() &&

@@ -536,7 +536,14 @@ result<upload> read_upload(const std::vector<uploaded_file>& files,
   out.noted = std::move(read.noted);
   out.customers = std::move(read.customers);
   date_stock_lists(out.rows, site.stored);
-  drop_repeats(out.rows, [&](const movement&, const movement& repeat) {
+  drop_repeats(out.rows, [&](const movement& kept, const movement& repeat) {
+    if (const auto& unnamed = kept.partner.empty() ? kept : repeat;
+        kept.what == action::departure && kept.partner != repeat.partner &&
+        unnamed.reference.empty() && unnamed.document.empty() &&
+        out.sheets[unnamed.source].chosen[field::customer])
+      out.noted.add(level::ambiguous, unnamed.source, unnamed.line,
+                    "This shipment names no customer, and is taken for an equal one in another "
+                    "table. If they are two, give each a delivery note");
     out.noted.add(level::left_out, repeat.source, repeat.line,
                   "Movements that another of these tables has too");
   });

@@ -267,6 +267,10 @@ class Slips(Case):
         self.load(changed("2025-11-07,D-2,Hotel,BUN,B-2,1000\n", rows))
         self.assertEqual(self.found(), ([""] * len(nobody) + sorted(names + ["Market"]), [], ["history_no_customer"]))
 
+    def test_a_cash_sale_is_not_silently_taken_for_another_shipment(self):
+        sale = b"Date,Customer,Product,Batch,Quantity\n2025-11-07,Cash sale,BUN,B-2,1000\n"
+        self.assertIn("names no customer", str(self.remarks(FILES | {"sales.csv": sale})))
+
     def test_receipts_without_a_column_of_supplier_lots(self):
         self.load(changed("Supplier lot,", "", changed("L-17,", "")))
         self.assertEqual((self.gaps(), self.found("SEED-1")), (["no_supplier_lot"], (BOTH, [], [])))

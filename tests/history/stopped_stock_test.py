@@ -45,6 +45,7 @@ class Stopped(Case):
     def test_a_later_list_without_a_status(self):
         self.load(IN | listed("Status", "Blocked"))
         self.warns(listed(day="2025-05-01"), "without a release: SEED-1")
+        self.warns(listed("Held at", "Store", "2025-05-01"), "without a release: SEED-1")
         self.warns(listed(), "without a release: SEED-1", "replace=1")
         self.assertEqual(self.remarks(listed(day="2025-03-20")), [])
         self.load(listed("Status", "OK", "2025-05-01"))
@@ -55,6 +56,11 @@ class Stopped(Case):
         self.assertEqual(self.free(), ["0", "1000", "500"])
         self.warns(holds("BAG-1"), "without a release: SEED-1", "replace=1")
         self.warns(holds("BAG-1", "ask Jo"), "the block stays open")
+
+    def test_a_release_ends_no_later_block(self):
+        ended = holds("SEED-1", "2025-03-03")
+        self.load(IN | {"holds.csv": ended["holds.csv"] + b"2025-03-20,SEED-1,Glass,\n"})
+        self.warns(ended, "without a release: SEED-1", "replace=1")
 
     def test_a_block_of_two_lots(self):
         self.load(IN | holds("SEED-1 & BAG-1"), accept=True)
