@@ -9,11 +9,11 @@ import datetime
 import re
 import unittest
 
+from sap_connector_test import Connected  # first, because it puts the simulator on the path
 from history_files import load, preview, recall
 from millrace_cluster import eventually
 from odata_server import odata_time
 from s4_erp import HEADERS
-from sap_connector_test import Connected
 
 STOCK = {"F": ("01", "unrestricted"), "Q": ("02", "quality_inspection"), "R": ("03", "returns"), "B": ("07", "blocked"),
          "X": ("08", "restricted")}

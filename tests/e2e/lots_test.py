@@ -186,7 +186,7 @@ class Lots(unittest.TestCase):
         self.receive(1, receipt="2", supplier="S2", supplier_lot="B")
         self.assertEqual(self.state()["supplier_lot"], "A")
         rows = self.cluster.items(f"/v1/plants/{self.plant}/batches/L/supplier-lots?limit=9")
-        self.assertEqual([one["row"] for one in rows], [{"supplier": "S2", "supplier_lot": "B"}])
+        self.assertEqual([one["row"] for one in rows], [{"supplier": "S2", "supplier_lot": "B", "imported": False}])
         self.receive(1, receipt="2", supplier="S2", supplier_lot="B")
         for change in ({"expires": day(9)}, {"supplier": "S1"}, {"supplier_lot": "A"}, {"location": "X"}):
             self.receive(1, receipt="2", code="batch.receipt_differs", **change)

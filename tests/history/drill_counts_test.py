@@ -167,7 +167,8 @@ class Counts(WithoutSystems):
         self.hold()
         for fields, status in ({}, "informed"), ({"on_hand": "40"}, "replied"), ({"destroyed": "40"}, "settled"):
             self.cluster.must("qms", self.plant, "holds/H/inform-customer", {"customer": "Market", "unit": "EA"} | fields)
-            self.assertEqual([(one["status"], one["not_recorded"]) for one in self.view()["customer_table"]], [(status, True)])
+            own = [one for one in self.view()["customer_table"] if one["plant"] == self.plant]  # other cases have a hold H too
+            self.assertEqual([(one["status"], one["not_recorded"]) for one in own], [(status, True)])
 
 
 class SystemIsDown(WithoutSystems):
