@@ -383,11 +383,11 @@ doubts::reasons history_gaps(const millrace::batch::PastT& past, const genealogy
       excess > tolerance && !(past.not_recorded && past.opening.is_positive()))
     add("history_excess", excess);
   const history_loss loss(past);
-  auto suspects = past.mistaken_for;
-  if (std::erase(suspects, node.batch) != 0) {  // see has_overlap_doubt
+  if (past.overlap_doubt) {
     add("history_overlap", {});
     out.back().subject = quantity_in(past.stock).to_string();  // other stock needs a new signature
   }
+  auto suspects = past.mistaken_for;
   if (loss.has_suspects && !loss.is_unconfirmed)
     suspects.insert(suspects.end(), past.may_be_in.begin(), past.may_be_in.end());
   if (!suspects.empty())
@@ -398,13 +398,12 @@ doubts::reasons history_gaps(const millrace::batch::PastT& past, const genealogy
     add("history_unconfirmed", past.carried);
     for (const auto& other : past.may_be_in) out.back().lots.push_back({node.plant, other});
   }
-  auto others = past.returned_as;
-  if (std::erase(others, node.batch) != 0) {
+  if (past.unshipped_return) {
     add("history_unshipped", {});
     out.back().subject = past.entered.to_string();  // so a further return needs a new signature
   }
-  if (!others.empty()) add("history_returned", {});
-  for (const auto& other : others) out.back().lots.push_back({node.plant, other});
+  if (!past.returned_as.empty()) add("history_returned", {});
+  for (const auto& other : past.returned_as) out.back().lots.push_back({node.plant, other});
   return out;
 }
 

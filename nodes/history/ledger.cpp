@@ -275,7 +275,7 @@ timestamp ledger::last_at() const {
 }
 
 /// Goods that come back under a number that has not been shipped may be of any lot that their
-/// customer had got. A lot that comes back from a customer who never got it names itself too.
+/// customer had got. A lot that comes back from a customer who never got it is in doubt too.
 void ledger::follow_returns() {
   constexpr std::string_view anyone = "\n";
   // By material and customer: the lots of such returns, the latest first.
@@ -284,7 +284,7 @@ void ledger::follow_returns() {
       unknown;
   for (auto& [id, lot] : lots_) {
     for (const auto* m : unshipped_returns(lot)) {
-      lot.totals.returned_as = {std::string(id)};
+      lot.totals.unshipped_return = true;
       unknown[{lot.material, m->partner}].emplace(m->at, id);
     }
     std::map<std::string_view, timestamp> latest;  // by customer

@@ -73,8 +73,9 @@ std::optional<gap> gap_of(std::string_view id, const batch::PastT& past, const l
       }))
     return found("other_plant", *elsewhere);
   if (loss.is_unconfirmed) return found("unconfirmed", past.carried);
-  if (!past.returned_as.empty()) return found("returned", {});
-  if (loss.has_suspects || !past.mistaken_for.empty()) return found("loose_end", loss.lost);
+  if (past.unshipped_return || !past.returned_as.empty()) return found("returned", {});
+  if (loss.has_suspects || past.overlap_doubt || !past.mistaken_for.empty())
+    return found("loose_end", loss.lost);
   if (actors::may_lack_row(past) && loss.lost.is_positive()) return found("missing", loss.lost);
   if (terms.unread_materials.contains("") ||
       terms.unread_materials.contains(std::string(lot.material)))

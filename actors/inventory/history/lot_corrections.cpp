@@ -73,9 +73,7 @@ void drop_former_sources(step& s, const lot::RecordPastT& c, lot::PastRecordedT&
 
 void drop_passed_stock(const step& s, const lot::RecordPastT& c, lot::PastRecordedT& event) {
   const decimal left = event.past->carried - std::max<decimal>(c.past->carried, decimal());
-  if (c.held_like.size() != 1 || c.held_like[0] != s.ctx.id() || c.past->has_origin ||
-      !event.taken.empty() || !left.is_positive())
-    return;
+  if (!c.stock_passed || c.past->has_origin || !event.taken.empty() || !left.is_positive()) return;
   event.taken = stock_picture(s.next).choose({claim_kind::departure, left});
   event.past->carried -= quantity_in(event.taken);
 }

@@ -12,7 +12,7 @@ inline constexpr std::string_view correct_holds_task = "correct_holds";
                                                      const lot::CommandUnion& command);
 void drop_former_sources(step& s, const lot::RecordPastT& c, lot::PastRecordedT& event);
 /// A correction leaves blocked stock in its lot. Once a successor has that stock and its block, the
-/// import names the lot itself in `held_like`, and the stock goes.
+/// import sets `stock_passed`, and the stock goes.
 void drop_passed_stock(const step& s, const lot::RecordPastT& c, lot::PastRecordedT& event);
 /// Places the holds of these lots on this one.
 void take_holds_of(step& s, const std::vector<std::string>& others);

@@ -117,6 +117,7 @@ void drop_newer_fields(lot::PastT& past) {
   past.suspect_loss = past.unweighed = decimal();
   past.confirmed = past.missing_row = past.more_lots = false;
   past.not_recorded = past.untraced_unweighed = false;
+  past.overlap_doubt = past.unshipped_return = false;
   past.mistaken_for.clear();
   past.other_deliveries.clear();
   past.other_spellings.clear();
@@ -218,7 +219,7 @@ made record_past(step& s, const lot::RecordPastT& c) {
     drop_passed_stock(s, c, event);
     if (auto& past = *event.past; (past.carries || c.past->carries) && past.has_movements &&
                                   past.opening.is_zero() && past.carried != c.past->carried)
-      add_overlap_doubt(past, s.ctx.id());  // the lot could not follow the files
+      past.overlap_doubt = true;  // the lot could not follow the files
   }
   event.serial_managed = known->serial_managed;
   auto departures = s.next.shipments;
@@ -231,8 +232,8 @@ made record_past(step& s, const lot::RecordPastT& c) {
     if (auto row = s.ctx.row<lot::PastRowT>("past", key))
       event.withdrawn.push_back(std::move(*row));
   const auto added = event.added, withdrawn = event.withdrawn;
-  if (added.empty() && withdrawn.empty() && c.held_like.empty() && !relabels && !event.removed &&
-      s.next.past && pack_table(*s.next.past) == pack_table(*event.past))
+  if (added.empty() && withdrawn.empty() && c.held_like.empty() && !c.stock_passed && !relabels &&
+      !event.removed && s.next.past && pack_table(*s.next.past) == pack_table(*event.past))
     return s.done();
   const auto put = event.put;
   s.emit(std::move(event));

@@ -112,7 +112,7 @@ void report_corrections::set_carried(std::string_view id, batch::PastT& totals) 
 
 void report_corrections::add_doubts(lot_map& lots) const {
   for (const auto& [key, m] : others_)
-    if (m.source == overlap_doubt_source) actors::add_overlap_doubt(lots.at(m.lot).totals, m.lot);
+    if (m.source == overlap_doubt_source) lots.at(m.lot).totals.overlap_doubt = true;
 }
 
 }  // namespace millrace::past

@@ -86,7 +86,7 @@ class overlap_search {
     if (fit == fitting.end()) out.uncertain = *sums.rbegin() - *sums.begin();
     // To agree with an earlier guess does not confirm it.
     out.is_doubted |= sums.size() > 1 && out.reflected != listed - booked &&
-                      (fit == fitting.end() || actors::has_overlap_doubt(past, out.lot));
+                      (fit == fitting.end() || past.overlap_doubt);
     out.list_is_unused =
         !past.carries && listed.is_positive() && out.reflected.is_zero() && !sums.contains(listed);
     out.is_only_listed &= out.reflected == listed;

@@ -153,7 +153,8 @@ std::vector<std::string> change_plan::predecessors_of(std::string_view id, const
 }
 
 void change_plan::add_passed_stock(std::string_view id, batch::RecordPastT command) {
-  command.held_like = {std::string(id)};  // see `drop_passed_stock`
+  command.held_like.clear();
+  command.stock_passed = true;
   add<batch::schema>(stage::passed_stock, id, command);
 }
 
