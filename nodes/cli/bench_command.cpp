@@ -178,6 +178,8 @@ void add_commands(CLI::App& bench, const std::shared_ptr<flags>& f, int& exit_co
   to->add_option("--connections", f->load.connections, "HTTP connections")
       ->check(CLI::Range(1, 1024))
       ->capture_default_str();
+  to->add_flag("--full-response", f->load.full_response,
+               "over HTTP, do not ask for a minimal response");
   to->callback([f, &exit_code] {
     f->load.native = f->via == "native";
     f->load.prepare = !f->prepared;

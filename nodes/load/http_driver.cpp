@@ -96,7 +96,7 @@ class http_loop {
     path_ = "/v1/plants/" + work_.plant_of(item.actor) + "/orders/" + work_.order_of(item.actor) +
             "/confirm-operation";
     append_request(out_, "POST", path_, token_, work_.confirmation_id(item),
-                   work_.confirm_json(item), true);
+                   work_.confirm_json(item), !work_.settings().full_response);
     l.sent.push_back(clock::now());
     ++unanswered_;
   }

@@ -27,9 +27,10 @@ struct options {
   double seconds = 10;
   double warm_up = 1;
   std::string token_prefix = "dev-";  // tokens are PREFIX + system
-  std::string run;         // makes confirmation ids unique over runs; empty = from the clock
-  bool prepare = true;     // create plants, material and orders first
-  std::string token = {};  // if given, it is used for every system
+  std::string run;             // makes confirmation ids unique over runs; empty = from the clock
+  bool prepare = true;         // create plants, material and orders first
+  std::string token = {};      // if given, it is used for every system
+  bool full_response = false;  // HTTP only
 
   [[nodiscard]] std::string token_of(std::string_view system) const {
     return token.empty() ? token_prefix + std::string(system) : token;
