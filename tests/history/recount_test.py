@@ -202,6 +202,25 @@ class Recount(Case):
         self.upload(IN | shipped(known, unknown), "accept=true")
         self.assertIn("history_unread", self.causes())
 
+    def test_reports_account_for_late_rows_only_once(self):
+        self.ship(70, name="OLD")
+        self.cluster.must("erp", self.plant, "batches/B/receive",
+                          {"material": "BUN", "quantity": "630", "unit": "EA", "opening_stock": True})
+        at = now().isoformat()
+        self.report("ship", 200, name="D1", occurred_at=at)
+
+        def file(rows):
+            return shipped(*(f"{at},{row.replace(':', ',Kiosk,B,')}" for row in rows.split()))
+
+        for rows, unread in {"D1:200": [], "D1:120 D1:80": [], "D1:120": [], "X:200": [], "X:120 Y:80": [], "OLD:70": [],
+                             "X:250 X:-50": [], "X:200 X:-200 Y:200": [], "X:200 Y:150": [3], "X:150 D1:200": [2],
+                             "X:200 D1:200": [2], "D1:200 D1:150": [3], "D1:350": [2], "X:150": [2], "X:70": [2]}.items():
+            with self.subTest(rows):
+                self.assertEqual([row for level, row, _ in self.remarks(file(rows)) if level == "unread"], unread)
+        self.assertEqual(self.remarks(file("X:200") | {"copy.csv": file("X:200")["out.csv"] + b"\n"}), [])
+        self.upload(IN | file("X:200 Y:150"), "accept=true")
+        self.assertIn("history_unread", self.causes())
+
     def test_a_later_list_lacks_the_lot(self):
         self.create()
         self.upload(listed(700, more=f"{DAY},BUN,N,100,OK\n"))

@@ -20,6 +20,18 @@ struct stock_report {
   bool is_sum = false;                    // of the reports that retention has removed
 };
 
+[[nodiscard]] inline timestamp earliest_of(const stock_report& one) {
+  return one.earliest.given() ? one.earliest : one.at;
+}
+[[nodiscard]] inline decimal change_by(const movement& m) {
+  return is_outflow(m.what) ? -m.quantity : m.quantity;
+}
+/// Paperwork and its report may be some days apart.
+[[nodiscard]] inline bool is_near(const movement& m, const stock_report& report) {
+  constexpr auto week_ms = 7 * day_ms;
+  return m.at < report.at.plus_ms(week_ms) && report.at < m.at.plus_ms(week_ms);
+}
+
 struct reported_lot {
   batch::PastT past;                  // as the lot has it now
   std::vector<stock_report> reports;  // by time

@@ -1,0 +1,209 @@
+// Rows after the opening stock are not imported. Each needs a live report that accounts for it, or
+// it gets a remark.
+#include <algorithm>
+
+#include "nodes/history/reports/overlap.hpp"
+#include "schemas/spellings.hpp"
+#include "schemas/time_zone.hpp"
+
+namespace millrace::past {
+namespace {
+
+/// The start of the first day and the end of the last, by table.
+using table_periods = std::map<std::uint32_t, std::pair<timestamp, timestamp>>;
+
+table_periods periods_of(const movements& rows, std::string_view zone) {
+  table_periods out;
+  for (const auto& m : rows) {
+    auto& [first, last] = out.try_emplace(m.source, m.at, m.at).first->second;
+    first = std::min(first, m.at);
+    last = std::max(last, m.at);
+  }
+  const auto midnight = [zone](timestamp at) {
+    const auto start = start_of_day(local_date(at, zone), zone);
+    return start ? *start : at;
+  };
+  for (auto& [source, days] : out)
+    days = {midnight(days.first), midnight(days.second).plus_ms(day_ms)};
+  return out;
+}
+
+/// Matches the rows of one lot with its reports. A report accounts for no more than its quantity.
+class late_row_matcher {
+ public:
+  using row_list = std::vector<const movement*>;
+
+  late_row_matcher(std::vector<stock_report> reports, const table_periods& periods)
+      : reports_(std::move(reports)), periods_(periods) {
+    std::erase_if(reports_, [](const stock_report& one) { return !one.is_repeatable; });
+  }
+
+  /// The stronger evidence comes first, so that the remark names the right row.
+  row_list unmatched(row_list rows) {
+    cancel_reversals(rows);
+    std::erase_if(rows, [this](const movement* m) { return take_named(*m); });
+    std::erase_if(rows, [this](const movement* m) { return take_equal(*m); });
+    std::map<std::tuple<action, std::string_view, std::string>, row_list> by_destination;
+    for (const auto* m : rows)
+      by_destination[{m->what, m->output, bare_spelling(m->partner)}].push_back(m);
+    rows.clear();
+    for (const auto& [destination, parts] : by_destination)
+      if (!take_total(parts))
+        std::ranges::remove_copy_if(parts, std::back_inserter(rows), reverses);
+    return rows;
+  }
+
+ private:
+  static bool reverses(const movement* m) {
+    return m->what < action::count && m->quantity.is_negative();
+  }
+
+  static void cancel_reversals(row_list& rows) {
+    std::multimap<std::tuple<action, std::string_view, std::string_view, std::string_view, decimal>,
+                  const movement*>
+        reversals;
+    for (const auto* m : rows)
+      if (reverses(m))
+        reversals.insert({{m->what, m->reference, m->partner, m->output, -m->quantity}, m});
+    std::erase_if(rows, [&](const movement* m) {
+      return reverses(m) ||
+             !reversals.extract({m->what, m->reference, m->partner, m->output, m->quantity})
+                  .empty();
+    });
+    for (const auto& one : reversals) rows.push_back(one.second);
+  }
+
+  static bool names(const movement& m, const stock_report& report) {
+    if (!m.output.empty()) return std::ranges::count(report.outputs, m.output) != 0;
+    return m.what == report.what && !m.reference.empty() && m.reference == report.reference;
+  }
+
+  /// A report from outside the table's period belongs to the rows of another export.
+  [[nodiscard]] bool may_mean(const movement& m, const stock_report& report) const {
+    if (names(m, report)) return true;
+    const auto [from, until] = periods_.at(m.source);
+    if (!m.output.empty() || !is_near(m, report) || report.at < from ||
+        earliest_of(report) >= until)
+      return false;
+    if (m.what != report.what)  // systems classify losses and gains differently
+      return m.what != action::departure && report.what != action::departure &&
+             (m.what != action::issue || m.reference.empty() || m.reference == report.reference);
+    return m.what != action::departure || m.partner.empty() || report.partner.empty() ||
+           bare_spelling(m.partner) == bare_spelling(report.partner);
+  }
+
+  /// A row may be a part of the reports that it names.
+  bool take_named(const movement& m) {
+    if (m.unweighed) return false;
+    auto rest = change_by(m);
+    std::vector<stock_report*> used_up;
+    for (auto& one : reports_) {
+      if (!names(m, one) || one.change.is_negative() != rest.is_negative()) continue;
+      if (rest.is_negative() ? one.change <= rest : one.change >= rest) {
+        one.change -= rest;
+        for (auto* other : used_up) other->change = {};
+        return true;
+      }
+      rest -= one.change;
+      used_up.push_back(&one);
+    }
+    return false;
+  }
+
+  bool take_equal(const movement& m) {
+    if (reverses(&m)) return false;
+    const auto found = std::ranges::find_if(reports_, [&](const stock_report& one) {
+      return (m.unweighed ? m.what == one.what : one.change == change_by(m)) && may_mean(m, one);
+    });
+    if (found != reports_.end() && !m.unweighed) found->change = {};
+    return found != reports_.end();
+  }
+
+  /// Systems split and number their postings differently, so equal totals are enough.
+  bool take_total(const row_list& parts) {
+    decimal difference;
+    for (const auto* m : parts) {
+      if (m->unweighed) return false;
+      difference += change_by(*m);
+    }
+    std::vector<stock_report*> used_up;
+    for (auto& one : reports_)
+      if (one.what == parts.front()->what &&
+          std::ranges::any_of(parts, [&](const movement* m) { return may_mean(*m, one); })) {
+        difference -= one.change;
+        used_up.push_back(&one);
+      }
+    if (used_up.empty() || !difference.is_zero()) return false;
+    for (auto* one : used_up) one->change = {};
+    return true;
+  }
+
+  std::vector<stock_report> reports_;  // `change` is the part that no row has taken yet
+  const table_periods& periods_;
+};
+
+const reported_lot& live_lot(const plant_reports& reported, std::string_view id) {
+  static const reported_lot unknown{};
+  const auto found = reported.lots.find(id);
+  return found == reported.lots.end() ? unknown : found->second;
+}
+
+void check_late_movements(upload& read, const plant_reports& reported) {
+  auto rows = read.late_rows;
+  std::erase_if(rows, [](const movement& m) { return m.what >= action::stock; });
+  const auto periods = periods_of(rows, reported.zone);
+  drop_repeats(rows);
+  std::ranges::sort(rows, {}, [](const movement& m) { return std::pair(m.source, m.line); });
+  std::map<std::string_view, late_row_matcher::row_list> by_lot;
+  for (const auto& m : rows) by_lot[m.lot].push_back(&m);
+  for (const auto& [id, own] : by_lot)
+    for (const auto* m : late_row_matcher(live_lot(reported, id).reports, periods).unmatched(own))
+      read.noted.add(remarks::level::unread, m->source, m->line,
+                     "The row is later than the opening stock, so it is not imported, and the "
+                     "reports of lot " +
+                         std::string(id) +
+                         " do not account for it. Report what is missing, or give the row the "
+                         "reference of its report. Then import the file again",
+                     m->material);
+}
+
+/// By lot. A release offsets only earlier stops of its stock type, because it may otherwise be of
+/// the opening stock. Where the times leave the order open, the release counts as first.
+std::map<std::string_view, decimal> left_stopped_by(movements rows) {
+  std::erase_if(rows, [](const movement& m) { return m.what != action::stop_mark; });
+  std::ranges::sort(rows, {}, [](const movement& m) {
+    const bool stops = m.quantity.is_positive();
+    return std::tuple(stops && !m.at.given(), m.at, stops);
+  });
+  std::map<std::pair<std::string_view, batch::StockType>, decimal> by_type;
+  for (const auto& m : rows) {
+    auto& sum = by_type[{m.lot, m.type}];
+    sum = std::max(decimal(), sum + m.quantity);
+  }
+  std::map<std::string_view, decimal> out;
+  for (const auto& [key, sum] : by_type) out[key.first] += sum;
+  return out;
+}
+
+void check_late_stops(upload& read, const plant_reports& reported) {
+  auto marked = left_stopped_by(read.late_rows);
+  for (const auto& m : read.late_rows) {
+    if (m.what < action::stock) continue;
+    const auto wanted = m.what == action::stop_mark ? marked[m.lot] : m.quantity;
+    if (m.quantity.is_zero() ||
+        (m.quantity.is_positive() && live_lot(reported, m.lot).stopped < wanted))
+      read.noted.add(remarks::level::ambiguous, m.source, m.line,
+                     "The row stops stock, but history does not stop the plant's own stock. "
+                     "Place a hold on lot " +
+                         std::string(m.lot));
+  }
+}
+
+}  // namespace
+
+void check_late_rows(upload& read, const plant_reports& reported) {
+  check_late_movements(read, reported);
+  check_late_stops(read, reported);
+}
+
+}  // namespace millrace::past
