@@ -123,6 +123,9 @@ class feed_sink {
   [[nodiscard]] virtual result<copy_state> maintain() = 0;
   /// Called after each error.
   [[nodiscard]] virtual retry_advice take_advice() { return {}; }
+  /// Of a batch's events with the same key, the sink needs only the last. Empty if it needs this
+  /// event in any case. Called after `open`.
+  [[nodiscard]] virtual std::string replacement_key(const event_view&) const { return {}; }
 };
 
 /// What a sink wants of the feed, besides the shared settings.

@@ -43,10 +43,9 @@ result<std::string> once_text(template_renderer& renderer, const json_value* onc
 
 }  // namespace
 
-bool event_rules::rule::serves(const feed_event& event) const {
-  if (event.meta.type == snapshot_type) return event.meta.kind == snapshot;
-  return std::ranges::any_of(types,
-                             [&](const auto& one) { return type_matches(one, event.meta.type); });
+bool event_rules::rule::serves(const event_view& event) const {
+  if (event.type == snapshot_type) return event.kind == snapshot;
+  return std::ranges::any_of(types, [&](const auto& one) { return type_matches(one, event.type); });
 }
 
 result<event_rules> event_rules::of(const setting_values& given) {
@@ -121,14 +120,20 @@ bool event_rules::needs_state(const feed_event& event) const {
   return event.meta.type != snapshot_type &&
          schema_model::built_in().kind(event.meta.kind) != nullptr &&
          std::ranges::any_of(rules_,
-                             [&](const rule& r) { return r.reads_state && r.serves(event); });
+                             [&](const rule& r) { return r.reads_state && r.serves(event.meta); });
 }
 
 const json_value* event_rules::sole_latest_rule(const feed_event& event) const {
+  const auto index = sole_latest_index(event.meta);
+  return index ? rules_[*index].node : nullptr;
+}
+
+std::optional<std::size_t> event_rules::sole_latest_index(const event_view& event) const {
   const auto first = std::ranges::find_if(rules_, [&](const rule& r) { return r.serves(event); });
   const bool fits =
       first != rules_.end() && first->node->text("latest") == "true" && !first->node->has("when");
-  return fits ? first->node : nullptr;
+  if (!fits) return std::nullopt;
+  return static_cast<std::size_t>(first - rules_.begin());
 }
 
 result<std::optional<message>> event_rules::render(const feed_event& event, const json_value& state,
@@ -148,7 +153,7 @@ result<std::optional<message>> event_rules::render(const feed_event& event, cons
   if (!receipt.is_null()) input->set("receipt", receipt);
   template_renderer renderer(mapping_->file(), *input, context);
   for (const auto& one : rules_) {
-    if (!one.serves(event)) continue;
+    if (!one.serves(event.meta)) continue;
     const auto applies = meets_condition(renderer, one.node->find("when"));
     if (!applies) return applies.error();
     if (!*applies) continue;

@@ -36,6 +36,8 @@ class event_rules {
   [[nodiscard]] bool needs_state(const feed_event& event) const;
   /// The event's first rule, if that is `latest` and has no condition on the event. Else null.
   [[nodiscard]] const json_value* sole_latest_rule(const feed_event& event) const;
+  /// The index of that rule.
+  [[nodiscard]] std::optional<std::size_t> sole_latest_index(const event_view& event) const;
   /// Nothing if no rule applies. Errors: mapping.*.
   [[nodiscard]] result<std::optional<message>> render(const feed_event& event,
                                                       const json_value& state,
@@ -54,7 +56,7 @@ class event_rules {
     bool reads_state;
     std::shared_ptr<const mapping> request;  // has the rule as that of every delivery
 
-    [[nodiscard]] bool serves(const feed_event& event) const;
+    [[nodiscard]] bool serves(const event_view& event) const;
   };
 
   std::shared_ptr<const mapping> mapping_;

@@ -67,6 +67,12 @@ class subscription_sink final : public feed_sink {
 
   retry_advice take_advice() override { return sender_ ? sender_->take_advice() : retry_advice(); }
 
+  /// Names the event's `latest` rule and its actor.
+  [[nodiscard]] std::string replacement_key(const event_view& event) const override {
+    const auto rule = rules_.sole_latest_index(event);
+    return rule ? std::to_string(*rule) + '/' + event.kind + '/' + event.id : std::string();
+  }
+
  private:
   result<void> start() {
     auto* store = source_.store() != nullptr ? source_.store() : &absent_store_;

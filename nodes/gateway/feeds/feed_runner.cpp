@@ -29,7 +29,8 @@ constexpr std::size_t reports_per_outage_max = 10;
 feed_runner::feed_runner(endpoints::blocking_engine& engine,
                          const endpoints::endpoint_factory& factory, std::string plant,
                          const endpoint_set::EndpointT& endpoint, std::function<bool()> leading,
-                         messages::message_log* log, std::function<bool()> may_set_aside)
+                         messages::message_log* log, std::function<bool()> may_set_aside,
+                         std::shared_ptr<shared_pages> pages)
     : engine_(engine),
       factory_(factory),
       plant_(std::move(plant)),
@@ -39,6 +40,7 @@ feed_runner::feed_runner(endpoints::blocking_engine& engine,
       leading_(std::move(leading)),
       ledger_(engine, plant_, endpoint.definition->name),
       reader_(engine, plant_),
+      pages_(std::move(pages)),
       store_(
           ledger_, cursor_, [this] { return save(); }, std::move(may_set_aside)) {
   reader_.kept_messages = &store_;
@@ -75,18 +77,17 @@ result<bool> feed_runner::advance() {
   if (!outcome) return outcome.error();
   is_open_ = true;
   if (!cursor_.snapshot_kinds.empty()) return send_snapshots();
-  auto page =
-      reader_.read(read_to(), static_cast<std::uint32_t>(feed_.settings.integer("page_size")));
+  const auto page = read_page();
   if (!page && page.error().code != "cursor.expired") return page.error();
   if (!page || !page->events.empty())
     if (auto current = is_current(); !current || !*current) return current;
-  if (gathered_ && (!page || start_of(*page).generation != cursor_.at.generation)) {
+  if (gathered_ && (!page || page->start().generation != cursor_.at.generation)) {
     outcome = write_gathered();
   } else if (!page) {
     const auto oldest = reader_.oldest();
     outcome = oldest ? jump(*oldest, true) : oldest.error();
-  } else if (start_of(*page).generation != cursor_.at.generation) {
-    outcome = jump(start_of(*page), false);
+  } else if (page->start().generation != cursor_.at.generation) {
+    outcome = jump(page->start(), false);
   } else {
     outcome = forward(*page);
   }
@@ -98,7 +99,14 @@ result<bool> feed_runner::advance() {
   if (must_save_ && steady::now() >= next_save_)
     if (outcome = save(); !outcome) return outcome.error();
   note_success();
-  return copy->is_running || !page || !page->at_head || read_to() != end_of(*page);
+  return copy->is_running || !page || !page->at_head || read_to() != page->end;
+}
+
+result<page_view> feed_runner::read_page() {
+  return pages_->read(read_to(), static_cast<std::uint32_t>(feed_.settings.integer("page_size")),
+                      reads_before_cursor_, [this](position after, std::uint32_t limit) {
+                        return reader_.read(after, limit);
+                      });
 }
 
 /// One page of one kind. The events since the feed's start follow, so no change is missed.
@@ -132,6 +140,7 @@ result<void> feed_runner::load_cursor() {
   is_failure_reported_ = !ledger->failure.empty();
   must_save_ = false;
   gathered_.reset();
+  reads_before_cursor_ = pages_->read_count();
   if (auto stored = feed_.cursor_in(*ledger)) {
     cursor_ = std::move(*stored);
     saved_index_ = cursor_.at.index;
@@ -239,30 +248,31 @@ result<bool> feed_runner::is_current() {
 }
 
 /// Stops before an event of another generation.
-result<void> feed_runner::forward(event_page& page) {
+result<void> feed_runner::forward(const page_view& page) {
   auto to = read_to();
   const auto since = gathered_ ? gathered_->since : steady::now();
-  auto batch = gathered_ ? std::move(gathered_->batch) : connectors::feed_batch();
+  auto events = gathered_ ? std::move(gathered_->events) : pending_events();
+  auto changes = gathered_ ? std::move(gathered_->changes) : connectors::feed_changes();
   bool is_worth_saving = false;
-  for (auto& event : page.events) {
+  for (const auto* shared : page.events) {
+    const auto& event = *shared;
     if (event.generation != to.generation) break;
     to = position_of(event);
     is_worth_saving |= event.kind != bindings::input_kind;
     if (event.type == "platform.input.record_settled.v1" &&
         event.id == feed_.endpoint.definition->name)
       store_.invalidate();
-    if (feed_.filter.follows(event)) batch.changes[{event.kind, event.id}].insert(event.type);
-    if (feed_.filter.passes(event)) batch.events.push_back(published(plant_, std::move(event)));
+    if (feed_.filter.follows(event)) changes[{event.kind, event.id}].insert(event.type);
+    if (feed_.filter.passes(event)) events.add(event, sink_->replacement_key(event));
   }
-  page.events = {};
-  if (page.generation == to.generation) to = end_of(page);
-  if (batch.events.empty() && batch.changes.empty()) {
+  if (page.end.generation == to.generation) to = page.end;
+  if (events.size() == 0 && changes.empty()) {
     cursor_.at = to;
     must_save_ |= is_worth_saving;
     return {};
   }
-  const bool is_full = std::ssize(batch.events) >= feed_.settings.integer("page_size");
-  gathered_ = {std::move(batch), to, since};
+  const bool is_full = std::ssize(events) >= feed_.settings.integer("page_size");
+  gathered_ = {std::move(events), std::move(changes), to, since};
   // A failed write is repeated at once, because waiting would look like a success.
   const bool is_due =
       failures_ > 0 || is_failure_reported_ || steady::now() >= since + feed_.wishes.gather;
@@ -272,7 +282,10 @@ result<void> feed_runner::forward(event_page& page) {
 result<void> feed_runner::write_gathered() {
   auto due = *std::exchange(gathered_, {});
   if (feed_.wishes.gather.count() > 0) next_save_ = {};  // people would see a repeat
-  return write(due.batch, due.to);
+  connectors::feed_batch batch;
+  batch.events = std::move(due.events).render(plant_);
+  batch.changes = std::move(due.changes);
+  return write(batch, due.to);
 }
 
 result<void> feed_runner::jump(position to, bool is_gap) {

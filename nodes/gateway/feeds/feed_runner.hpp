@@ -5,6 +5,8 @@
 #include "nodes/gateway/feeds/feed_cursor.hpp"
 #include "nodes/gateway/feeds/feed_reader.hpp"
 #include "nodes/gateway/feeds/ledger_store.hpp"
+#include "nodes/gateway/feeds/pending_events.hpp"
+#include "nodes/gateway/feeds/shared_pages.hpp"
 #include "nodes/services/endpoints/repeating_task.hpp"
 
 namespace millrace::messages {
@@ -15,11 +17,12 @@ namespace millrace::gateway::feeds {
 
 class feed_runner {
  public:
-  /// Starts at once. It pauses whenever `leading` returns false.
+  /// Starts at once. It pauses whenever `leading` returns false. The plant's feeds share `pages`.
   feed_runner(endpoints::blocking_engine& engine, const endpoints::endpoint_factory& factory,
               std::string plant, const endpoint_set::EndpointT& endpoint,
               std::function<bool()> leading, messages::message_log* log = nullptr,
-              std::function<bool()> may_set_aside = {});
+              std::function<bool()> may_set_aside = {},
+              std::shared_ptr<shared_pages> pages = std::make_shared<shared_pages>());
 
   [[nodiscard]] std::uint32_t revision() const { return feed_.endpoint.revision; }
   [[nodiscard]] endpoints::repeating_task& task() { return task_; }
@@ -38,7 +41,8 @@ class feed_runner {
   [[nodiscard]] result<bool> is_current();
   result<bool> send_snapshots();
   [[nodiscard]] position read_to() const { return gathered_ ? gathered_->to : cursor_.at; }
-  result<void> forward(event_page& page);
+  result<page_view> read_page();
+  result<void> forward(const page_view& page);
   result<void> write_gathered();
   /// Continues at `to`, and tells the sink why: a gap, a new generation, or both.
   result<void> jump(position to, bool is_gap);
@@ -55,6 +59,8 @@ class feed_runner {
   std::function<bool()> leading_;
   endpoints::input_ledger ledger_;
   feed_reader reader_;
+  std::shared_ptr<shared_pages> pages_;
+  std::uint64_t reads_before_cursor_ = 0;  // see shared_pages::read
   endpoints::resolved_endpoint resolved_;
   std::unique_ptr<connectors::feed_sink> sink_;
   bool is_open_ = false;
@@ -64,7 +70,8 @@ class feed_runner {
   bool must_restart_snapshots_ = false;
   std::string snapshot_round_;  // gives states that are sent again new ids
   struct gathered_events {
-    connectors::feed_batch batch;
+    pending_events events;
+    connectors::feed_changes changes;
     position to;
     steady::time_point since;
   };

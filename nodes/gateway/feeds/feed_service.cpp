@@ -41,11 +41,19 @@ void feed_service::supervise() {
         found == wanted.end() || found->second.revision != runner->revision())
       runner->task().request_stop();
   std::erase_if(runners_, [](const auto& entry) { return entry.second->task().finished(); });
+  std::erase_if(pages_, [](const auto& entry) { return entry.second.expired(); });
   for (const auto& [name, endpoint] : wanted)
     if (!runners_.contains(name))
       runners_[name] = std::make_unique<feed_runner>(
           engine_, factory_, name.first, endpoint,
-          [this, site = name.first] { return node_.leads(site); }, log_, may_set_aside_);
+          [this, site = name.first] { return node_.leads(site); }, log_, may_set_aside_,
+          pages_of(name.first));
+}
+
+std::shared_ptr<shared_pages> feed_service::pages_of(const std::string& plant) {
+  auto pages = pages_[plant].lock();
+  if (!pages) pages_[plant] = pages = std::make_shared<shared_pages>();
+  return pages;
 }
 
 }  // namespace millrace::gateway::feeds

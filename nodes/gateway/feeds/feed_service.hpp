@@ -15,6 +15,7 @@ class message_log;
 namespace millrace::gateway::feeds {
 
 class feed_runner;
+class shared_pages;
 
 class feed_service {
  public:
@@ -28,6 +29,7 @@ class feed_service {
  private:
   using feed_name = std::pair<std::string, std::string>;  // plant and endpoint
   void supervise();
+  std::shared_ptr<shared_pages> pages_of(const std::string& plant);
 
   endpoints::blocking_engine& engine_;
   const endpoints::endpoint_factory& factory_;
@@ -35,6 +37,7 @@ class feed_service {
   messages::message_log* log_;
   std::function<bool()> may_set_aside_;
   std::map<feed_name, std::unique_ptr<feed_runner>> runners_;
+  std::map<std::string, std::weak_ptr<shared_pages>> pages_;  // by plant; its runners own them
   endpoints::repeating_task supervisor_;
 };
 
