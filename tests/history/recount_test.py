@@ -221,6 +221,25 @@ class Recount(Case):
         self.upload(IN | file("X:200 Y:150"), "accept=true")
         self.assertIn("history_unread", self.causes())
 
+    def test_a_late_row_needs_a_report_with_its_partner_and_order(self):
+        self.cluster.must("erp", self.plant, "batches/B/receive",
+                          {"material": "BUN", "quantity": "700", "unit": "EA", "opening_stock": True})
+        self.cluster.commission("depot")
+        self.cluster.must("erp", self.plant, "batches/B/transfer-plant", {"posting": "P", "plant": "depot", "quantity": "50", "unit": "EA"})
+        self.report("ship", 200, name="D1")
+        self.report("receive", 100)
+        self.report("use", 25)
+        self.report("scrap", 7)
+        headings = "Posting Date,Material,Batch,Unit,Movement Type,Quantity,Reference,Customer,Supplier,Supplier lot,Order\n"
+        for rows, unread in {"601,-200,D1,Kiosk,,,": [], "601,-200,D1,,,,": [], "601,-200,D1,Hotel,,,": [2], "601,-200,C7,,,,": [2],
+                             "601,-120,D1,Kiosk,,, 601,-80,D1,Hotel,,,": [3],
+                             "351,-50,,,,,": [], "601,-50,D9,Hotel,,,": [2], "601,-50,C7,,,,": [2],
+                             "101,100,,,ACME,L-17,": [], "101,100,,,ACME,L-41,": [2], "101,100,,,OTHER,L-17,": [2],
+                             "653,100,,Kiosk,,,": [2], "261,-25,,,,,O2": [2], "551,-7,,,,,": [], "702,-7,,,,,": []}.items():
+            with self.subTest(rows):
+                file = headings + "".join(f"{now().isoformat()},BUN,B,EA,{row}\n" for row in rows.split())
+                self.assertEqual([row for level, row, _ in self.remarks({"mb51.csv": file.encode()}) if level == "unread"], unread)
+
     def test_a_later_list_lacks_the_lot(self):
         self.create()
         self.upload(listed(700, more=f"{DAY},BUN,N,100,OK\n"))

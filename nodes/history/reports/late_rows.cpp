@@ -2,6 +2,7 @@
 // it gets a remark.
 #include <algorithm>
 
+#include "actors/common/other_sites.hpp"
 #include "nodes/history/reports/overlap.hpp"
 #include "schemas/spellings.hpp"
 #include "schemas/time_zone.hpp"
@@ -26,6 +27,27 @@ table_periods periods_of(const movements& rows, std::string_view zone) {
   for (auto& [source, days] : out)
     days = {midnight(days.first), midnight(days.second).plus_ms(day_ms)};
   return out;
+}
+
+/// Systems classify losses and gains differently, but a recall follows these to or from a customer.
+bool involves_customer(action what) {
+  return what == action::departure || what == action::customer_return;
+}
+
+/// Whether a recall learns from the report each link, source and recipient that the row has.
+bool tells_as_much(const stock_report& report, const movement& m) {
+  if (!m.output.empty()) return std::ranges::count(report.outputs, m.output) != 0;
+  if (m.what != report.what && (involves_customer(m.what) || involves_customer(report.what)))
+    return false;
+  if (m.what == action::issue || m.what == action::output)
+    return m.reference.empty() || is_same_number(m.reference, report.reference);
+  if (m.what == action::supplier_return) return true;  // no report names that supplier
+  const bool changes_site = actors::is_other_site(m.partner);
+  if (report.is_transfer) return changes_site;
+  const bool has_partner = m.partner.empty() || (changes_site && report.partner.empty()) ||
+                           bare_spelling(m.partner) == bare_spelling(report.partner);
+  return has_partner && (m.supplier_lot.empty() || m.own_number ||
+                         is_same_number(m.supplier_lot, report.supplier_lot));
 }
 
 /// Matches the rows of one lot with its reports. A report accounts for no more than its quantity.
@@ -74,22 +96,19 @@ class late_row_matcher {
   }
 
   static bool names(const movement& m, const stock_report& report) {
-    if (!m.output.empty()) return std::ranges::count(report.outputs, m.output) != 0;
-    return m.what == report.what && !m.reference.empty() && m.reference == report.reference;
+    return tells_as_much(report, m) &&
+           (!m.output.empty() ||
+            (m.what == report.what && !m.reference.empty() && m.reference == report.reference));
   }
 
   /// A report from outside the table's period belongs to the rows of another export.
   [[nodiscard]] bool may_mean(const movement& m, const stock_report& report) const {
     if (names(m, report)) return true;
     const auto [from, until] = periods_.at(m.source);
-    if (!m.output.empty() || !is_near(m, report) || report.at < from ||
-        earliest_of(report) >= until)
-      return false;
-    if (m.what != report.what)  // systems classify losses and gains differently
-      return m.what != action::departure && report.what != action::departure &&
-             (m.what != action::issue || m.reference.empty() || m.reference == report.reference);
-    return m.what != action::departure || m.partner.empty() || report.partner.empty() ||
-           bare_spelling(m.partner) == bare_spelling(report.partner);
+    const bool may_be_cash_sale =
+        m.what == action::departure && m.partner.empty() && !report.partner.empty();
+    return tells_as_much(report, m) && !may_be_cash_sale && is_near(m, report) &&
+           report.at >= from && earliest_of(report) < until;
   }
 
   /// A row may be a part of the reports that it names.

@@ -42,10 +42,6 @@ class overlap_search {
   }
 
  private:
-  static timestamp earliest_of(const stock_report& one) {
-    return one.earliest.given() ? one.earliest : one.at;
-  }
-
   static const stock_report* first_arrival(const reported_lot& live, timestamp from) {
     const auto found = std::ranges::find_if(live.reports, [from](const stock_report& one) {
       return one.change.is_positive() && one.at >= from;
@@ -116,16 +112,6 @@ class overlap_search {
     return is_outflow(m.what) && m.what != action::departure && m.what != action::issue &&
            m.what == report.what && change_by(m) == report.change &&
            local_date(m.at, reported_.zone) == local_date(earliest_of(report), reported_.zone);
-  }
-
-  static decimal change_by(const movement& m) {
-    return is_outflow(m.what) ? -m.quantity : m.quantity;
-  }
-
-  /// Paperwork and its report may be some days apart.
-  static bool is_near(const movement& m, const stock_report& report) {
-    constexpr auto week_ms = 7 * day_ms;
-    return m.at < report.at.plus_ms(week_ms) && report.at < m.at.plus_ms(week_ms);
   }
 
   /// A file shows nothing that happened after its import.

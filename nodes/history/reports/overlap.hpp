@@ -18,6 +18,7 @@ struct stock_report {
   bool is_repeatable = true;              // false for what no row can mean, such as a reversal
   bool follows_equal_row = false;         // the lot already had an imported row like it
   bool is_sum = false;                    // of the reports that retention has removed
+  bool is_transfer = false;               // a departure to another lot or plant
 };
 
 [[nodiscard]] inline timestamp earliest_of(const stock_report& one) {

@@ -133,7 +133,7 @@ class lot_report_reader {
     } else if (type == batch::Event::StockSent) {
       const auto e = unpack_table<batch::StockSentT>(v.body);
       by_key_[actors::key_of("post", e.transit->posting)] = reports_.size();
-      add(action::departure, -e.transit->quantity, v.stamp);
+      add(action::departure, -e.transit->quantity, v.stamp).is_transfer = true;
     } else if (type == batch::Event::SendingRefused) {
       const auto key = actors::key_of("post", unpack_table<batch::SendingRefusedT>(v.body).posting);
       if (const auto sent = by_key_.find(key); sent != by_key_.end())
