@@ -96,8 +96,10 @@ void each_lot(movements& all, Visit visit) {
 
 }  // namespace
 
-ledger::ledger(movements all, bool opened) : all_(std::move(all)), opened_(opened) {
-  report_corrections reported(all_);
+ledger::ledger(movements all, bool opened) : ledger(std::move(all), opened, {}) {}
+
+ledger::ledger(movements all, bool opened, const report_corrections& reported)
+    : all_(std::move(all)), opened_(opened) {
   place_pending_blocks(all_);
   const stock_stops stops(all_);
   std::erase_if(all_, is_stop_mark);

@@ -17,11 +17,15 @@ struct lot_history {
 };
 using lot_map = std::map<std::string_view, lot_history>;
 
+class report_corrections;
+
 class ledger {
  public:
   /// `source` is the import of each movement. With `opened`, the plant has opening stock, so the
   /// history leaves none. The texts must outlive the ledger.
   ledger(movements all, bool opened);
+  /// Without what live reports have too.
+  ledger(movements all, bool opened, const report_corrections& reported);
   ledger(const ledger&) = delete;
   ledger& operator=(const ledger&) = delete;
 

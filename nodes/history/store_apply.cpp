@@ -218,14 +218,16 @@ result<planned_commands> history_store::plan(const history_import::StateT& state
         !planned)
       return planned.error();
   if (!is_removal) note_passed_stops(stored->rows, adding->number, present);
+  report_corrections corrections;
   if (is_undoable) {
     const auto reported = read_reports(engine_, state, *site, stored->rows);
     if (!reported) return reported.error();
-    report_corrections::add_to(stored->rows, *reported);
+    corrections = {stored->rows, *reported};
     for (auto& [id, lot] : present.lots)  // the digest lacks `carried`, which may change alone
       if (reported->lots.contains(id)) lot.totals.clear();
   }
-  const ledger history(std::move(stored->rows), is_opened(state, history_import::Status::removing));
+  const ledger history(std::move(stored->rows), is_opened(state, history_import::Status::removing),
+                       corrections);
   if (is_removal && has_stops(before, {}))
     present.holds = effects_of_removal(before, history).holds;
   if (!is_removal && adding->itemized) watched = vacated_lots(before, history);

@@ -144,12 +144,14 @@ result<json_value> review_history(const core& g, endpoints::blocking_engine& eng
     terms.unread_materials.insert(one.unread_materials.begin(), one.unread_materials.end());
     if (one.unread != 0 && one.unread_materials.empty()) terms.unread_materials.emplace();
   }
+  past::report_corrections corrections;
   if (!g.in_force || g.in_force(feature::history_undo)) {
     const auto reported = past::read_reports(engine, *state, *site, stored->rows);
     if (!reported) return reported.error();
-    past::report_corrections::add_to(stored->rows, *reported);
+    corrections = {stored->rows, *reported};
   }
-  const past::ledger history(std::move(stored->rows), past::is_opened(*state, Status::removing));
+  const past::ledger history(std::move(stored->rows), past::is_opened(*state, Status::removing),
+                             corrections);
   return past::review_of(history, *site, terms).set("unread", unread);
 }
 

@@ -1,5 +1,4 @@
-// Takes the overlap with live reports out of a ledger. The corrections reach the ledger as
-// movements of a source of their own, and are never stored. Pure.
+// What a ledger must take out of a history, because live reports have it too. Pure.
 #pragma once
 
 #include "nodes/history/reports/overlap.hpp"
@@ -8,13 +7,13 @@ namespace millrace::past {
 
 class report_corrections {
  public:
-  /// Appends the corrections that these movements need.
-  static void add_to(movements& all, const plant_reports& reported);
+  /// None, as for a plant without reports.
+  report_corrections() = default;
+  /// The corrections for a ledger of these movements. Their texts must outlive it.
+  report_corrections(const movements& all, const plant_reports& reported);
 
-  /// Takes them out of `all` again.
-  explicit report_corrections(movements& all);
   /// Call once reversals are cancelled.
-  void drop_reported_rows(movements& all);
+  void drop_reported_rows(movements& all) const;
   /// Adds the lots that have no row left, but still need a stop, a loss or a doubt.
   void add_lots(lot_map& lots) const;
   /// Reported stock that rows may use or stop from `at` on. Its quantity is zero if there is none.
@@ -24,10 +23,17 @@ class report_corrections {
   void add_doubts(lot_map& lots) const;
 
  private:
-  [[nodiscard]] const movement* find(std::string_view id, std::uint32_t source) const;
+  struct lot_correction {
+    std::string_view material;
+    decimal reflected;  // the sum of the reports that the ledger's stock contains
+    decimal further;
+    timestamp further_from, created_at;  // as in lot_overlap
+    bool may_gain = false;               // the files may add to the lot's stock
+    bool is_doubted = false;
+  };
 
-  std::multimap<std::string_view, movement> dropped_;
-  std::map<std::pair<std::string_view, std::uint32_t>, movement> others_;  // by lot and source
+  std::multimap<std::string_view, movement> dropped_;  // by lot
+  std::map<std::string_view, lot_correction> lots_;
 };
 
 }  // namespace millrace::past

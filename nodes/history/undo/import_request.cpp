@@ -170,8 +170,8 @@ result<json_value> preview_removal(const history_store& store, endpoints::blocki
   settle_history(*stored, *site, {.all_fixed = true});
   const auto reported = read_reports(engine, *state, *site, stored->rows);
   if (!reported) return reported.error();
-  report_corrections::add_to(stored->rows, *reported);
-  const ledger after(std::move(stored->rows), is_opened(*state, found->status));
+  const report_corrections corrections(stored->rows, *reported);
+  const ledger after(std::move(stored->rows), is_opened(*state, found->status), corrections);
   return json_value::make_object({{"stops", effects_of_removal(before, after).stops}});
 }
 

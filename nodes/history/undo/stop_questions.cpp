@@ -130,8 +130,9 @@ void ask_about_stops(const lots_before& before, const plant_picture& site,
   for (const auto& m : site.stored)
     if (m.what == action::stop_settled) change.settled.insert(m.lot);
   auto rows = rows_after_import(site, added);
-  if (added.entry.itemized) report_corrections::add_to(rows, reported);
-  const ledger after(std::move(rows), site.reports_from.given());
+  const auto corrections =
+      added.entry.itemized ? report_corrections(rows, reported) : report_corrections();
+  const ledger after(std::move(rows), site.reports_from.given(), corrections);
   for (const auto& id : vacated_lots(before, after))
     if (added.entry.itemized && before.at(id).has_own_stop()) added.entry.known_stops.push_back(id);
   find_freed_lots(before, after, change, [&](const freed_lot& one) {
