@@ -1,6 +1,5 @@
 // FlatBuffer -> JSON along the plans; the caller has verified the table.
 #include <algorithm>
-#include <array>
 #include <charconv>
 #include <cmath>
 #include <cstdint>
@@ -9,7 +8,8 @@
 #include "schemas/common_generated.h"
 #include "schemas/json.hpp"
 #include "schemas/json_as_sent.hpp"
-#include "schemas/native.hpp"
+#include "schemas/json_cursor.hpp"
+#include "schemas/native_text.hpp"
 #include "schemas/plan.hpp"
 
 namespace millrace {
@@ -37,43 +37,91 @@ std::size_t next_escape(std::string_view text, std::size_t at) {
   return at;
 }
 
-template <class Number>
-void append_number(Number value, std::string& out) {
-  std::array<char, 32> text{};
-  const auto end = std::to_chars(text.data(), text.data() + text.size(), value).ptr;
-  out.append(text.data(), end);
+void append_escaped(char c, json_cursor& out) {
+  switch (c) {
+    case '"':
+      return out.put("\\\"");
+    case '\\':
+      return out.put("\\\\");
+    case '\n':
+      return out.put("\\n");
+    case '\r':
+      return out.put("\\r");
+    case '\t':
+      return out.put("\\t");
+    default:
+      out.put("\\u00");
+      out.put(hex_digits[c >> 4]);
+      out.put(hex_digits[c & 0xf]);
+  }
 }
 
-void append_hash(std::uint64_t hi, std::uint64_t lo, std::string& out) {
-  out += '"';
+void append_text(std::string_view text, json_cursor& out) {
+  out.put('"');
+  std::size_t begin = 0;
+  for (auto i = next_escape(text, 0); i < text.size(); i = next_escape(text, begin)) {
+    out.put(text.substr(begin, i - begin));
+    append_escaped(text[i], out);
+    begin = i + 1;
+  }
+  out.put(text.substr(begin));
+  out.put('"');
+}
+
+/// An identifier of the schema, which needs no escapes.
+void append_name(std::string_view name, json_cursor& out) {
+  out.put('"');
+  out.put(name);
+  out.put('"');
+}
+
+/// A decimal or a time.
+template <class Value>
+void append_quoted(Value value, json_cursor& out) {
+  out.write<native_text_max + 2>([value](char* to) {
+    *to = '"';
+    to = write_text(value, to + 1);
+    *to = '"';
+    return to + 1;
+  });
+}
+
+template <class Number>
+void append_number(Number value, json_cursor& out) {
+  constexpr std::size_t length_max = 32;
+  out.write<length_max>(
+      [value](char* to) { return std::to_chars(to, to + length_max, value).ptr; });
+}
+
+void append_hash(std::uint64_t hi, std::uint64_t lo, json_cursor& out) {
+  out.put('"');
   for (const auto half : {hi, lo})
-    for (int shift = 60; shift >= 0; shift -= 4) out += hex_digits[(half >> shift) & 0xf];
-  out += '"';
+    for (int shift = 60; shift >= 0; shift -= 4) out.put(hex_digits[(half >> shift) & 0xf]);
+  out.put('"');
 }
 
 template <class Number>
-void append_whole(const field_plan& field, Number value, std::string& out) {
+void append_whole(const field_plan& field, Number value, json_cursor& out) {
   if (field.shape == value_shape::boolean) {
-    out += value != 0 ? "true" : "false";
+    out.put(value != 0 ? "true" : "false");
     return;
   }
   if (field.shape == value_shape::enumeration)
     for (const auto& option : field.options)
-      if (option.value == static_cast<std::int64_t>(value))
-        return append_json_string(option.name, out);
+      if (option.value == static_cast<std::int64_t>(value)) return append_name(option.name, out);
   append_number(value, out);
 }
 
 template <class Number>
-void append_real(Number value, std::string& out) {
+void append_real(Number value, json_cursor& out) {
   if (std::isfinite(value))
     append_number(value, out);
   else
-    out += "null";
+    out.put("null");
 }
 
 /// The scalar at `at`.
-void append_scalar(const field_plan& field, const std::uint8_t* at, std::string& out) {
+void append_scalar(const field_plan& field, const std::uint8_t* at, json_cursor& out) {
   using flatbuffers::ReadScalar;
   switch (field.scalar) {
     case reflection::Bool:
@@ -103,10 +151,10 @@ void append_scalar(const field_plan& field, const std::uint8_t* at, std::string&
   }
 }
 
-void append_table(const table_plan& plan, const Table& table, std::string& out, absent_lists lists);
+void append_table(const table_plan& plan, const Table& table, json_cursor& out, absent_lists lists);
 
 /// The value at `at`: in place for scalars and structs, behind an offset for strings and tables.
-void append_value(const field_plan& field, const std::uint8_t* at, std::string& out,
+void append_value(const field_plan& field, const std::uint8_t* at, json_cursor& out,
                   absent_lists lists) {
   using flatbuffers::ReadScalar;
   const auto* target = at + (field.shape == value_shape::text || field.shape == value_shape::table
@@ -119,20 +167,13 @@ void append_value(const field_plan& field, const std::uint8_t* at, std::string& 
     case value_shape::enumeration:
       return append_scalar(field, at, out);
     case value_shape::text:
-      return append_json_string(reinterpret_cast<const flatbuffers::String*>(target)->string_view(),
-                                out);
+      return append_text(reinterpret_cast<const flatbuffers::String*>(target)->string_view(), out);
     case value_shape::table:
       return append_table(*field.table, *reinterpret_cast<const Table*>(target), out, lists);
     case value_shape::decimal:
-      out += '"';
-      out += decimal::from_micros(ReadScalar<std::int64_t>(at)).to_string();
-      out += '"';
-      return;
+      return append_quoted(decimal::from_micros(ReadScalar<std::int64_t>(at)), out);
     case value_shape::time:
-      out += '"';
-      out += timestamp::from_micros(ReadScalar<std::int64_t>(at)).to_string();
-      out += '"';
-      return;
+      return append_quoted(timestamp::from_micros(ReadScalar<std::int64_t>(at)), out);
     case value_shape::hash:
       return append_hash(ReadScalar<std::uint64_t>(at), ReadScalar<std::uint64_t>(at + 8), out);
     case value_shape::choice:
@@ -140,34 +181,34 @@ void append_value(const field_plan& field, const std::uint8_t* at, std::string& 
   }
 }
 
-void append_vector(const field_plan& field, const Table& table, std::string& out,
+void append_vector(const field_plan& field, const Table& table, json_cursor& out,
                    absent_lists lists) {
-  out += '[';
+  out.put('[');
   if (const auto* vector = table.GetPointer<const flatbuffers::VectorOfAny*>(field.slot)) {
     const bool is_offset = field.shape == value_shape::text || field.shape == value_shape::table;
     const std::size_t width = is_offset ? sizeof(flatbuffers::uoffset_t) : field.size;
     for (std::size_t i = 0; i < vector->size(); ++i) {
-      if (i > 0) out += ',';
+      if (i > 0) out.put(',');
       append_value(field, vector->Data() + i * width, out, lists);
     }
   }
-  out += ']';
+  out.put(']');
 }
 
-bool append_choice(const field_plan& field, const Table& table, std::string& out,
-                   absent_lists lists) {
+/// Null if the union is empty, or has a member that this version does not know.
+const choice_option* choice_in(const field_plan& field, const Table& table) {
   const auto member = table.GetField<std::uint8_t>(field.type_slot, 0);
-  const auto* inner = table.GetPointer<const Table*>(field.slot);
-  for (const auto& choice : field.choices)
-    if (inner && choice.member == member) {
-      out += '{';
-      append_json_string(choice.name, out);
-      out += ':';
-      append_table(*choice.table, *inner, out, lists);
-      out += '}';
-      return true;
-    }
-  return false;
+  const auto found = std::ranges::find(field.choices, member, &choice_option::member);
+  return table.CheckField(field.slot) && found != field.choices.end() ? &*found : nullptr;
+}
+
+void append_choice(const choice_option& choice, const Table& inner, json_cursor& out,
+                   absent_lists lists) {
+  out.put('{');
+  append_name(choice.name, out);
+  out.put(':');
+  append_table(*choice.table, inner, out, lists);
+  out.put('}');
 }
 
 /// False when the field is absent and its absence has no value.
@@ -186,6 +227,7 @@ bool is_written(const field_plan& field, const Table& table) {
       return at && (flatbuffers::ReadScalar<std::uint64_t>(at) != 0 ||
                     flatbuffers::ReadScalar<std::uint64_t>(at + 8) != 0);
     case value_shape::choice:
+      return choice_in(field, table) != nullptr;
     case value_shape::text:
     case value_shape::decimal:
     case value_shape::table:
@@ -194,31 +236,27 @@ bool is_written(const field_plan& field, const Table& table) {
   return false;
 }
 
-void append_default(const field_plan& field, std::string& out) {
+void append_default(const field_plan& field, json_cursor& out) {
   if (field.shape == value_shape::real) return append_real(field.default_real, out);
   append_whole(field, field.default_integer, out);
 }
 
-void append_table(const table_plan& plan, const Table& table, std::string& out,
+void append_table(const table_plan& plan, const Table& table, json_cursor& out,
                   absent_lists lists) {
-  out += '{';
+  out.put('{');
   bool is_first = true;
   for (const auto& field : plan.fields) {
     if (!is_written(field, table)) continue;
     if (lists == absent_lists::omitted && field.is_vector && !table.CheckField(field.slot))
       continue;
-    const auto begin = out.size();
-    if (!is_first) out += ',';
-    out += '"';
-    out += field.name;  // an identifier
-    out += "\":";
+    if (!is_first) out.put(',');
+    append_name(field.name, out);
+    out.put(':');
     if (field.is_vector) {
       append_vector(field, table, out, lists);
     } else if (field.shape == value_shape::choice) {
-      if (!append_choice(field, table, out, lists)) {
-        out.resize(begin);
-        continue;
-      }
+      append_choice(*choice_in(field, table), *table.GetPointer<const Table*>(field.slot), out,
+                    lists);
     } else if (const auto* at = table.GetAddressOf(field.slot)) {
       append_value(field, at, out, lists);
     } else {
@@ -226,7 +264,7 @@ void append_table(const table_plan& plan, const Table& table, std::string& out,
     }
     is_first = false;
   }
-  out += '}';
+  out.put('}');
 }
 
 /// A scalar's JSON without its quotes.
@@ -236,22 +274,30 @@ std::string plain_text(const field_plan& field, const std::uint8_t* at) {
                at + flatbuffers::ReadScalar<flatbuffers::uoffset_t>(at))
         ->str();
   std::string out;
+  json_cursor cursor(out);
   if (at != nullptr)
-    append_value(field, at, out, absent_lists::written);
+    append_value(field, at, cursor, absent_lists::written);
   else
-    append_default(field, out);
+    append_default(field, cursor);
+  cursor.flush();
   return out.starts_with('"') ? out.substr(1, out.size() - 2) : out;
+}
+
+void append_root(const table_model& type, bytes_view table, std::string& out, absent_lists lists) {
+  json_cursor cursor(out);
+  append_table(*type.plan, *flatbuffers::GetRoot<Table>(table.data()), cursor, lists);
+  cursor.flush();
 }
 
 }  // namespace
 
 void table_to_json(const schema_model&, const table_model& type, bytes_view table,
                    std::string& out) {
-  append_table(*type.plan, *flatbuffers::GetRoot<Table>(table.data()), out, absent_lists::written);
+  append_root(type, table, out, absent_lists::written);
 }
 
 void table_to_json_as_sent(const table_model& type, bytes_view table, std::string& out) {
-  append_table(*type.plan, *flatbuffers::GetRoot<Table>(table.data()), out, absent_lists::omitted);
+  append_root(type, table, out, absent_lists::omitted);
 }
 
 std::optional<std::string> field_text(const table_model& type, bytes_view table,
@@ -277,36 +323,9 @@ std::optional<std::string> field_text(const table_model& type, bytes_view table,
 }
 
 void append_json_string(std::string_view text, std::string& out) {
-  out += '"';
-  std::size_t begin = 0;
-  for (auto i = next_escape(text, 0); i < text.size(); i = next_escape(text, i + 1)) {
-    const auto c = static_cast<unsigned char>(text[i]);
-    out.append(text.data() + begin, i - begin);
-    begin = i + 1;
-    switch (c) {
-      case '"':
-        out += "\\\"";
-        break;
-      case '\\':
-        out += "\\\\";
-        break;
-      case '\n':
-        out += "\\n";
-        break;
-      case '\r':
-        out += "\\r";
-        break;
-      case '\t':
-        out += "\\t";
-        break;
-      default:
-        out += "\\u00";
-        out += hex_digits[c >> 4];
-        out += hex_digits[c & 0xf];
-    }
-  }
-  out.append(text.data() + begin, text.size() - begin);
-  out += '"';
+  json_cursor cursor(out);
+  append_text(text, cursor);
+  cursor.flush();
 }
 
 }  // namespace millrace

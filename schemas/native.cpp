@@ -8,6 +8,8 @@
 #include <charconv>
 #include <chrono>
 
+#include "schemas/native_text.hpp"
+
 namespace millrace {
 namespace {
 
@@ -128,20 +130,32 @@ std::optional<int> parse_offset(std::string_view text) {
   return (text[0] == '-' ? -1 : 1) * (hours * 60 + minutes);
 }
 
-void append_padded(std::string& out, std::int64_t value, int width) {
-  std::array<char, 20> digits{};
-  const auto end = std::to_chars(digits.data(), digits.data() + digits.size(), value).ptr;
-  const auto length = static_cast<int>(end - digits.data());
-  for (int i = length; i < width; ++i) out += '0';
-  out.append(digits.data(), end);
+/// The last `width` digits of the value, with leading zeros.
+char* write_digits(std::uint64_t value, int width, char* to) {
+  for (int i = width - 1; i >= 0; --i, value /= 10) to[i] = static_cast<char>('0' + value % 10);
+  return to + width;
 }
 
 /// ".5" for 500,000 of a million; nothing for 0.
-void append_fraction(std::string& out, std::int64_t millionths) {
-  if (millionths == 0) return;
-  out += '.';
-  append_padded(out, millionths, fraction_digits);
-  while (out.back() == '0') out.pop_back();
+char* write_fraction(std::uint64_t millionths, char* to) {
+  if (millionths == 0) return to;
+  *to++ = '.';
+  to = write_digits(millionths, fraction_digits, to);
+  while (to[-1] == '0') --to;
+  return to;
+}
+
+/// Four digits. A year that is out of range takes up to six.
+char* write_year(int year, char* to) {
+  constexpr int length_max = 6;
+  if (year >= 0 && year < 10'000) return write_digits(static_cast<std::uint64_t>(year), 4, to);
+  return std::to_chars(to, to + length_max, year).ptr;
+}
+
+template <class Value>
+std::string text_of_value(Value value) {
+  std::array<char, native_text_max> text{};
+  return {text.data(), write_text(value, text.data())};
 }
 
 }  // namespace
@@ -174,17 +188,17 @@ result<decimal> decimal::parse_json_number(std::string_view text) {
   return compose(parts, exponent, text);
 }
 
-std::string decimal::to_string() const {
-  std::string out;
-  const bool negative = micros_ < 0;
-  const auto magnitude =
-      negative ? 0 - static_cast<std::uint64_t>(micros_) : static_cast<std::uint64_t>(micros_);
-  constexpr auto unit = static_cast<std::uint64_t>(scale);
-  if (negative) out += '-';
-  append_padded(out, static_cast<std::int64_t>(magnitude / unit), 1);
-  append_fraction(out, static_cast<std::int64_t>(magnitude % unit));
-  return out;
+char* write_text(decimal value, char* to) {
+  constexpr int whole_digits_max = 13;
+  const auto micros = static_cast<std::uint64_t>(value.micros());
+  const auto magnitude = value.is_negative() ? 0 - micros : micros;
+  constexpr auto unit = static_cast<std::uint64_t>(decimal::scale);
+  if (value.is_negative()) *to++ = '-';
+  to = std::to_chars(to, to + whole_digits_max, magnitude / unit).ptr;
+  return write_fraction(magnitude % unit, to);
 }
+
+std::string decimal::to_string() const { return text_of_value(*this); }
 
 namespace {
 thread_local bool overflowed = false;
@@ -247,11 +261,11 @@ result<timestamp> timestamp::parse(std::string_view text) {
   return timestamp(us);
 }
 
-std::string timestamp::to_string() const {
-  std::int64_t seconds = us_ / scale_us;
-  std::int64_t micros = us_ % scale_us;
+char* write_text(timestamp value, char* to) {
+  std::int64_t seconds = value.micros() / timestamp::scale_us;
+  std::int64_t micros = value.micros() % timestamp::scale_us;
   if (micros < 0) {
-    micros += scale_us;
+    micros += timestamp::scale_us;
     --seconds;
   }
   std::int64_t days = seconds / 86'400;
@@ -261,22 +275,21 @@ std::string timestamp::to_string() const {
     --days;
   }
   const std::chrono::year_month_day date{std::chrono::sys_days(std::chrono::days(days))};
-  std::string out;
-  out.reserve(32);
-  append_padded(out, static_cast<int>(date.year()), 4);
-  out += '-';
-  append_padded(out, static_cast<unsigned>(date.month()), 2);
-  out += '-';
-  append_padded(out, static_cast<unsigned>(date.day()), 2);
-  out += 'T';
-  append_padded(out, in_day / 3600, 2);
-  out += ':';
-  append_padded(out, in_day / 60 % 60, 2);
-  out += ':';
-  append_padded(out, in_day % 60, 2);
-  append_fraction(out, micros);
-  out += 'Z';
-  return out;
+  const auto part = [&to](char before, std::int64_t number) {
+    *to++ = before;
+    to = write_digits(static_cast<std::uint64_t>(number), 2, to);
+  };
+  to = write_year(static_cast<int>(date.year()), to);
+  part('-', static_cast<unsigned>(date.month()));
+  part('-', static_cast<unsigned>(date.day()));
+  part('T', in_day / 3600);
+  part(':', in_day / 60 % 60);
+  part(':', in_day % 60);
+  to = write_fraction(static_cast<std::uint64_t>(micros), to);
+  *to++ = 'Z';
+  return to;
 }
+
+std::string timestamp::to_string() const { return text_of_value(*this); }
 
 }  // namespace millrace

@@ -8,6 +8,8 @@
 #include <random>
 
 #include "schemas/json.hpp"
+#include "schemas/json_cursor.hpp"
+#include "schemas/native_text.hpp"
 #include "tests/support/schema_fixture.hpp"
 
 using namespace millrace;
@@ -68,6 +70,31 @@ BOOST_AUTO_TEST_CASE(a_full_body_comes_back_in_the_schemas_order) {
   BOOST_TEST(verify_table(*widget().model, make_widget(), *made));
   const auto* object = make_widget().object;
   BOOST_TEST(flatbuffers::Verify(widget().model->schema(), *object, made->data(), made->size()));
+}
+
+BOOST_AUTO_TEST_CASE(every_kind_of_value_may_cross_the_end_of_the_writers_buffer) {
+  const std::string before =
+      R"({"material":"M","quantity":"1","unit":"EA","items":[],"sign":"plus","small":0,"big":0,)"
+      R"("ratio":0,"flag":true,"tags":[")";
+  const std::string after =
+      R"(\"\\\n\u0001"],"weights":["-9223372036854.775807"],"digests":["ffffffffffffffff0000000000000001"],)"
+      R"("box":{"Box":{"weight":"3"}},"signs":["minus"],"numbers":[65535],)"
+      R"("times":["9999-12-31T23:59:59.999999Z"],"flags":[false]})";
+  for (std::size_t length = 0; length < 2 * json_cursor::buffer_bytes + 100; ++length) {
+    const auto json = before + std::string(length, 'x') + after;
+    const auto made = read(json);
+    BOOST_REQUIRE(made);
+    std::string out = "kept";
+    table_to_json(*widget().model, make_widget(), *made, out);
+    BOOST_REQUIRE_EQUAL(out, "kept" + json);
+  }
+}
+
+BOOST_AUTO_TEST_CASE(values_that_are_out_of_range_fit_their_text) {
+  BOOST_TEST(decimal::from_micros(INT64_MIN).to_string() == "-9223372036854.775808");
+  for (const auto micros : {INT64_MIN, INT64_MAX, timestamp::last_us + 1})
+    BOOST_TEST(timestamp::from_micros(micros).to_string().size() <= native_text_max);
+  BOOST_TEST(timestamp::from_micros(timestamp::last_us + 1).to_string() == "10000-01-01T00:00:00Z");
 }
 
 BOOST_AUTO_TEST_CASE(one_field_reads_as_it_does_in_the_whole) {
