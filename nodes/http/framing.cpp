@@ -3,12 +3,20 @@
 // blank Host).
 #include "nodes/http/framing.hpp"
 
+#include <algorithm>
 #include <charconv>
 
 namespace millrace::http {
 namespace {
 
 error malformed(std::string detail) { return {"request.malformed", std::move(detail)}; }
+
+/// For a long text, a search for each character is far faster than find_first_of, which searches
+/// the characters once for each byte of the text.
+bool has_any_of(std::string_view text, std::string_view characters) {
+  return std::ranges::any_of(characters,
+                             [text](char c) { return text.find(c) != std::string_view::npos; });
+}
 
 bool is_token_char(char c) {
   if ((c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9')) return true;
@@ -74,8 +82,7 @@ result<void> check_field(std::string_view line, framing& out, int& hosts) {
     out.chunked = true;
   } else if (same_name(name, "host")) {
     ++hosts;
-    if (value.empty() || value.find_first_of(" \t/@,") != std::string_view::npos)
-      return malformed("Host is not a host");
+    if (value.empty() || has_any_of(value, " \t/@,")) return malformed("Host is not a host");
   } else if (same_name(name, "expect")) {
     if (!same_name(value, "100-continue")) return malformed("the only expectation is 100-continue");
     out.expect_continue = true;
@@ -107,7 +114,7 @@ result<framing> check_header_block(std::string_view block, const limits& bounds)
     if (end == std::string_view::npos) return malformed("a header line without an end");
     const auto line = block.substr(at, end - at);
     at = end + 2;
-    if (line.find_first_of(std::string_view("\r\n\0", 3)) != std::string_view::npos)
+    if (has_any_of(line, std::string_view("\r\n\0", 3)))
       return malformed("a bare CR, LF or NUL in the header");
     if (line.empty()) break;
     const auto checked =

@@ -44,7 +44,8 @@ std::string_view response::get(std::string_view name) const {
 std::size_t limits::body_limit(std::string_view header_block) const {
   constexpr std::string_view prefix = "POST /v1/plants/";
   if (!header_block.starts_with(prefix)) return body_bytes_max;
-  const auto path = header_block.substr(0, header_block.find_first_of("? ", prefix.size()));
+  auto path = header_block.substr(0, header_block.find(' ', prefix.size()));
+  path = path.substr(0, path.find('?'));
   if (path.ends_with("/history")) return 4 * document_bytes_max;  // all that uploads may take
   const bool upload = path.ends_with("/documents") || path.ends_with("/records");
   return upload ? document_bytes_max : body_bytes_max;

@@ -29,10 +29,11 @@ constexpr std::string_view parameter_names[] = {"sig", "signature", "jwt",
 constexpr std::string_view pair_names[] = {"name", "key"}, pair_values[] = {"value"};
 
 /// The low five bits of a letter are the same in both cases.
+constexpr std::size_t letter_bits(char c) { return static_cast<unsigned char>(c) & 0x1FU; }
+
 constexpr std::size_t tail_hash(std::string_view name) {
   std::size_t hash = 0;
-  for (const char c : name.substr(name.size() - 3))
-    hash = hash << 5U | (static_cast<unsigned char>(c) & 0x1FU);
+  for (const char c : name.substr(name.size() - 3)) hash = hash << 5U | letter_bits(c);
   return hash;
 }
 
@@ -67,8 +68,11 @@ std::size_t next_sign(std::string_view text, std::size_t at) {
 
 bool ends_with_one_of(std::string_view name, std::span<const std::string_view> endings) {
   return std::ranges::any_of(endings, [name](std::string_view ending) {
-    return name.size() >= ending.size() &&
-           ::strncasecmp(&name[name.size() - ending.size()], ending.data(), ending.size()) == 0;
+    if (name.size() < ending.size()) return false;
+    // Common names, such as all that end in "ion", get here. Their first letter saves the call.
+    const auto* tail = &name[name.size() - ending.size()];
+    return letter_bits(*tail) == letter_bits(ending.front()) &&
+           ::strncasecmp(tail, ending.data(), ending.size()) == 0;
   });
 }
 

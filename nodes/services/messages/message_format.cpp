@@ -84,7 +84,7 @@ void append_frame(const new_message& message, std::string& out) {
   char* next = put_number(message.micros, &out[start + frame_head_bytes]);
   for (const auto& text : message.texts) {
     next = put_number(static_cast<std::uint32_t>(text.size()), next);
-    if (!text.empty()) next = std::ranges::copy(text, next).out;
+    next = std::copy_n(text.data(), text.size(), next);
   }
   const auto payload = std::string_view(out).substr(start + frame_head_bytes);
   const std::uint32_t head[] = {static_cast<std::uint32_t>(payload.size()), checksum_of(payload)};
