@@ -5,16 +5,13 @@ under short bursts of load, which gives both the same machine.
 """
 
 import dataclasses
-import time
 from collections.abc import Sequence
 
-from deployment import Deployment, Setup, deployed
-from millrace_cluster import eventually
+from deployment import Deployment, Setup, await_settled_leaders, deployed, terms
 from workloads import Figures, prepared_bytes
 
 BURST_S = 0.25
 WARM_UP_ROUNDS = 10
-SETTLED_S = 14  # balancing starts when a node has been up for 10 s, and takes a step every 2 s
 
 
 @dataclasses.dataclass
@@ -28,21 +25,6 @@ class Tally:
 
     def figures(self) -> Figures:
         return {"cpu_us": self.cpu_seconds / self.bookings * 1e6, "rate": self.bookings / self.seconds}
-
-
-def terms(sites: Sequence[Deployment]) -> list[int]:
-    """The term of every plant. It grows with each change of leader."""
-    return [max(replica["term"] for replica in plant["replicas"]) for site in sites for plant in site.cluster.get("/v1/cluster")["plants"]]
-
-
-def await_settled_leaders(sites: Sequence[Deployment]) -> None:
-    def unchanged() -> bool:
-        before = terms(sites)
-        time.sleep(SETTLED_S)
-        return terms(sites) == before
-
-    if any(site.setup.nodes > 1 for site in sites):
-        eventually("leadership has settled", unchanged)
 
 
 def interleave(sites: Sequence[Deployment], rounds: int) -> list[Tally]:
@@ -60,7 +42,7 @@ def interleave(sites: Sequence[Deployment], rounds: int) -> list[Tally]:
 
 def compare_in_bursts(setup: Setup, baseline: str, rounds: int) -> tuple[list[Figures], int]:
     """The figures of the new binary and of the baseline, and how often a leader changed during the measurement."""
-    sizes = [prepared_bytes(program, setup.generator) for program in (setup.program, baseline)]
+    sizes = [prepared_bytes(program, setup.generator, setup.is_typical) for program in (setup.program, baseline)]
     with deployed(setup, "erp") as new, deployed(dataclasses.replace(setup, program=baseline), "erp") as old:
         sites = [new, old]
         for site in sites:

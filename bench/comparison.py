@@ -8,22 +8,23 @@ from typing import Any
 from bursts import compare_in_bursts
 from deployment import Setup
 from life_cycles import life_cycles
-from workloads import Figures, delivered, delivered_over_http, failover, holds, unbound
+from workloads import Figures, delivered, failover, holds, unbound
 
 Workload = Callable[[Setup], Figures]
 Line = tuple[str, str, dict[str, Any]]  # name, text, figures
 
 # By the value of --only: title, workload, cluster sizes.
 WORKLOADS: dict[str, tuple[str, Workload, list[int]]] = {
-    "delivered": ("delivered confirmations", delivered_over_http, [1, 3]),
+    "delivered": ("delivered confirmations", delivered, [1, 3]),
+    "typical": ("delivered, typical order", delivered, [1, 3]),
     "native": ("delivered, native port", delivered, [1, 3]),
     "orders": ("order life cycles", life_cycles, [1, 3]),
     "speed": ("confirmations, no ERP", unbound, [1]),
     "holds": ("holds under load", holds, [1]),
     "failover": ("failover", failover, [3]),
 }
-# The workloads that are compared in bursts, with their transport. The others need new nodes for each run.
-IN_BURSTS = {"delivered": "http", "native": "native"}
+# The workloads that are compared in bursts, with what they change in the setup. The others need new nodes for each run.
+IN_BURSTS: dict[str, dict[str, Any]] = {"delivered": {"via": "http"}, "typical": {"via": "http", "is_typical": True}, "native": {}}
 ROUNDS = 120  # with 20, a binary differed from itself by up to 8 % on a noisy machine
 NEXT_LINE = "\n" + " " * 35
 FORMATS = {"rate": "{:,.0f}/s", "cpu_us": "{:,.0f} µs CPU each", "disk_bytes": "{:,.0f} bytes each",
@@ -57,12 +58,13 @@ def describe(key: str, summary: Figures) -> str:
     return f"{summary['ratio']:.3f}{spread}  {value}, baseline {baseline}"
 
 
-def report(part: str, setup: Setup, baseline: str | None, pairs: int, rounds: int = ROUNDS) -> Iterator[Line]:
+def report(part: str, setup: Setup, baseline: str | None, pairs: int, rounds: int = ROUNDS,
+           only_sizes: list[int] | None = None) -> Iterator[Line]:
     title, workload, sizes = WORKLOADS[part]
-    for nodes in sizes:
-        name, sized = f"{title}, {nodes} node{'s' * (nodes > 1)}", dataclasses.replace(setup, nodes=nodes)
+    for nodes in (size for size in sizes if len(sizes) == 1 or size in (only_sizes or sizes)):
+        name, sized = f"{title}, {nodes} node{'s' * (nodes > 1)}", dataclasses.replace(setup, nodes=nodes, **IN_BURSTS.get(part, {}))
         if baseline and part in IN_BURSTS:
-            (new, old), elections = compare_in_bursts(dataclasses.replace(sized, via=IN_BURSTS[part]), baseline, rounds)
+            (new, old), elections = compare_in_bursts(sized, baseline, rounds)
             summary = summarize([new], [old])
             warnings = [f"changes of leader during the measurement: {elections}"] if elections else []
             yield name, NEXT_LINE.join([describe(*item) for item in summary.items()] + warnings), {**summary, "elections": elections}

@@ -8,11 +8,13 @@ import pathlib
 import re
 import subprocess
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import Any
 
 from booking_server import BookingServer
 from millrace_cluster import Cluster, eventually
+
+SETTLED_S = 14  # balancing starts when a node has been up for 10 s, and takes a step every 2 s
 
 
 @dataclasses.dataclass(frozen=True)
@@ -24,6 +26,7 @@ class Setup:
     nodes: int = 1
     settings: str = ""  # TOML for every node
     via: str = "native"  # or "http", with one command in flight on each of 256 connections
+    is_typical: bool = False  # orders have 8 operations and 30 components, and HTTP requests get the default response
 
 
 @dataclasses.dataclass
@@ -39,6 +42,8 @@ class Deployment:
         command = [self.setup.generator, "bench", workload, "--http", f"127.0.0.1:{node.port}", "--client", client, "--json"]
         if self.setup.via == "http":
             command += ["--via", "http", "--connections", "256"]
+        if self.setup.is_typical:
+            command += ["--operations", "8", "--components", "30", "--full-response"]
         done = subprocess.run([*command, *map(str, arguments)], capture_output=True, text=True, check=False)
         if not done.stdout or check and done.returncode != 0:
             raise RuntimeError(f"the load generator failed: {done.stderr}")
@@ -100,6 +105,21 @@ class Deployment:
         stored = sum(file.stat().st_size for node in self.cluster.nodes
                      for pattern in ("*/data.mdb", "messages/*") for file in node.data.glob(pattern))
         return self.cpu_seconds(), stored / self.setup.nodes
+
+
+def terms(sites: Sequence[Deployment]) -> list[int]:
+    """The term of every plant. It grows with each change of leader."""
+    return [max(replica["term"] for replica in plant["replicas"]) for site in sites for plant in site.cluster.get("/v1/cluster")["plants"]]
+
+
+def await_settled_leaders(sites: Sequence[Deployment]) -> None:
+    def unchanged() -> bool:
+        before = terms(sites)
+        time.sleep(SETTLED_S)
+        return terms(sites) == before
+
+    if any(site.setup.nodes > 1 for site in sites):
+        eventually("leadership has settled", unchanged)
 
 
 @contextlib.contextmanager

@@ -221,13 +221,14 @@ class Run:
 
     def workload(self, part):
         setup = Setup(str(self.program), str(self.program), self.options.seconds, self.options.batch)
-        for name, text, figures in report(part, setup, self.options.baseline, self.options.pairs, self.options.rounds):
+        for name, text, figures in report(part, setup, self.options.baseline, self.options.pairs, self.options.rounds,
+                                          self.options.nodes):
             self.line(name, text, **figures)
 
     def all(self):
         bare = functools.cache(self.bare)
         parts = {"speed": lambda: self.speed(bare()), "holds": self.holds, "burst": self.burst, "idle": self.memory_restart_activation}
-        default = WORKLOADS if self.options.baseline else ["delivered", "orders", *parts]
+        default = WORKLOADS if self.options.baseline else ["delivered", "typical", "orders", *parts]
         try:
             for name in self.options.only or default:
                 if self.options.baseline or name not in parts:
@@ -246,7 +247,8 @@ def main():
     parser.add_argument("build")
     parser.add_argument("--seconds", type=float, help="of each run: 10, or 3 with --baseline; bursts have a fixed length")
     parser.add_argument("--baseline", metavar="BINARY", help="alternate with this build; report ratios to it")
-    parser.add_argument("--rounds", type=int, default=ROUNDS, help="with --baseline: bursts for each binary in `delivered` and `native`")
+    parser.add_argument("--rounds", type=int, default=ROUNDS, help="with --baseline: bursts for each binary in delivered, typical, native")
+    parser.add_argument("--nodes", action="append", type=int, choices=(1, 3), help="only this cluster size, where a part has two")
     parser.add_argument("--pairs", type=int, default=5, help="with --baseline: pairs of runs of the other parts")
     parser.add_argument("--many", type=int, default=100_000)
     parser.add_argument("--settle", type=float, default=3, help="seconds after the load until memory is read")

@@ -1,40 +1,36 @@
 """The workloads that a comparison repeats. Each starts new nodes, checks its result and returns its figures."""
 
-import dataclasses
 import functools
 import statistics
 import time
 from collections.abc import Callable
 
-from deployment import Deployment, Setup, deployed
+from deployment import Deployment, Setup, await_settled_leaders, deployed
 from millrace_cluster import Cluster, eventually
 
 Figures = dict[str, float]
 
 
 @functools.cache
-def prepared_bytes(program: str, generator: str) -> float:
+def prepared_bytes(program: str, generator: str, is_typical: bool) -> float:
     """The size of the plants and orders before the measurement."""
-    with deployed(Setup(program, generator, 0), "erp") as site:
+    with deployed(Setup(program, generator, 0, via="http", is_typical=is_typical), "erp") as site:
         site.prepare_orders()
         return site.stop()[1]
 
 
 def delivered(setup: Setup, inspect: Callable[[Deployment, int], Figures] = lambda *_: {}) -> Figures:
     """The time runs until the ERP has booked the last confirmation, so a backlog in the outbox gains nothing."""
-    empty = prepared_bytes(setup.program, setup.generator)
+    empty = prepared_bytes(setup.program, setup.generator, setup.is_typical)
     with deployed(setup, "erp") as site:
         site.prepare_orders()
+        await_settled_leaders([site])
         cpu_before = site.cpu_seconds()
         count, seconds = site.confirm(setup.seconds)
         more = inspect(site, count)
         cpu, stored = site.stop()
         return {"rate": count / seconds, "cpu_us": (cpu - cpu_before) / count * 1e6,
                 "disk_bytes": (stored - empty) / count} | more
-
-
-def delivered_over_http(setup: Setup) -> Figures:
-    return delivered(dataclasses.replace(setup, via="http"))
 
 
 def unbound(setup: Setup) -> Figures:

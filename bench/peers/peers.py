@@ -21,7 +21,7 @@ import time
 
 sys.path += [str(pathlib.Path(__file__).resolve().parents[2] / folder) for folder in ("bench", "tests/support")]
 from booking_server import BookingServer  # noqa: E402
-from deployment import Setup  # noqa: E402
+from deployment import SETTLED_S, Setup  # noqa: E402
 from outbox_relay import relay  # noqa: E402
 from workloads import delivered  # noqa: E402
 
@@ -261,6 +261,7 @@ class Nats(Peer):
 
 class Millrace(Peer):
     name = "Millrace, confirm-operation"
+    transport = ()
 
     def start(self):
         program = self.build / "millrace"
@@ -278,8 +279,12 @@ class Millrace(Peer):
         self.durability = SYNCED if self.nodes == 1 else MAJORITY
 
     def measure(self, seconds):
-        out = run(self.build / "millrace", "bench", "commands", "--http", self.http, "--client", self.client, "--json",
-                  "--seconds", seconds, "--actors", 1000, "--plants", 16, "--in-flight", IN_FLIGHT)
+        load = (self.build / "millrace", "bench", "commands", "--http", self.http, "--client", self.client, "--json",
+                "--actors", 1000, "--plants", 16, "--in-flight", IN_FLIGHT, *self.transport)
+        run(*load, "--seconds", 1)  # creates the plants
+        if self.nodes > 1:
+            time.sleep(2 * SETTLED_S)  # until their leaders are balanced
+        out = run(*load, "--prepared", "--seconds", seconds)
         got = json.loads(out.splitlines()[-1])
         if got["refused"] + got["violations"]:
             raise RuntimeError(f"answers failed: {got}")
@@ -291,15 +296,26 @@ class Millrace(Peer):
         super().stop()
 
 
+class MillraceOverHttp(Millrace):
+    name = "Millrace, over HTTP"
+    transport = ("--via", "http", "--connections", IN_FLIGHT)
+
+
 class MillraceDelivered(Peer):
     name = "Millrace, delivered to the ERP"
+    via = "native"
 
     def start(self):
         self.durability = SYNCED if self.nodes == 1 else MAJORITY
 
     def measure(self, seconds):
         program = str(self.build / "millrace")
-        return delivered(Setup(program, program, seconds, nodes=self.nodes))
+        return delivered(Setup(program, program, seconds, nodes=self.nodes, via=self.via))
+
+
+class MillraceDeliveredOverHttp(MillraceDelivered):
+    name = "Millrace, delivered, over HTTP"
+    via = "http"
 
 
 def bare(build, seconds):
@@ -323,8 +339,9 @@ def measured(kind, build, nodes, seconds):
 
 def main():
     tempfile.tempdir = "/var/tmp"
-    kinds = {"millrace-delivered": MillraceDelivered, "postgres-delivered": PostgresDelivered,
-             "millrace": Millrace, "etcd": Etcd, "postgres": Postgres, "rabbitmq": RabbitMQ, "nats": Nats}
+    kinds = {"millrace-delivered": MillraceDelivered, "http-delivered": MillraceDeliveredOverHttp,
+             "postgres-delivered": PostgresDelivered, "millrace": Millrace, "http": MillraceOverHttp,
+             "etcd": Etcd, "postgres": Postgres, "rabbitmq": RabbitMQ, "nats": Nats}
     parser = argparse.ArgumentParser()
     parser.add_argument("build", type=pathlib.Path)
     parser.add_argument("--seconds", type=float, default=8)

@@ -150,6 +150,12 @@ void add_common(CLI::App& to, flags& f) {
   to.add_option("--plants", o.plants, "plants")
       ->check(CLI::Range(1, 10'000))
       ->capture_default_str();
+  to.add_option("--operations", o.operations, "operations of an order; the first is confirmed")
+      ->check(CLI::Range(1, 999))
+      ->capture_default_str();
+  to.add_option("--components", o.components, "components of an order")
+      ->check(CLI::Range(0, 5000))
+      ->capture_default_str();
   to.add_option("--payload", o.payload, "bytes of a command")
       ->check(CLI::Range(1, 1100))
       ->capture_default_str();

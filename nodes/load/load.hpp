@@ -27,10 +27,12 @@ struct options {
   double seconds = 10;
   double warm_up = 1;
   std::string token_prefix = "dev-";  // tokens are PREFIX + system
-  std::string run;             // makes confirmation ids unique over runs; empty = from the clock
-  bool prepare = true;         // create plants, material and orders first
-  std::string token = {};      // if given, it is used for every system
-  bool full_response = false;  // HTTP only
+  std::string run;               // makes confirmation ids unique over runs; empty = from the clock
+  bool prepare = true;           // create plants, material and orders first
+  std::string token = {};        // if given, it is used for every system
+  bool full_response = false;    // HTTP only
+  std::uint32_t operations = 1;  // of each order
+  std::uint32_t components = 0;
 
   [[nodiscard]] std::string token_of(std::string_view system) const {
     return token.empty() ? token_prefix + std::string(system) : token;

@@ -6,6 +6,7 @@
 
 #include "nodes/load/http_connection.hpp"
 #include "nodes/load/load.hpp"
+#include "schemas/json_text.hpp"
 #include "schemas/production/order_generated.h"
 
 namespace millrace::load {
@@ -53,15 +54,39 @@ result<void> post(http_connection& to, const workload& w, std::string_view path,
                                         std::string(answer.body)};
 }
 
+/// "0010" for the first.
+std::string operation_id(std::uint32_t position) {
+  return std::to_string(10'000 + 10 * (position + 1)).substr(1);
+}
+
+std::string material_json(const options& o) {
+  json_text out;
+  out.open('{').pair("revision", "A").pair("base_unit", "EA").key("routing").open('[');
+  for (std::uint32_t i = 0; i < o.operations; ++i)
+    out.open('{')
+        .pair("operation", operation_id(i))
+        .pair("work_center", "WC-" + std::to_string(i + 1))
+        .pair("description", "Assemble")
+        .close('}');
+  out.close(']').key("components").open('[');
+  for (std::uint32_t i = 0; i < o.components; ++i)
+    out.open('{')
+        .pair("material", "PART-" + std::to_string(i + 1))
+        .pair("quantity", "2")
+        .pair("unit", "EA")
+        .pair("operation", operation_id(i % o.operations))
+        .close('}');
+  return out.close(']').close('}').take();
+}
+
 result<void> prepare_plant(http_connection& to, const workload& w, const std::string& plant) {
   const std::string base = "/v1/plants/" + plant;
   if (auto r = post(to, w, base + "/commission", "ops",
                     R"({"region":"eu","time_zone":"Europe/Berlin"})");
       !r)
     return r;
-  return post(
-      to, w, base + "/materials/" + std::string(material_id) + "/define", "erp",
-      R"({"revision":"A","base_unit":"EA","routing":[{"operation":"0010","work_center":"WC-1","description":"Assemble"}]})");
+  return post(to, w, base + "/materials/" + std::string(material_id) + "/define", "erp",
+              material_json(w.settings()));
 }
 
 /// Sends `requests` pipelined in slices and checks each answer.
