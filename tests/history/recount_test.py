@@ -228,17 +228,21 @@ class Recount(Case):
         self.cluster.must("erp", self.plant, "batches/B/transfer-plant", {"posting": "P", "plant": "depot", "quantity": "50", "unit": "EA"})
         self.report("ship", 200, name="D1")
         self.report("receive", 100)
-        self.report("use", 25)
+        self.report("use", 25, name="N")
         self.report("scrap", 7)
-        headings = "Posting Date,Material,Batch,Unit,Movement Type,Quantity,Reference,Customer,Supplier,Supplier lot,Order\n"
-        for rows, unread in {"601,-200,D1,Kiosk,,,": [], "601,-200,D1,,,,": [], "601,-200,D1,Hotel,,,": [2], "601,-200,C7,,,,": [2],
-                             "601,-120,D1,Kiosk,,, 601,-80,D1,Hotel,,,": [3],
-                             "351,-50,,,,,": [], "601,-50,D9,Hotel,,,": [2], "601,-50,C7,,,,": [2],
-                             "101,100,,,ACME,L-17,": [], "101,100,,,ACME,L-41,": [2], "101,100,,,OTHER,L-17,": [2],
-                             "653,100,,Kiosk,,,": [2], "261,-25,,,,,O2": [2], "551,-7,,,,,": [], "702,-7,,,,,": []}.items():
+        self.cluster.must("erp", self.plant, "batches/B/split", {"posting": "S", "batch": "B2", "quantity": "30", "unit": "EA"})
+        headings = "Posting Date,Material,Unit,Batch,Movement Type,Quantity,Reference,Customer,Supplier,Supplier lot,Order\n"
+        for rows, unread in {
+                "B,601,-200,D1,Kiosk,,,": [], "B,601,-200,D1,,,,": [], "B,601,-200,D1,Hotel,,,": [2], "B,601,-200,C7,,,,": [2],
+                "B,601,-120,D1,Kiosk,,, B,601,-80,D1,Hotel,,,": [3],
+                "B,351,-50,,,,,": [], "B,351,-30,,,,,": [2], "B,601,-50,D9,Hotel,,,": [2], "B,601,-50,C7,,,,": [2],
+                "B,101,100,,,ACME,L-17,": [], "B,101,100,,,ACME,L-41,": [2], "B,101,100,,,OTHER,L-17,": [2],
+                "B,101,60,,,ACME,L-17, B,101,40,,,ACME,L-17,": [], "B,101,60,,,ACME,L-17, B,101,40,,,ACME,L-41,": [2, 3],
+                "B,261,-25,,,,,O1 N,101,25,,,,,O1": [], "B,261,-25,,,,,O1 X,101,25,,,,,O1": [2], "B,261,-25,,,,,O2": [2],
+                "B,653,100,,Kiosk,,,": [2], "B,551,-7,,,,,": [], "B,702,-7,,,,,": []}.items():
             with self.subTest(rows):
-                file = headings + "".join(f"{now().isoformat()},BUN,B,EA,{row}\n" for row in rows.split())
-                self.assertEqual([row for level, row, _ in self.remarks({"mb51.csv": file.encode()}) if level == "unread"], unread)
+                file = headings + "".join(f"{now().isoformat()},BUN,EA,{row}\n" for row in rows.split())
+                self.assertEqual(sorted(row for level, row, _ in self.remarks({"mb51.csv": file.encode()}) if level == "unread"), unread)
 
     def test_a_later_list_lacks_the_lot(self):
         self.create()

@@ -34,20 +34,39 @@ bool involves_customer(action what) {
   return what == action::departure || what == action::customer_return;
 }
 
-/// Whether a recall learns from the report each link, source and recipient that the row has.
-bool tells_as_much(const stock_report& report, const movement& m) {
-  if (!m.output.empty()) return std::ranges::count(report.outputs, m.output) != 0;
-  if (m.what != report.what && (involves_customer(m.what) || involves_customer(report.what)))
-    return false;
-  if (m.what == action::issue || m.what == action::output)
-    return m.reference.empty() || is_same_number(m.reference, report.reference);
-  if (m.what == action::supplier_return) return true;  // no report names that supplier
-  const bool changes_site = actors::is_other_site(m.partner);
-  if (report.is_transfer) return changes_site;
-  const bool has_partner = m.partner.empty() || (changes_site && report.partner.empty()) ||
-                           bare_spelling(m.partner) == bare_spelling(report.partner);
-  return has_partner && (m.supplier_lot.empty() || m.own_number ||
-                         is_same_number(m.supplier_lot, report.supplier_lot));
+/// The lots that an upload's orders have made, by order.
+using order_outputs = std::multimap<std::string_view, std::string_view>;
+
+order_outputs outputs_in(const upload& read) {
+  std::set<std::string_view> orders;
+  for (const auto& m : read.late_rows)
+    if (m.what == action::issue && !m.reference.empty()) orders.insert(m.reference);
+  order_outputs out;
+  for (const auto* rows : {&read.rows, &read.late_rows})
+    for (const auto& m : *rows)
+      if (m.what == action::output && m.quantity.is_positive() && orders.contains(m.reference))
+        out.emplace(m.reference, m.lot);
+  return out;
+}
+
+/// An order's number decides only if the files do not say what the order has made.
+bool has_links_of(const movement& issue, const stock_report& report, const order_outputs& made) {
+  const auto is_linked = [&](std::string_view lot) {
+    return std::ranges::count(report.outputs, lot) != 0;
+  };
+  if (!issue.output.empty()) return is_linked(issue.output);
+  const auto [first, end] = made.equal_range(issue.reference);
+  if (first != end)
+    return std::all_of(first, end, [&](const auto& one) { return is_linked(one.second); });
+  return issue.reference.empty() || is_same_number(issue.reference, report.reference);
+}
+
+bool has_partner_of(const movement& m, const stock_report& report) {
+  if (actors::is_other_site(m.partner))  // a file seldom names the site as a report does
+    return actors::is_other_site(report.partner) ||
+           (m.what == action::receipt && report.partner.empty());
+  return m.partner.empty() ? !actors::is_other_site(report.partner)
+                           : bare_spelling(m.partner) == bare_spelling(report.partner);
 }
 
 /// Matches the rows of one lot with its reports. A report accounts for no more than its quantity.
@@ -55,8 +74,9 @@ class late_row_matcher {
  public:
   using row_list = std::vector<const movement*>;
 
-  late_row_matcher(std::vector<stock_report> reports, const table_periods& periods)
-      : reports_(std::move(reports)), periods_(periods) {
+  late_row_matcher(std::vector<stock_report> reports, const table_periods& periods,
+                   const order_outputs& made)
+      : reports_(std::move(reports)), periods_(periods), made_(made) {
     std::erase_if(reports_, [](const stock_report& one) { return !one.is_repeatable; });
   }
 
@@ -65,9 +85,13 @@ class late_row_matcher {
     cancel_reversals(rows);
     std::erase_if(rows, [this](const movement* m) { return take_named(*m); });
     std::erase_if(rows, [this](const movement* m) { return take_equal(*m); });
-    std::map<std::tuple<action, std::string_view, std::string>, row_list> by_destination;
+    std::map<std::tuple<action, std::string_view, std::string_view, std::string_view, std::string>,
+             row_list>
+        by_destination;
     for (const auto* m : rows)
-      by_destination[{m->what, m->output, bare_spelling(m->partner)}].push_back(m);
+      by_destination[{m->what, m->output, m->what == action::issue ? m->reference : "",
+                      m->supplier_lot, bare_spelling(m->partner)}]
+          .push_back(m);
     rows.clear();
     for (const auto& [destination, parts] : by_destination)
       if (!take_total(parts))
@@ -95,7 +119,18 @@ class late_row_matcher {
     for (const auto& one : reversals) rows.push_back(one.second);
   }
 
-  static bool names(const movement& m, const stock_report& report) {
+  /// Whether a recall learns from the report each link, source and recipient that the row has.
+  [[nodiscard]] bool tells_as_much(const stock_report& report, const movement& m) const {
+    if (m.what != report.what && (involves_customer(m.what) || involves_customer(report.what)))
+      return false;
+    if (m.what == action::issue) return has_links_of(m, report, made_);
+    if (report.is_transfer) return actors::is_other_site(m.partner) && report.leaves_plant;
+    if (m.what == action::supplier_return) return true;  // no report names that supplier
+    return has_partner_of(m, report) && (m.supplier_lot.empty() || m.own_number ||
+                                         is_same_number(m.supplier_lot, report.supplier_lot));
+  }
+
+  [[nodiscard]] bool names(const movement& m, const stock_report& report) const {
     return tells_as_much(report, m) &&
            (!m.output.empty() ||
             (m.what == report.what && !m.reference.empty() && m.reference == report.reference));
@@ -159,6 +194,7 @@ class late_row_matcher {
 
   std::vector<stock_report> reports_;  // `change` is the part that no row has taken yet
   const table_periods& periods_;
+  const order_outputs& made_;
 };
 
 const reported_lot& live_lot(const plant_reports& reported, std::string_view id) {
@@ -171,12 +207,14 @@ void check_late_movements(upload& read, const plant_reports& reported) {
   auto rows = read.late_rows;
   std::erase_if(rows, [](const movement& m) { return m.what >= action::stock; });
   const auto periods = periods_of(rows, reported.zone);
+  const auto made = outputs_in(read);
   drop_repeats(rows);
   std::ranges::sort(rows, {}, [](const movement& m) { return std::pair(m.source, m.line); });
   std::map<std::string_view, late_row_matcher::row_list> by_lot;
   for (const auto& m : rows) by_lot[m.lot].push_back(&m);
   for (const auto& [id, own] : by_lot)
-    for (const auto* m : late_row_matcher(live_lot(reported, id).reports, periods).unmatched(own))
+    for (const auto* m :
+         late_row_matcher(live_lot(reported, id).reports, periods, made).unmatched(own))
       read.noted.add(remarks::level::unread, m->source, m->line,
                      "The row is later than the opening stock, so it is not imported, and the "
                      "reports of lot " +

@@ -19,6 +19,7 @@ struct stock_report {
   bool follows_equal_row = false;         // the lot already had an imported row like it
   bool is_sum = false;                    // of the reports that retention has removed
   bool is_transfer = false;               // a departure to another lot or plant
+  bool leaves_plant = false;              // of a transfer
 };
 
 [[nodiscard]] inline timestamp earliest_of(const stock_report& one) {

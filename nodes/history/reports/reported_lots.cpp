@@ -72,6 +72,14 @@ class lot_report_reader {
     if (const auto start = start_of_day(date, zone_)) last.earliest = *start;
   }
 
+  void complete_receipts(const batch::SupplierLotAddedT& source) {
+    for (auto& one : reports_) {
+      if (one.what != action::receipt || !one.supplier_lot.empty()) continue;
+      one.supplier_lot = source.supplier_lot;
+      if (one.partner.empty()) one.partner = source.supplier;
+    }
+  }
+
   void take_arrival(batch::Event type, const event_view& v) {
     if (type == batch::Event::Received) {
       const auto e = unpack_table<batch::ReceivedT>(v.body);
@@ -84,6 +92,8 @@ class lot_report_reader {
       added.partner = e.customer_return ? e.customer : e.supplier;
       added.supplier_lot = e.supplier_lot;
       note_posting_date(e.posting_date);
+    } else if (type == batch::Event::SupplierLotAdded) {
+      complete_receipts(unpack_table<batch::SupplierLotAddedT>(v.body));
     } else if (type == batch::Event::ReceiptReversed) {
       const auto e = unpack_table<batch::ReceiptReversedT>(v.body);
       add_reversal(actors::key_of("receipt", e.receipt), -e.quantity, v.stamp);
@@ -133,7 +143,9 @@ class lot_report_reader {
     } else if (type == batch::Event::StockSent) {
       const auto e = unpack_table<batch::StockSentT>(v.body);
       by_key_[actors::key_of("post", e.transit->posting)] = reports_.size();
-      add(action::departure, -e.transit->quantity, v.stamp).is_transfer = true;
+      auto& added = add(action::departure, -e.transit->quantity, v.stamp);
+      added.is_transfer = true;
+      added.leaves_plant = !e.transit->plant.empty() && e.transit->plant != view_.where.plant;
     } else if (type == batch::Event::SendingRefused) {
       const auto key = actors::key_of("post", unpack_table<batch::SendingRefusedT>(v.body).posting);
       if (const auto sent = by_key_.find(key); sent != by_key_.end())
