@@ -225,6 +225,7 @@ class Recount(Case):
         self.cluster.must("erp", self.plant, "batches/B/receive",
                           {"material": "BUN", "quantity": "700", "unit": "EA", "opening_stock": True})
         self.cluster.commission("depot")
+        self.cluster.must("erp", "depot", "materials/BUN/define", {"revision": "A", "base_unit": "EA"})
         self.cluster.must("erp", self.plant, "batches/B/transfer-plant", {"posting": "P", "plant": "depot", "quantity": "50", "unit": "EA"})
         self.report("ship", 200, name="D1")
         self.report("receive", 100)
@@ -304,7 +305,7 @@ class Recount(Case):
                           {"file": {"name": "stock.csv", "content": "stock", "accepted": 1}})
         self.cluster.must("erp", self.plant, "batches/B/receive",
                           {"material": "BUN", "quantity": "700", "unit": "EA", "opening_stock": True})
-        self.create()
+        self.create(occurred_at=now().isoformat())
 
     def test_a_late_release_offsets_only_an_earlier_stop(self):
         self.onboard()
