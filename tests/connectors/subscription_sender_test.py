@@ -197,6 +197,17 @@ class Responses(Hook, unittest.TestCase):
         self.assertEqual([len(one.json) for one in self.taken], [1, 1])
         self.assertEqual(len({one.headers["webhook-id"] for one in self.receiver.requests}), 2)
 
+    def test_a_repeated_batch_keeps_its_id_if_it_was_gathered_from_several_pages(self):
+        responses = iter([None])
+        self.listen(lambda _: next(responses, (200, {})), mapping=LOTS, batch="10", page_size="5", gather_ms="3000")
+        self.receive(f"{self.name}-1")
+        for number in range(6):
+            self.must("erp", f"materials/OTHER-{number}/define", revision="A", base_unit="EA")
+        self.receive(f"{self.name}-2")
+        eventually("both lots have arrived", lambda: sum(len(one.json) for one in list(self.taken)) >= 2)
+        lost, repeated = self.receiver.requests[:2]
+        self.assertEqual((repeated.headers["webhook-id"], repeated.json), (lost.headers["webhook-id"], lost.json))
+
     def assert_pauses(self, response, text):
         """A second subscription, whose receiver asks for no pause, shows that time has passed."""
         self.listen(lambda request: (503, {}) if request.path == "/clock" else response, mapping=LOTS)

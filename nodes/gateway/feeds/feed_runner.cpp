@@ -98,7 +98,7 @@ result<bool> feed_runner::advance() {
   must_save_ |= cursor_.at.index > saved_index_ + unsaved_entries_max;
   if (must_save_ && steady::now() >= next_save_)
     if (outcome = save(); !outcome) return outcome.error();
-  note_success();
+  if (!gathered_) note_success();
   return copy->is_running || !page || !page->at_head || read_to() != page->end;
 }
 
@@ -273,9 +273,9 @@ result<void> feed_runner::forward(const page_view& page) {
   }
   const bool is_full = std::ssize(events) >= feed_.settings.integer("page_size");
   gathered_ = {std::move(events), std::move(changes), to, since};
-  // A failed write is repeated at once, because waiting would look like a success.
-  const bool is_due =
-      failures_ > 0 || is_failure_reported_ || steady::now() >= since + feed_.wishes.gather;
+  // A failed write is repeated without the wait, which would look like a success. It must first
+  // have all its events again, because a shorter batch would get another id.
+  const bool is_due = has_failed() ? page.at_head : steady::now() >= since + feed_.wishes.gather;
   return is_full || is_due ? write_gathered() : result<void>();
 }
 

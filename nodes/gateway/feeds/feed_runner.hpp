@@ -48,6 +48,7 @@ class feed_runner {
   result<void> jump(position to, bool is_gap);
   result<void> write(connectors::feed_batch& batch, position to);
   result<void> save();
+  [[nodiscard]] bool has_failed() const { return failures_ > 0 || is_failure_reported_; }
   void note_success();
   void note_failure(const error& why);
 
