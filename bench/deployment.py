@@ -74,10 +74,13 @@ class Deployment:
 
         eventually("every replica has stored a checkpoint", stored)
 
-    def metric(self, name: str) -> int:
-        """The sum over all nodes and labels."""
+    def metrics(self, *names: str) -> list[int]:
+        """The sums over all nodes and labels. One request serves all names, because rendering the page costs the nodes processor time."""
         text = "\n".join(node.request("GET", "/metrics").body.decode() for node in self.cluster.nodes)
-        return sum(map(int, re.findall(rf"^millrace_{name}(?:{{.*}})? (\d+)", text, re.M)))
+        return [sum(map(int, re.findall(rf"^millrace_{name}(?:{{.*}})? (\d+)", text, re.M))) for name in names]
+
+    def metric(self, name: str) -> int:
+        return self.metrics(name)[0]
 
     def commands_received(self) -> int:
         return self.metric("command_outcomes_total" if self.setup.via == "http" else "client_port_commands_total")
@@ -85,9 +88,8 @@ class Deployment:
     def drain(self) -> None:
         """Waits until the outboxes are empty and the plants write no more entries."""
         def idle() -> bool:
-            applied = self.metric("plant_applied_index")
-            return self.metric("outbox_depth") + self.metric("plant_commands_in_flight") == 0 \
-                and applied == self.metric("plant_applied_index")
+            applied, *waiting = self.metrics("plant_applied_index", "outbox_depth", "plant_commands_in_flight")
+            return not any(waiting) and applied == self.metric("plant_applied_index")
 
         eventually("all deliveries are acknowledged", idle)
 

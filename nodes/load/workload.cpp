@@ -59,6 +59,8 @@ std::string operation_id(std::uint32_t position) {
   return std::to_string(10'000 + 10 * (position + 1)).substr(1);
 }
 
+std::string part_id(std::uint32_t position) { return "PART-" + std::to_string(position + 1); }
+
 std::string material_json(const options& o) {
   json_text out;
   out.open('{').pair("revision", "A").pair("base_unit", "EA").key("routing").open('[');
@@ -71,12 +73,23 @@ std::string material_json(const options& o) {
   out.close(']').key("components").open('[');
   for (std::uint32_t i = 0; i < o.components; ++i)
     out.open('{')
-        .pair("material", "PART-" + std::to_string(i + 1))
-        .pair("quantity", "2")
+        .pair("material", part_id(i))
+        .pair("quantity", "0.001")
         .pair("unit", "EA")
         .pair("operation", operation_id(i % o.operations))
         .close('}');
   return out.close(']').close('}').take();
+}
+
+/// An order that lacks a component would check the stock again and again during the measurement.
+result<void> stock_part(http_connection& to, const workload& w, const std::string& base,
+                        const std::string& part) {
+  if (auto r = post(to, w, base + "/materials/" + part + "/define", "erp",
+                    R"({"revision":"A","base_unit":"EA"})");
+      !r)
+    return r;
+  return post(to, w, base + "/batches/" + part + "-" + w.settings().run + "/receive", "erp",
+              R"({"material":")" + part + R"(","quantity":"100000000000","unit":"EA"})");
 }
 
 result<void> prepare_plant(http_connection& to, const workload& w, const std::string& plant) {
@@ -85,6 +98,8 @@ result<void> prepare_plant(http_connection& to, const workload& w, const std::st
                     R"({"region":"eu","time_zone":"Europe/Berlin"})");
       !r)
     return r;
+  for (std::uint32_t i = 0; i < w.settings().components; ++i)
+    if (auto r = stock_part(to, w, base, part_id(i)); !r) return r;
   return post(to, w, base + "/materials/" + std::string(material_id) + "/define", "erp",
               material_json(w.settings()));
 }
