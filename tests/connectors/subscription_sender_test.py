@@ -197,16 +197,25 @@ class Responses(Hook, unittest.TestCase):
         self.assertEqual([len(one.json) for one in self.taken], [1, 1])
         self.assertEqual(len({one.headers["webhook-id"] for one in self.receiver.requests}), 2)
 
-    def test_a_repeated_batch_keeps_its_id_if_it_was_gathered_from_several_pages(self):
+    def assert_gathered_batch_is_repeated(self, lots_before, other_events, lots_after):
         responses = iter([None])
         self.listen(lambda _: next(responses, (200, {})), mapping=LOTS, batch="10", page_size="5", gather_ms="3000")
-        self.receive(f"{self.name}-1")
-        for number in range(6):
-            self.must("erp", f"materials/OTHER-{number}/define", revision="A", base_unit="EA")
-        self.receive(f"{self.name}-2")
-        eventually("both lots have arrived", lambda: sum(len(one.json) for one in list(self.taken)) >= 2)
+        for number in range(lots_before):
+            self.receive(f"{self.name}-A{number}")
+        for number in range(other_events):
+            self.must("erp", f"materials/{self.name}-{number}/define", revision="A", base_unit="EA")
+        for number in range(lots_after):
+            self.receive(f"{self.name}-B{number}")
+        eventually("all lots have arrived", lambda: sum(len(one.json) for one in list(self.taken)) >= lots_before + lots_after)
         lost, repeated = self.receiver.requests[:2]
         self.assertEqual((repeated.headers["webhook-id"], repeated.json), (lost.headers["webhook-id"], lost.json))
+        self.assertLessEqual(max(len(one.json) for one in self.taken), 5)
+
+    def test_a_repeated_batch_keeps_its_id_if_it_was_gathered_from_several_pages(self):
+        self.assert_gathered_batch_is_repeated(1, 6, 1)
+
+    def test_a_repeated_batch_keeps_its_id_if_it_became_full_within_a_page(self):
+        self.assert_gathered_batch_is_repeated(4, 1, 8)
 
     def assert_pauses(self, response, text):
         """A second subscription, whose receiver asks for no pause, shows that time has passed."""

@@ -247,16 +247,19 @@ result<bool> feed_runner::is_current() {
   return stored != nullptr && stored->revision == revision();
 }
 
-/// Stops before an event of another generation.
+/// Stops before an event of another generation, and at exactly `page_size` events, so that a repeat
+/// ends at the same one.
 result<void> feed_runner::forward(const page_view& page) {
   auto to = read_to();
   const auto since = gathered_ ? gathered_->since : steady::now();
   auto events = gathered_ ? std::move(gathered_->events) : pending_events();
   auto changes = gathered_ ? std::move(gathered_->changes) : connectors::feed_changes();
   bool is_worth_saving = false;
+  const auto size_max = feed_.settings.integer("page_size");
+  const auto is_full = [&] { return std::ssize(events) >= size_max; };
   for (const auto* shared : page.events) {
     const auto& event = *shared;
-    if (event.generation != to.generation) break;
+    if (event.generation != to.generation || is_full()) break;
     to = position_of(event);
     is_worth_saving |= event.kind != bindings::input_kind;
     if (event.type == "platform.input.record_settled.v1" &&
@@ -265,18 +268,18 @@ result<void> feed_runner::forward(const page_view& page) {
     if (feed_.filter.follows(event)) changes[{event.kind, event.id}].insert(event.type);
     if (feed_.filter.passes(event)) events.add(event, sink_->replacement_key(event));
   }
-  if (page.end.generation == to.generation) to = page.end;
+  if (page.end.generation == to.generation && !is_full()) to = page.end;
   if (events.size() == 0 && changes.empty()) {
     cursor_.at = to;
     must_save_ |= is_worth_saving;
     return {};
   }
-  const bool is_full = std::ssize(events) >= feed_.settings.integer("page_size");
-  gathered_ = {std::move(events), std::move(changes), to, since};
   // A failed write is repeated without the wait, which would look like a success. It must first
   // have all its events again, because a shorter batch would get another id.
-  const bool is_due = has_failed() ? page.at_head : steady::now() >= since + feed_.wishes.gather;
-  return is_full || is_due ? write_gathered() : result<void>();
+  const bool is_due =
+      is_full() || steady::now() >= since + feed_.wishes.gather || (has_failed() && page.at_head);
+  gathered_ = {std::move(events), std::move(changes), to, since};
+  return is_due ? write_gathered() : result<void>();
 }
 
 result<void> feed_runner::write_gathered() {
