@@ -240,6 +240,7 @@ class Recount(Case):
                 "B,101,100,,,ACME,L-17,": [], "B,101,100,,,ACME,L-41,": [2], "B,101,100,,,OTHER,L-17,": [2],
                 "B,101,60,,,ACME,L-17, B,101,40,,,ACME,L-17,": [], "B,101,60,,,ACME,L-17, B,101,40,,,ACME,L-41,": [2, 3],
                 "B,261,-25,,,,,O1 N,101,25,,,,,O1": [], "B,261,-25,,,,,O1 X,101,25,,,,,O1": [2], "B,261,-25,,,,,O2": [2],
+                "B,101,100,,,ACME,L-41, B,102,-100,,,ACME,L-17, B,101,100,,,ACME,L-17,": [2],
                 "B,653,100,,Kiosk,,,": [2], "B,551,-7,,,,,": [], "B,702,-7,,,,,": []}.items():
             with self.subTest(rows):
                 file = headings + "".join(f"{now().isoformat()},BUN,EA,{row}\n" for row in rows.split())

@@ -105,16 +105,14 @@ class late_row_matcher {
   }
 
   static void cancel_reversals(row_list& rows) {
-    std::multimap<std::tuple<action, std::string_view, std::string_view, std::string_view, decimal>,
-                  const movement*>
-        reversals;
+    const auto facts = [](const movement* m, decimal quantity) {
+      return std::tuple(m->what, m->reference, m->partner, m->supplier_lot, m->output, quantity);
+    };
+    std::multimap<decltype(facts(nullptr, {})), const movement*> reversals;
     for (const auto* m : rows)
-      if (reverses(m))
-        reversals.insert({{m->what, m->reference, m->partner, m->output, -m->quantity}, m});
+      if (reverses(m)) reversals.emplace(facts(m, -m->quantity), m);
     std::erase_if(rows, [&](const movement* m) {
-      return reverses(m) ||
-             !reversals.extract({m->what, m->reference, m->partner, m->output, m->quantity})
-                  .empty();
+      return reverses(m) || !reversals.extract(facts(m, m->quantity)).empty();
     });
     for (const auto& one : reversals) rows.push_back(one.second);
   }

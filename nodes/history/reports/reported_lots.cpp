@@ -124,6 +124,9 @@ class lot_report_reader {
     } else if (type == batch::Event::OutputLinked) {
       const auto e = unpack_table<batch::OutputLinkedT>(v.body);
       outputs_[actors::key_of("use", e.link->order, e.link->report)].push_back(e.link->batch);
+    } else if (type == batch::Event::OutputUnlinked) {
+      const auto e = unpack_table<batch::OutputUnlinkedT>(v.body);
+      std::erase(outputs_[actors::key_of("use", e.order, e.report)], e.batch);
     }
   }
 
