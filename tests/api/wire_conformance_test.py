@@ -117,14 +117,6 @@ class WireConformance(unittest.TestCase):
         def dead_letter():
             return eventually("a delivery is dead", lambda: self.cluster.get("/v1/deadletters?endpoint=erp")["items"])[0]["id"]
 
-        def dead_letters(query):
-            """A list of all plants leaves out a plant whose leader is moving, and names it in `missing`."""
-            def complete():
-                page = self.cluster.get(f"/v1/deadletters?{query}")
-                return None if page.get("missing") else page
-
-            return eventually("every plant has answered", complete)["items"]
-
         self.erp.respond = lambda request: (422 if b'"DEAD"' in request.body else 200, {})
         self.post("batches/DEAD/receive", ONE | {"material": "P"}, "erp")
         self.post("batches/DEAD/place-hold", WHY | {"hold": "H3", "type": "quality"}, "qms")
@@ -133,7 +125,7 @@ class WireConformance(unittest.TestCase):
         letter = dead_letter()
         self.assertEqual([one["id"] for one in self.cluster.get("/v1/deliveries?plant=hamburg&batch=DEAD")["items"]], [letter])
         for query, count in (("endpoint=hamburg~erp&code=422", 1), ("endpoint=mes", 0), ("code=other", 0)):
-            self.assertEqual(len(dead_letters(query)), count, query)
+            self.assertEqual(len(self.cluster.get(f"/v1/deadletters?{query}")["items"]), count, query)
         self.post(f"/v1/deadletters/{letter}/retry")
         eventually("it is dead again", lambda: self.cluster.request("POST", f"/v1/deadletters/{letter}/discard", WHY).status == 200)
         self.post("/v1/endpoints/hamburg/erp/pause", WHY | {"until": "2099-01-01T00:00:00Z", "drain_per_s": 5})

@@ -262,10 +262,19 @@ class Cluster:
         return eventually(f"{method} {path} has a response", attempt)
 
     def get(self, path: str) -> Any:
-        """The JSON document at `path`, or None for 404."""
-        got = self.request("GET", path)
-        assert got.status in (200, 404), f"GET {path}: {got}"
-        return got.json if got.status == 200 else None
+        """The JSON document at `path`, or None for 404.
+
+        A list of all plants leaves out a plant whose leader is moving, and names it in `missing`. While every node runs,
+        that passes, so the read is repeated. For the partial list, use `request`.
+        """
+        def whole() -> list[Any] | None:
+            got = self.request("GET", path)
+            assert got.status in (200, 404), f"GET {path}: {got}"
+            document = got.json if got.status == 200 else None
+            partial = isinstance(document, dict) and document.get("missing")
+            return None if partial and all(node.running for node in self.nodes) else [document]
+
+        return eventually(f"GET {path} covers every plant", whole)[0]
 
     def items(self, path: str, field: str = "items") -> Iterator[Any]:
         """The items of every page of a list. `path` has a query."""
