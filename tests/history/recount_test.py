@@ -221,9 +221,17 @@ class Recount(Case):
         self.upload(IN | file("X:200 Y:150"), "accept=true")
         self.assertIn("history_unread", self.causes())
 
-    def test_a_late_row_needs_a_report_with_its_partner_and_order(self):
+    def open_stock(self):
         self.cluster.must("erp", self.plant, "batches/B/receive",
                           {"material": "BUN", "quantity": "700", "unit": "EA", "opening_stock": True})
+
+    def unread_movements(self, rows):
+        file = "Posting Date,Material,Unit,Batch,Movement Type,Quantity,Reference,Customer,Supplier,Supplier lot,Order\n"
+        file += "".join(f"{now().isoformat()},BUN,EA,{row}\n" for row in rows.split())
+        return sorted(row for level, row, _ in self.remarks({"mb51.csv": file.encode()}) if level == "unread")
+
+    def test_a_late_row_needs_a_report_with_its_partner_and_order(self):
+        self.open_stock()
         self.cluster.commission("depot")
         self.cluster.must("erp", "depot", "materials/BUN/define", {"revision": "A", "base_unit": "EA"})
         self.cluster.must("erp", self.plant, "batches/B/transfer-plant", {"posting": "P", "plant": "depot", "quantity": "50", "unit": "EA"})
@@ -232,7 +240,6 @@ class Recount(Case):
         self.report("use", 25, name="N")
         self.report("scrap", 7)
         self.cluster.must("erp", self.plant, "batches/B/split", {"posting": "S", "batch": "B2", "quantity": "30", "unit": "EA"})
-        headings = "Posting Date,Material,Unit,Batch,Movement Type,Quantity,Reference,Customer,Supplier,Supplier lot,Order\n"
         for rows, unread in {
                 "B,601,-200,D1,Kiosk,,,": [], "B,601,-200,D1,,,,": [], "B,601,-200,D1,Hotel,,,": [2], "B,601,-200,C7,,,,": [2],
                 "B,601,-120,D1,Kiosk,,, B,601,-80,D1,Hotel,,,": [3],
@@ -243,8 +250,27 @@ class Recount(Case):
                 "B,101,100,,,ACME,L-41, B,102,-100,,,ACME,L-17, B,101,100,,,ACME,L-17,": [2],
                 "B,653,100,,Kiosk,,,": [2], "B,551,-7,,,,,": [], "B,702,-7,,,,,": []}.items():
             with self.subTest(rows):
-                file = headings + "".join(f"{now().isoformat()},BUN,EA,{row}\n" for row in rows.split())
-                self.assertEqual(sorted(row for level, row, _ in self.remarks({"mb51.csv": file.encode()}) if level == "unread"), unread)
+                self.assertEqual(self.unread_movements(rows), unread)
+
+    def test_a_late_row_matches_a_supplier_lot_that_was_added(self):
+        self.open_stock()
+        self.report("receive", 100, supplier_lot="")
+        self.assertEqual(self.unread_movements("B,101,100,,,ACME,L-41,"), [2])
+        self.cluster.must("erp", self.plant, "batches/B/add-supplier-lot",
+                          {"supplier_lot": "L-41", "reason": "On the label", "signature": {"meaning": "reported", "reason": "test"}})
+        self.assertEqual([self.unread_movements(f"B,101,100,,,ACME,{lot},") for lot in ("L-41", "L-42")], [[], [2]])
+
+    def test_a_late_use_does_not_match_a_link_that_was_removed(self):
+        self.open_stock()
+        amount, rows = {"material": "BUN", "quantity": "25", "unit": "EA"}, "B,261,-25,,,,,O1 N,101,25,,,,,O1"
+        self.cluster.must("erp", self.plant, "orders/O1/create", amount)
+        self.cluster.must("erp", self.plant, "orders/O1/release")
+        self.cluster.must("mes", self.plant, "orders/O1/report-consumption", amount | {"report": "U", "batch": "B"})
+        self.cluster.must("mes", self.plant, "orders/O1/report-production", {"report": "P", "batch": "N", "quantity": "25", "unit": "EA"})
+        eventually("the use is accounted for", lambda: self.unread_movements(rows) == [])
+        self.cluster.must("mes", self.plant, "orders/O1/reverse-production", {"report": "P", "reason": "Wrong lot"})
+        eventually("it is no longer", lambda: self.unread_movements(rows) == [2])
+        self.assertEqual((self.stock("B"), self.unread_movements("B,261,-25,,,,,O1")), (675, []))
 
     def test_a_later_list_lacks_the_lot(self):
         self.create()
