@@ -271,6 +271,20 @@ class Recount(Case):
         self.cluster.must("mes", self.plant, "orders/O1/reverse-production", {"report": "P", "reason": "Wrong lot"})
         eventually("it is no longer", lambda: self.unread_movements(rows) == [2])
         self.assertEqual((self.stock("B"), self.unread_movements("B,261,-25,,,,,O1")), (675, []))
+        self.cluster.must("mes", self.plant, "orders/O1/report-production", {"report": "Q", "batch": "M", "quantity": "25", "unit": "EA"})
+        eventually("the corrected output accounts for it", lambda: self.unread_movements(f"{rows} N,102,-25,,,,,O1 M,101,25,,,,,O1") == [])
+
+    def test_a_late_reversal_needs_a_reported_correction(self):
+        def unread(*quantities):
+            return self.unread_movements(" ".join(f"B,102,-{one},R{number},,ACME,L-17," for number, one in enumerate(quantities)))
+
+        self.open_stock()
+        self.report("receive", 100, receipt="R")
+        self.assertEqual(unread(100), [2])
+        self.cluster.must("erp", self.plant, "batches/B/reverse-receipt", {"receipt": "R", "reason": "Wrong lot"})
+        self.assertEqual([len(unread(*rows)) for rows in ((100,), (60, 40), (100, 100), (130,))], [0, 0, 1, 1])
+        self.report("count", 130)
+        self.assertEqual(unread(130), [])
 
     def test_a_later_list_lacks_the_lot(self):
         self.create()

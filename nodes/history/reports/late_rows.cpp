@@ -41,11 +41,16 @@ order_outputs outputs_in(const upload& read) {
   std::set<std::string_view> orders;
   for (const auto& m : read.late_rows)
     if (m.what == action::issue && !m.reference.empty()) orders.insert(m.reference);
-  order_outputs out;
+  movements outputs;
   for (const auto* rows : {&read.rows, &read.late_rows})
     for (const auto& m : *rows)
-      if (m.what == action::output && m.quantity.is_positive() && orders.contains(m.reference))
-        out.emplace(m.reference, m.lot);
+      if (m.what == action::output && orders.contains(m.reference)) outputs.push_back(m);
+  drop_repeats(outputs);
+  std::map<std::pair<std::string_view, std::string_view>, decimal> totals;  // net of reversals
+  for (const auto& m : outputs) totals[{m.reference, m.lot}] += m.quantity;
+  order_outputs out;
+  for (const auto& [order_and_lot, total] : totals)
+    if (total.is_positive()) out.insert(order_and_lot);
   return out;
 }
 
@@ -76,9 +81,7 @@ class late_row_matcher {
 
   late_row_matcher(std::vector<stock_report> reports, const table_periods& periods,
                    const order_outputs& made)
-      : reports_(std::move(reports)), periods_(periods), made_(made) {
-    std::erase_if(reports_, [](const stock_report& one) { return !one.is_repeatable; });
-  }
+      : reports_(std::move(reports)), periods_(periods), made_(made) {}
 
   /// The stronger evidence comes first, so that the remark names the right row.
   row_list unmatched(row_list rows) {
@@ -94,8 +97,8 @@ class late_row_matcher {
           .push_back(m);
     rows.clear();
     for (const auto& [destination, parts] : by_destination)
-      if (!take_total(parts))
-        std::ranges::remove_copy_if(parts, std::back_inserter(rows), reverses);
+      if (!take_total(parts)) std::ranges::copy(parts, std::back_inserter(rows));
+    std::erase_if(rows, [this](const movement* m) { return reverses(m) && take_reversal(*m); });
     return rows;
   }
 
@@ -119,6 +122,7 @@ class late_row_matcher {
 
   /// Whether a recall learns from the report each link, source and recipient that the row has.
   [[nodiscard]] bool tells_as_much(const stock_report& report, const movement& m) const {
+    if (!report.is_repeatable) return false;
     if (m.what != report.what && (involves_customer(m.what) || involves_customer(report.what)))
       return false;
     if (m.what == action::issue) return has_links_of(m, report, made_);
@@ -168,6 +172,17 @@ class late_row_matcher {
       return (m.unweighed ? m.what == one.what : one.change == change_by(m)) && may_mean(m, one);
     });
     if (found != reports_.end() && !m.unweighed) found->change = {};
+    return found != reports_.end();
+  }
+
+  /// A reversal adds no link, so it may be a part of any correction of the stock since about then.
+  bool take_reversal(const movement& m) {
+    const auto wanted = change_by(m);
+    const auto found = std::ranges::find_if(reports_, [&](const stock_report& one) {
+      return one.what == action::count && (m.at < one.at || is_near(m, one)) &&
+             (wanted.is_negative() ? one.change <= wanted : one.change >= wanted);
+    });
+    if (found != reports_.end()) found->change -= wanted;
     return found != reports_.end();
   }
 
