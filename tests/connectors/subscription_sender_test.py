@@ -135,6 +135,16 @@ class Responses(Hook, unittest.TestCase):
         self.receive(self.name)
         self.assertIn("HTML page", self.error())
 
+    def test_a_failure_is_reported_if_the_retry_starts_with_a_page_that_has_no_message(self):
+        is_down = True
+        self.listen(lambda _: (503 if is_down else 200, {}), mapping=LOTS, page_size="1")
+        self.receive(self.name)
+        self.assertIn("HTTP 503", self.error())
+        is_down = False
+        self.wait_caught_up()
+        self.assertEqual(self.lots(), [self.name])
+        eventually("the failure has ended", lambda: not self.status().get("error"))
+
     def test_a_server_error_sets_a_message_aside_only_while_others_pass(self):
         failing = [self.name]
         self.listen(lambda request: (500 if request.json["lot"].startswith(tuple(failing)) else 200, {}), mapping=LOTS)
@@ -196,6 +206,18 @@ class Responses(Hook, unittest.TestCase):
         self.wait_caught_up()
         self.assertEqual([len(one.json) for one in self.taken], [1, 1])
         self.assertEqual(len({one.headers["webhook-id"] for one in self.receiver.requests}), 2)
+
+    def test_a_repeated_batch_keeps_its_id_if_it_filled_a_page(self):
+        responses = iter([None])
+        self.listen(lambda _: next(responses, (200, {})), mapping=LOTS, batch="4", page_size="4", poll_interval_ms="100")
+        time.sleep(1)  # the feed passes the event of its last save, without saving again
+        body = {"material": "M", "quantity": "10", "unit": "EA"}
+        self.cluster.must("erp", self.plant, "commands", [
+            {"address": f"batch/{self.name}-{n}", "command": "receive", "idempotency_key": f"{self.name}-{n}", "body": body}
+            for n in range(4)])
+        eventually("all lots have arrived", lambda: sum(len(one.json) for one in list(self.taken)) >= 4)
+        lost, repeated = self.receiver.requests[:2]
+        self.assertEqual((repeated.headers["webhook-id"], repeated.json), (lost.headers["webhook-id"], lost.json))
 
     def assert_gathered_batch_is_repeated(self, lots_before, other_events, lots_after):
         responses = iter([None])

@@ -323,7 +323,12 @@ result<void> feed_runner::jump(position to, bool is_gap) {
 
 result<void> feed_runner::write(connectors::feed_batch& batch, position to) {
   batch.position = to.text();
-  if (auto written = sink_->write(batch); !written) return written;
+  if (auto written = sink_->write(batch); !written) {
+    // The retry starts at the saved cursor. From an earlier one, its pages would end elsewhere, so
+    // a batch could get another id, and an empty page would count as a success.
+    must_save_ |= failures_ == 0;
+    return written;
+  }
   cursor_.written = cursor_.at = to;
   cursor_.group_ends.clear();
   // A repeat would send what an operator has retried or discarded since.
