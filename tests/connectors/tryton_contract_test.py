@@ -20,9 +20,12 @@ class ReplayingProxy(FaultProxy):
         self.products, self.replays = {}, []
         self.after_draft = []  # each is called once, with the ids of a new move
         self.search_errors = []  # each replaces one response to a delivery's search for its drafts
+        self.create_errors = []  # each replaces one creation of a move
         super().__init__(target, lambda request: request.json["method"] == "model.stock.move.do")
 
     def forward(self, request):
+        if self.create_errors and b"model.stock.move.create" in request.body:
+            return 200, {"id": 1, "error": ["UserError", [self.create_errors.pop(), ""]]}, {}
         response = super().forward(request)
         if self.search_errors and all(word in request.body for word in (b"stock.move.search_read", b'"draft"', b'"create_uid"')):
             return 200, {"id": 1, "error": ["UserError", [self.search_errors.pop(), ""]]}, response[2]
@@ -89,6 +92,9 @@ class Tryton(OutputContract, QuietInputContract, unittest.TestCase):
 
     def test_a_search_that_meets_a_deleted_move_is_repeated(self):
         self.assert_survives(self.proxy.search_errors, "The record no longer exists.")
+
+    def test_any_call_that_meets_a_deleted_move_is_repeated(self):
+        self.assert_survives(self.proxy.create_errors, """You are trying to read records "13" of "Stock Move" that don't exist anymore.""")
 
 
 if __name__ == "__main__":

@@ -18,6 +18,7 @@ PARSERS = {
     "nodes/adapters/rest/rest_message.cpp": "other systems' error texts",
     "nodes/adapters/rest/web_page.hpp": "the start of an HTML page",
     "nodes/adapters/sql/database.hpp": "libpq's messages",
+    "nodes/adapters/tryton/session.cpp": "Tryton's message for a deleted record",
     "nodes/gateway/domain/read_group.cpp": "the errors of released nodes",
     "schemas/splitgen.cpp": "generated C++",
 }

@@ -28,6 +28,9 @@ bool is_conflict(std::string_view reported) {
       [&](const char* start) { return reported.starts_with(start); });
 }
 
+/// Tryton has no code for this error. It is a conflict, because the next attempt searches again.
+bool names_deleted_record(std::string_view message) { return message.ends_with("exist anymore."); }
+
 }  // namespace
 
 session::session(endpoint_context endpoint, std::shared_ptr<guarded_client> client)
@@ -117,10 +120,13 @@ void session::resolve_site() {
 
 void session::fail_with(const json_value& reported) {
   const auto type = text_at(reported, "/0");
-  if (type == "UserError")
-    fail(fault::rejected, "Tryton: " + text_at(reported, "/1/0"));
-  else if (is_conflict(type))
+  const auto message = text_at(reported, "/1/0");
+  const bool is_deleted = names_deleted_record(message);
+  if (is_deleted) site_.warehouse = 0;  // it may be one of the site's locations
+  if (is_conflict(type) || is_deleted)
     fail_by_conflict();
+  else if (type == "UserError")
+    fail(fault::rejected, "Tryton: " + message);
   else
     fail(fault::server, "Tryton failed: " + type);
 }
@@ -133,7 +139,7 @@ void session::confirm_warning(const std::string& name) {
 
 json_value session::call(std::string_view method, json_value params, json_value context) {
   if (site_.company != 0) context.set("company", site_.company);
-  context.set("language", "en");  // unit symbols are translated
+  context.set("language", "en");  // unit symbols and errors are translated
   if (!context.has("active_test")) context.set("active_test", false);
   params.push(std::move(context));
   for (int round = 0; round < rounds_per_call_max && ok(); ++round) {
@@ -158,7 +164,8 @@ rows session::page(std::string_view model, const json_value& domain, std::string
                 list(domain, 0, limit, list(list("id", "ASC")), words_of(fields)), context);
   };
   auto found = search();
-  // Tryton searches first and then reads. It rejects the call if a record is deleted in between.
+  // Tryton searches first and then reads. If a record is deleted in between, it may blame an access
+  // rule.
   if (take_rejection()) found = search();
   if (!found.is_array()) fail(fault::unreachable, "Tryton did not return a list of records.");
   return found.items();
