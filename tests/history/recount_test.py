@@ -283,8 +283,8 @@ class Recount(Case):
         self.assertEqual(unread(100), [2])
         self.cluster.must("erp", self.plant, "batches/B/reverse-receipt", {"receipt": "R", "reason": "Wrong lot"})
         self.assertEqual([len(unread(*rows)) for rows in ((100,), (60, 40), (100, 100), (130,))], [0, 0, 1, 1])
-        self.report("count", 130)
-        self.assertEqual(unread(130), [])
+        self.report("count", 60)
+        self.assertEqual([len(unread(*rows)) for rows in ((130,), (60, 100), (100, 60), (100, 100))], [0, 0, 0, 1])
 
     def test_a_later_list_lacks_the_lot(self):
         self.create()

@@ -148,13 +148,14 @@ class late_row_matcher {
            report.at >= from && earliest_of(report) < until;
   }
 
-  /// A row may be a part of the reports that it names.
-  bool take_named(const movement& m) {
+  /// Takes the row's quantity from the chosen reports, if together they have that much.
+  template <class Predicate>
+  bool take_part(const movement& m, Predicate is_chosen) {
     if (m.unweighed) return false;
     auto rest = change_by(m);
     std::vector<stock_report*> used_up;
     for (auto& one : reports_) {
-      if (!names(m, one) || one.change.is_negative() != rest.is_negative()) continue;
+      if (!is_chosen(one) || one.change.is_negative() != rest.is_negative()) continue;
       if (rest.is_negative() ? one.change <= rest : one.change >= rest) {
         one.change -= rest;
         for (auto* other : used_up) other->change = {};
@@ -164,6 +165,11 @@ class late_row_matcher {
       used_up.push_back(&one);
     }
     return false;
+  }
+
+  /// A row may be a part of the reports that it names.
+  bool take_named(const movement& m) {
+    return take_part(m, [&](const stock_report& one) { return names(m, one); });
   }
 
   bool take_equal(const movement& m) {
@@ -177,13 +183,9 @@ class late_row_matcher {
 
   /// A reversal adds no link, so it may be a part of any correction of the stock since about then.
   bool take_reversal(const movement& m) {
-    const auto wanted = change_by(m);
-    const auto found = std::ranges::find_if(reports_, [&](const stock_report& one) {
-      return one.what == action::count && (m.at < one.at || is_near(m, one)) &&
-             (wanted.is_negative() ? one.change <= wanted : one.change >= wanted);
+    return take_part(m, [&](const stock_report& one) {
+      return one.what == action::count && (m.at < one.at || is_near(m, one));
     });
-    if (found != reports_.end()) found->change -= wanted;
-    return found != reports_.end();
   }
 
   /// Systems split and number their postings differently, so equal totals are enough.
