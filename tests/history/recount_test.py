@@ -225,9 +225,9 @@ class Recount(Case):
         self.cluster.must("erp", self.plant, "batches/B/receive",
                           {"material": "BUN", "quantity": "700", "unit": "EA", "opening_stock": True})
 
-    def unread_movements(self, rows):
+    def unread_movements(self, rows, at=None):
         file = "Posting Date,Material,Unit,Batch,Movement Type,Quantity,Reference,Customer,Supplier,Supplier lot,Order\n"
-        file += "".join(f"{now().isoformat()},BUN,EA,{row}\n" for row in rows.split())
+        file += "".join(f"{(at or now()).isoformat()},BUN,EA,{row}\n" for row in rows.split())
         return sorted(row for level, row, _ in self.remarks({"mb51.csv": file.encode()}) if level == "unread")
 
     def test_a_late_row_needs_a_report_with_its_partner_and_order(self):
@@ -247,7 +247,7 @@ class Recount(Case):
                 "B,101,100,,,ACME,L-17,": [], "B,101,100,,,ACME,L-41,": [2], "B,101,100,,,OTHER,L-17,": [2],
                 "B,101,60,,,ACME,L-17, B,101,40,,,ACME,L-17,": [], "B,101,60,,,ACME,L-17, B,101,40,,,ACME,L-41,": [2, 3],
                 "B,261,-25,,,,,O1 N,101,25,,,,,O1": [], "B,261,-25,,,,,O1 X,101,25,,,,,O1": [2], "B,261,-25,,,,,O2": [2],
-                "B,101,100,,,ACME,L-41, B,102,-100,,,ACME,L-17, B,101,100,,,ACME,L-17,": [2],
+                "B,101,100,,,ACME,L-41, B,102,-100,,,ACME,L-17, B,101,100,,,ACME,L-17,": [2, 3],
                 "B,653,100,,Kiosk,,,": [2], "B,551,-7,,,,,": [], "B,702,-7,,,,,": []}.items():
             with self.subTest(rows):
                 self.assertEqual(self.unread_movements(rows), unread)
@@ -285,6 +285,75 @@ class Recount(Case):
         self.assertEqual([len(unread(*rows)) for rows in ((100,), (60, 40), (100, 100), (130,))], [0, 0, 1, 1])
         self.report("count", 60)
         self.assertEqual([len(unread(*rows)) for rows in ((130,), (60, 100), (100, 60), (100, 100))], [0, 0, 0, 1])
+
+    def reverse_receipt(self, receipt):
+        self.cluster.must("erp", self.plant, "batches/B/reverse-receipt", {"receipt": receipt, "reason": "Wrong lot"})
+
+    def test_a_reported_row_does_not_cancel_its_unreported_reversal(self):
+        def pair(document):
+            return f"B,101,100,{document},,ACME,L-17, B,102,-100,{document},,ACME,L-17,"
+
+        self.open_stock()
+        self.assertEqual(self.unread_movements(pair("R1")), [])
+        for name in "R1", "R2":
+            self.report("receive", 100, receipt=name, document=name)
+        self.assertEqual([self.unread_movements(pair(document)) for document in ("R1", "")], [[3], [3]])
+        self.reverse_receipt("R1")
+        self.assertEqual(self.unread_movements(pair("R1")), [])
+        self.assertEqual(self.unread_movements(f"{pair('R2')} {pair('R1')}"), [3])
+        self.assertEqual(self.unread_movements(f"{pair('X1')} {pair('X2')}"), [5])
+        for document in "R1", "":
+            self.assertEqual(self.unread_movements(f"{pair(document)} B,102,-100,R2,,ACME,L-17,"), [4])
+
+    def test_a_shipment_of_an_earlier_export_may_be_cancelled_and_posted_again(self):
+        self.ship(name="D1")
+        self.open_stock()
+        self.assertEqual(self.unread_movements("B,602,200,D1,Kiosk,,, B,601,-200,D1,Kiosk,,,"), [])
+
+    def test_a_shipment_accounts_for_a_reversed_return_that_names_it(self):
+        self.open_stock()
+        self.report("ship", 10, name="D1")
+        self.report("return", 6)
+        self.report("return", 4)
+        rows, at = "B,651,10,C1,Kiosk,,, B,652,-10,C1,Kiosk,,,", now()
+        self.assertEqual([self.unread_movements(rows.replace("C1", name), at) for name in ("C1", "D1")], [[3], [3]])
+        self.report("ship", 10, name="C1")
+        self.assertEqual(self.unread_movements(rows, at), [])
+
+    def test_another_reversal_does_not_account_for_a_return_that_stands(self):
+        self.ship()
+        self.open_stock()
+        self.report("return", 100, receipt="WRONG", document="C1")
+        self.reverse_receipt("WRONG")
+        self.report("return", 10, document="C1", occurred_at=f"{DAY}T12:00:00Z")
+        self.assertEqual(self.unread_movements("B,651,10,C1,Kiosk,,, B,652,-10,C1,Kiosk,,,"), [3])
+        self.assertEqual(self.unread_movements("B,651,100,C1,Kiosk,,, B,652,-100,C1,Kiosk,,, B,651,10,C1,Kiosk,,,"), [])
+
+    def test_a_use_that_was_partly_returned_accounts_for_its_row(self):
+        self.open_stock()
+        amount = {"material": "BUN", "quantity": "25", "unit": "EA"}
+        self.cluster.must("erp", self.plant, "orders/O1/create", amount)
+        self.cluster.must("erp", self.plant, "orders/O1/release")
+        self.cluster.must("mes", self.plant, "orders/O1/report-consumption", amount | {"report": "U", "batch": "B"})
+        self.cluster.must("mes", self.plant, "orders/O1/return-consumption",
+                          {"report": "V", "consumption": "U", "quantity": "5", "unit": "EA"})
+        eventually("the lot has the rest again", lambda: self.stock("B") == 680)
+        self.assertEqual([self.unread_movements(f"B,261,-25,,,,,O1 B,262,{back},,,,,O1") for back in (5, 25)], [[], [3]])
+
+    def test_a_reversed_return_needs_the_reversal_of_that_customers_return(self):
+        self.open_stock()
+        self.report("ship", 10)
+        self.report("return", 10, receipt="R")
+        self.report("count", 10)
+        self.assertEqual(self.unread_movements("B,652,-10,,Kiosk,,,"), [2])
+        self.reverse_receipt("R")
+        self.assertEqual([self.unread_movements(f"B,652,-10,,{name},,,") for name in ("Kiosk", "Hotel")], [[], [2]])
+
+    def test_stock_from_another_lot_is_no_reversal(self):
+        self.open_stock()
+        self.cluster.must("erp", self.plant, "batches/B/split", {"posting": "S", "batch": "B2", "quantity": "50", "unit": "EA"})
+        self.cluster.must("erp", self.plant, "batches/B2/merge", {"posting": "M", "batch": "B", "quantity": "50", "unit": "EA"})
+        self.assertEqual((self.stock("B"), self.unread_movements("B,552,50,,,,,")), (700, [2]))
 
     def test_a_later_list_lacks_the_lot(self):
         self.create()

@@ -74,6 +74,30 @@ bool has_partner_of(const movement& m, const stock_report& report) {
                            : bare_spelling(m.partner) == bare_spelling(report.partner);
 }
 
+/// Whether the report reverses the row's kind of movement, with the row's customer or supplier.
+bool is_like_reversal(const stock_report& report, const movement& reversal) {
+  return report.reverses && report.reverses->what == reversal.what &&
+         (reversal.partner.empty() ||
+          bare_spelling(reversal.partner) == bare_spelling(report.reverses->partner));
+}
+
+/// Most reversals only narrow a recall, so it is enough that the stock was corrected. A reversed
+/// return puts the goods back at the customer, which a count does not tell.
+bool corrects_as_much(const stock_report& report, const movement& reversal) {
+  if (reversal.what != action::customer_return)
+    return report.reverses || report.is_sum ||
+           (report.what == action::count && report.is_repeatable);
+  return is_like_reversal(report, reversal) ||
+         (report.what == action::departure && report.is_repeatable && report.at >= reversal.at &&
+          !reversal.reference.empty() && report.reference == reversal.reference &&
+          has_partner_of(reversal, report));
+}
+
+bool has_reference_of(const stock_report& report, const movement& reversal) {
+  return is_like_reversal(report, reversal) && !reversal.reference.empty() &&
+         report.reverses->reference == reversal.reference;
+}
+
 /// Matches the rows of one lot with its reports. A report accounts for no more than its quantity.
 class late_row_matcher {
  public:
@@ -85,7 +109,25 @@ class late_row_matcher {
 
   /// The stronger evidence comes first, so that the remark names the right row.
   row_list unmatched(row_list rows) {
-    cancel_reversals(rows);
+    auto pairs = extract_reversed(rows);
+    rows = without_report(std::move(rows));
+    const auto match_reversals = [&](reversal_test test) {
+      std::erase_if(rows,
+                    [&](const movement* m) { return reverses(m) && take_reversal(*m, test); });
+    };
+    match_reversals(has_reference_of);
+    for (const auto test : {has_reference_of, is_like_reversal})
+      std::erase_if(pairs, [&](const auto& pair) { return take_reversal(*pair.second, test); });
+    std::ranges::copy(reversals_of_standing_reports(pairs), std::back_inserter(rows));
+    match_reversals(corrects_as_much);
+    return rows;
+  }
+
+ private:
+  using row_pairs = std::vector<std::pair<const movement*, const movement*>>;
+  using reversal_test = bool (*)(const stock_report&, const movement&);
+
+  row_list without_report(row_list rows) {
     std::erase_if(rows, [this](const movement* m) { return take_named(*m); });
     std::erase_if(rows, [this](const movement* m) { return take_equal(*m); });
     std::map<std::tuple<action, std::string_view, std::string_view, std::string_view, std::string>,
@@ -98,31 +140,58 @@ class late_row_matcher {
     rows.clear();
     for (const auto& [destination, parts] : by_destination)
       if (!take_total(parts)) std::ranges::copy(parts, std::back_inserter(rows));
-    std::erase_if(rows, [this](const movement* m) { return reverses(m) && take_reversal(*m); });
     return rows;
   }
 
- private:
+  /// A row and its reversal need no report. But if a report of the row stands, the reversal needs
+  /// one too. Reports from before the tables begin belong to an earlier export. That is not
+  /// assumed of a return, because a wrong guess would hide goods at a customer.
+  row_list reversals_of_standing_reports(const row_pairs& pairs) {
+    if (pairs.empty()) return {};
+    row_list originals, out;
+    auto from = pairs.front().first->at;
+    for (const auto& [original, reversal] : pairs) {
+      originals.push_back(original);
+      from = std::min(from, periods_.at(original->source).first);
+    }
+    auto recent = reports_;
+    std::erase_if(recent, [from](const stock_report& one) {
+      return one.at < from && one.what != action::customer_return;
+    });
+    auto unreported =
+        late_row_matcher(std::move(recent), periods_, made_).without_report(std::move(originals));
+    std::ranges::sort(unreported);
+    for (const auto& [original, reversal] : pairs)
+      if (!std::ranges::binary_search(unreported, original)) out.push_back(reversal);
+    return out;
+  }
+
   static bool reverses(const movement* m) {
     return m->what < action::count && m->quantity.is_negative();
   }
 
-  static void cancel_reversals(row_list& rows) {
+  /// Removes the rows that have an equal reversal, and returns each with that reversal.
+  static row_pairs extract_reversed(row_list& rows) {
     const auto facts = [](const movement* m, decimal quantity) {
       return std::tuple(m->what, m->reference, m->partner, m->supplier_lot, m->output, quantity);
     };
     std::multimap<decltype(facts(nullptr, {})), const movement*> reversals;
     for (const auto* m : rows)
       if (reverses(m)) reversals.emplace(facts(m, -m->quantity), m);
+    row_pairs pairs;
     std::erase_if(rows, [&](const movement* m) {
-      return reverses(m) || !reversals.extract(facts(m, m->quantity)).empty();
+      if (reverses(m)) return true;
+      const auto reversal = reversals.extract(facts(m, m->quantity));
+      if (reversal) pairs.emplace_back(m, reversal.mapped());
+      return !reversal.empty();
     });
     for (const auto& one : reversals) rows.push_back(one.second);
+    return pairs;
   }
 
   /// Whether a recall learns from the report each link, source and recipient that the row has.
   [[nodiscard]] bool tells_as_much(const stock_report& report, const movement& m) const {
-    if (!report.is_repeatable) return false;
+    if (!report.is_repeatable && !report.is_partly_reversed) return false;
     if (m.what != report.what && (involves_customer(m.what) || involves_customer(report.what)))
       return false;
     if (m.what == action::issue) return has_links_of(m, report, made_);
@@ -181,10 +250,16 @@ class late_row_matcher {
     return found != reports_.end();
   }
 
-  /// A reversal adds no link, so it may be a part of any correction of the stock since about then.
-  bool take_reversal(const movement& m) {
+  /// A reversal may be a part of any correction since about then. While the return that it names
+  /// still stands, the reported reversals must be of other returns.
+  bool take_reversal(const movement& m, reversal_test test) {
+    const bool names_standing_return = m.what == action::customer_return &&
+                                       std::ranges::any_of(reports_, [&](const stock_report& one) {
+                                         return one.change.is_positive() && names(m, one);
+                                       });
     return take_part(m, [&](const stock_report& one) {
-      return one.what == action::count && (m.at < one.at || is_near(m, one));
+      if (names_standing_return && one.reverses) return false;
+      return test(one, m) && (m.at < one.at || is_near(m, one));
     });
   }
 

@@ -7,6 +7,12 @@
 
 namespace millrace::past {
 
+/// What a reversal takes back. The fields keep their defaults if that report is not known.
+struct reversed_report {
+  action what = action::count;
+  std::string reference = {}, partner = {};
+};
+
 /// A change of a lot's stock that no import has made.
 struct stock_report {
   action what = action::count;
@@ -20,6 +26,8 @@ struct stock_report {
   bool is_sum = false;                    // of the reports that retention has removed
   bool is_transfer = false;               // a departure to another lot or plant
   bool leaves_plant = false;              // of a transfer
+  bool is_partly_reversed = false;        // a use whose rest still stands
+  std::optional<reversed_report> reverses = {};
 };
 
 [[nodiscard]] inline timestamp earliest_of(const stock_report& one) {

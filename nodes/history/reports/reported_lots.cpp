@@ -59,10 +59,14 @@ class lot_report_reader {
   }
 
   /// A row must not be left out for a report that no longer stands.
-  void add_reversal(const std::string& key, decimal change, timestamp at) {
-    if (const auto found = by_key_.find(key); found != by_key_.end())
-      reports_[found->second].is_repeatable = false;
-    add_other(change, at);
+  void add_reversal(const std::string& key, decimal change, timestamp at, bool is_part = false) {
+    add_other(change, at).reverses.emplace();
+    if (const auto found = by_key_.find(key); found != by_key_.end()) {
+      auto& original = reports_[found->second];
+      original.is_repeatable = false;
+      original.is_partly_reversed = is_part;
+      reports_.back().reverses = {original.what, original.reference, original.partner};
+    }
   }
 
   /// An earlier posting date may or may not be the day on which it happened.
@@ -107,7 +111,7 @@ class lot_report_reader {
     } else if (type == batch::Event::TakenIn) {
       add_other(unpack_table<batch::TakenInT>(v.body).quantity, v.stamp);
     } else if (type == batch::Event::GivenBack) {
-      add_other(-unpack_table<batch::GivenBackT>(v.body).quantity, v.stamp);
+      add_other(-unpack_table<batch::GivenBackT>(v.body).quantity, v.stamp).reverses.emplace();
     }
   }
 
@@ -120,7 +124,7 @@ class lot_report_reader {
     } else if (type == batch::Event::ConsumptionReversed) {
       const auto e = unpack_table<batch::ConsumptionReversedT>(v.body);
       add_reversal(actors::key_of("use", e.order, e.report), actors::quantity_in(e.returned),
-                   v.stamp);
+                   v.stamp, !e.part.empty());
     } else if (type == batch::Event::OutputLinked) {
       const auto e = unpack_table<batch::OutputLinkedT>(v.body);
       outputs_[actors::key_of("use", e.link->order, e.link->report)].push_back(e.link->batch);
@@ -199,10 +203,15 @@ class lot_report_reader {
     added.partner = row.customer;
     added.is_repeatable = !is_reversed;
     added.follows_equal_row = imported_.contains(facts);
-    // A lot that was short of stock issues the rest as soon as it gets more.
-    if (!is_reversed) owed_ += row.quantity - actors::quantity_in(row.taken);
-    // The goods never left, so a count before the reversal may have found them.
-    if (is_reversed) add_other(-added.change, row.reversed_at).earliest = row.at;
+    if (is_reversed) {
+      auto& reversal = add_other(row.quantity, row.reversed_at);
+      reversal.reverses = {action::departure, row.shipment, row.customer};
+      // The goods never left, so a count before the reversal may have found them.
+      reversal.earliest = row.at;
+    } else {
+      // A lot that was short of stock issues the rest as soon as it gets more.
+      owed_ += row.quantity - actors::quantity_in(row.taken);
+    }
   }
 
   result<void> read_shipments() {
