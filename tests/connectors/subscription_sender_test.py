@@ -496,6 +496,18 @@ class Topics(OneNode, unittest.TestCase):
         self.broker.start()
         eventually("the lot is held again", lambda: self.broker.retained(topic).get("held"))
 
+    def test_a_message_that_ends_each_connection_is_reported(self):
+        state = {"types": [RECEIVED], "snapshot": "batch", "latest": True, "method": "PUT",
+                 "path": "/lots/{/actor}", "body": {"lot": {"$from": "/actor"}}}
+        large = {"types": ["inventory.batch.hold_placed.v1"], "path": "/holds", "body": {"text": "x" * 2000}}
+        self.receive(self.name)
+        self.start_broker("max_packet_size 1000\n")
+        self.subscribe(**self.broker.settings, topic="acme", mapping=mapping(state, large))
+        self.hold(self.name)
+        self.assertIn("hold_placed", self.error())
+        self.update(mapping=mapping(state))
+        self.wait_caught_up()
+
     def test_the_broker_gets_a_client_id(self):
         self.receive(self.name)
         self.subscribe(**self.start_broker("allow_zero_length_clientid false\n"))

@@ -65,7 +65,7 @@ milliseconds feed_runner::step() {
   if (more) return must_save_ ? std::min(poll_interval_, save_interval_) : poll_interval_;
   if (std::exchange(is_open_, false) && must_save_) std::ignore = save();
   const auto advice = sink_ ? sink_->take_advice() : connectors::retry_advice();
-  if (advice.has_advanced) failures_ = 0;
+  if (advice.has_advanced && !repeats_states()) failures_ = 0;
   note_failure(more.error());
   const milliseconds backoff(feed_retries.backoff_us(failures_) / 1000);
   return std::min(advice.wait.value_or(backoff), milliseconds(feed_retries.backoff_us_max / 1000));
@@ -128,7 +128,7 @@ result<bool> feed_runner::send_snapshots() {
   cursor_.snapshot_after = ids->empty() ? "" : ids->back();
   if (ids->empty()) cursor_.snapshot_kinds.erase(cursor_.snapshot_kinds.begin());
   if (auto saved = save(); !saved) return saved.error();
-  note_success();
+  if (!repeats_states()) note_success();
   return true;
 }
 

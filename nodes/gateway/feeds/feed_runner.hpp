@@ -49,6 +49,8 @@ class feed_runner {
   result<void> write(connectors::feed_batch& batch, position to);
   result<void> save();
   [[nodiscard]] bool has_failed() const { return failures_ > 0 || is_failure_reported_; }
+  /// Each new connection gets the states again, so sending them does not end a failure.
+  [[nodiscard]] bool repeats_states() const { return !snapshot_round_.empty(); }
   void note_success();
   void note_failure(const error& why);
 
