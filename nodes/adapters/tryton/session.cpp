@@ -122,7 +122,10 @@ void session::fail_with(const json_value& reported) {
   const auto type = text_at(reported, "/0");
   const auto message = text_at(reported, "/1/0");
   const bool is_deleted = names_deleted_record(message);
-  if (is_deleted) site_.warehouse = 0;  // it may be one of the site's locations
+  if (is_deleted) {
+    site_.warehouse = 0;                         // it may be one of the site's locations
+    fail(fault::not_yet, "Tryton: " + message);  // names the record, in case the error persists
+  }
   if (is_conflict(type) || is_deleted)
     fail_by_conflict();
   else if (type == "UserError")
