@@ -2,6 +2,7 @@
 // the string costs several times as much as copying it.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstring>
 #include <string>
@@ -42,12 +43,30 @@ class json_cursor {
     }
   }
 
-  void flush() {
+  /// Writes `before` and a member's name, which needs no escapes, with one check for room.
+  void put_key(char before, std::string_view name) {
+    constexpr std::size_t punctuation = 4;
+    if (name.size() + punctuation > room()) return put_key_after_flush(before, name);
+    char* to = next_;
+    *to++ = before;
+    *to++ = '"';
+    to = std::copy(name.begin(), name.end(), to);
+    *to++ = '"';
+    *to++ = ':';
+    next_ = to;
+  }
+
+  [[gnu::noinline]] void flush() {
     out_.append(buffer_.data(), buffer_bytes - room());
     next_ = buffer_.data();
   }
 
  private:
+  [[gnu::noinline]] void put_key_after_flush(char before, std::string_view name) {
+    flush();
+    out_.append({before, '"'}).append(name).append("\":");
+  }
+
   [[nodiscard]] std::size_t room() const {
     return static_cast<std::size_t>(buffer_.data() + buffer_bytes - next_);
   }

@@ -204,9 +204,7 @@ const choice_option* choice_in(const field_plan& field, const Table& table) {
 
 void append_choice(const choice_option& choice, const Table& inner, json_cursor& out,
                    absent_lists lists) {
-  out.put('{');
-  append_name(choice.name, out);
-  out.put(':');
+  out.put_key('{', choice.name);
   append_table(*choice.table, inner, out, lists);
   out.put('}');
 }
@@ -241,17 +239,15 @@ void append_default(const field_plan& field, json_cursor& out) {
   append_whole(field, field.default_integer, out);
 }
 
-void append_table(const table_plan& plan, const Table& table, json_cursor& out,
-                  absent_lists lists) {
-  out.put('{');
+/// Most fields take a few bytes, so calls of the functions above would cost more than their work.
+[[gnu::flatten]] void append_table(const table_plan& plan, const Table& table, json_cursor& out,
+                                   absent_lists lists) {
   bool is_first = true;
   for (const auto& field : plan.fields) {
     if (!is_written(field, table)) continue;
     if (lists == absent_lists::omitted && field.is_vector && !table.CheckField(field.slot))
       continue;
-    if (!is_first) out.put(',');
-    append_name(field.name, out);
-    out.put(':');
+    out.put_key(is_first ? '{' : ',', field.name);
     if (field.is_vector) {
       append_vector(field, table, out, lists);
     } else if (field.shape == value_shape::choice) {
@@ -264,6 +260,7 @@ void append_table(const table_plan& plan, const Table& table, json_cursor& out,
     }
     is_first = false;
   }
+  if (is_first) out.put('{');
   out.put('}');
 }
 

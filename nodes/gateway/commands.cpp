@@ -40,6 +40,8 @@ void answer_outcome(const core& g, const call_ptr& c, const address& to, const r
                "/v1/exceptions/" + encode_segment(public_exception_id(to.plant, r.exception)));
   if (r.outcome == engine::Outcome::pending)
     answer.set("Location", "/v1/transactions/" + encode_segment(r.correlation));
+  constexpr std::size_t outcome_bytes = 1024, json_bytes_per_state_byte = 2;
+  answer.body.reserve(outcome_bytes + json_bytes_per_state_byte * r.state.size());
   {
     json_object o(answer.body);
     append_outcome(g, *kind, to, r, o);
