@@ -150,9 +150,10 @@ void plant_host::expire_waiters(timestamp now) {
     answer(w.sink, late_reply(w));
     w.answered = true;
   };
-  waiters_.each([&](std::uint64_t, waiter& w) {
-    if (w.what == waiter::kind::client && !w.answered && w.deadline <= now) late(w);
-  });
+  if (waiters_.admitted() > 0)  // the table keeps the size of its largest burst
+    waiters_.each([&](std::uint64_t, waiter& w) {
+      if (w.what == waiter::kind::client && !w.answered && w.deadline <= now) late(w);
+    });
   for (auto it = pending_.begin(); it != pending_.end();) {
     std::erase_if(it->second, [&](waiter& w) {
       if (w.deadline > now) return false;

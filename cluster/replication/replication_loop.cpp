@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include <cstdlib>
+#include <tuple>
 #include <utility>
 
 #include "cluster/base/check.hpp"
@@ -298,13 +299,12 @@ void replication_loop::name_strangers() {
 
 void replication_loop::wait_for_work() {
   sleeping_.store(true, std::memory_order_seq_cst);
-  if (head_.load(std::memory_order_seq_cst) == nullptr) {
-    pollfd wake{wake_fd_, POLLIN, 0};
+  pollfd wake{wake_fd_, POLLIN, 0};
+  if (head_.load(std::memory_order_seq_cst) == nullptr)
     ::poll(&wake, 1, static_cast<int>(core_.next_tick_ms(now_ms())));
-  }
   sleeping_.store(false, std::memory_order_seq_cst);
   std::uint64_t count = 0;
-  while (::read(wake_fd_, &count, sizeof count) > 0) continue;
+  if (wake.revents != 0) std::ignore = ::read(wake_fd_, &count, sizeof count);
 }
 
 void replication_loop::run() {

@@ -271,8 +271,11 @@ std::string node_engine::chain_head(const plant_shell& s, journal_index at) cons
   if (at == 0) return {};
   const auto snapshot = journal_->snapshot();
   if (!snapshot) return {};
-  const auto read = read_journal(**snapshot, s.group_id(), at, at, 1);
-  return read && !read->empty() ? to_hex(read->front().chain) : std::string();
+  const auto key = journal_rows::entry_key(s.group_id(), at);
+  const auto row = (*snapshot)->get(journal_table::entries, key);
+  if (!row || !*row) return {};
+  const auto entry = journal_rows::parse_entry(key, **row, false);
+  return entry ? to_hex(entry->chain) : std::string();
 }
 
 void node_engine::digests(done<std::vector<plant_digest>> cb) {
