@@ -312,11 +312,13 @@ class Recount(Case):
 
     def test_a_shipment_accounts_for_a_reversed_return_that_names_it(self):
         self.open_stock()
+        before = now()
         self.report("ship", 10, name="D1")
         self.report("return", 6)
         self.report("return", 4)
         rows, at = "B,651,10,C1,Kiosk,,, B,652,-10,C1,Kiosk,,,", now()
         self.assertEqual([self.unread_movements(rows.replace("C1", name), at) for name in ("C1", "D1")], [[3], [3]])
+        self.assertEqual(self.unread_movements("B,652,-10,D1,Kiosk,,,", before), [2])
         self.report("ship", 10, name="C1")
         self.assertEqual(self.unread_movements(rows, at), [])
 

@@ -250,6 +250,14 @@ class late_row_matcher {
     return found != reports_.end();
   }
 
+  /// A row with only a date may name the shipment that the customer returned later on that day.
+  [[nodiscard]] bool precedes_return(const stock_report& report, const movement& m) const {
+    return report.what == action::departure &&
+           std::ranges::any_of(reports_, [&](const stock_report& one) {
+             return tells_as_much(one, m) && one.at >= report.at && one.at < m.at.plus_ms(day_ms);
+           });
+  }
+
   /// A reversal may be a part of any correction since about then. While the return that it names
   /// still stands, the reported reversals must be of other returns.
   bool take_reversal(const movement& m, reversal_test test) {
@@ -259,7 +267,7 @@ class late_row_matcher {
                                        });
     return take_part(m, [&](const stock_report& one) {
       if (names_standing_return && one.reverses) return false;
-      return test(one, m) && (m.at < one.at || is_near(m, one));
+      return test(one, m) && (m.at < one.at || is_near(m, one)) && !precedes_return(one, m);
     });
   }
 
