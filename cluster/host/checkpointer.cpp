@@ -17,6 +17,8 @@ constexpr std::size_t images_at_once_max = 128;    // rows asked for and not ans
 constexpr std::size_t images_sorted_max = 16'384;  // a sort of so many takes a few milliseconds
 // A changed actor keeps its unpacked state and its new rows in memory until a checkpoint has them.
 constexpr std::size_t changed_actors_max = 12'000;
+// With that many changed actors, commands are outrunning the checkpoint, so it takes larger steps.
+constexpr std::size_t images_at_once_behind_max = 2'048;
 }  // namespace
 
 void checkpointer::begin(timestamp now, std::function<void()> done_cb) {
@@ -61,7 +63,10 @@ void checkpointer::begin(timestamp now, std::function<void()> done_cb) {
 /// A few actors a turn are asked for their images, so that commands go on in between. One that has
 /// not been asked yet still counts as changed: what it does meanwhile will be in its image.
 void checkpointer::ask_images() {
-  while (cut_ && !cut_->to_ask.empty() && cut_->under_way < images_at_once_max) {
+  if (!cut_) return;
+  const bool is_behind = cut_->to_ask.size() + actors_.dirty_count() >= changed_actors_max;
+  const auto rows_max = is_behind ? images_at_once_behind_max : images_at_once_max;
+  while (cut_ && !cut_->to_ask.empty() && cut_->under_way < rows_max) {
     const auto slot = cut_->to_ask.back();
     cut_->to_ask.pop_back();
     auto& s = actors_[slot];

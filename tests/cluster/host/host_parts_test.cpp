@@ -165,6 +165,22 @@ BOOST_AUTO_TEST_CASE(checkpointer_keeps_the_journal_for_an_actor_without_an_imag
   BOOST_TEST(f.actors[slot].dirty);
 }
 
+BOOST_AUTO_TEST_CASE(checkpointer_takes_larger_steps_when_commands_outrun_it) {
+  host_parts f;
+  checkpointer checkpoints(f.options, f.port, f.state, f.tables, f.actors);
+  const auto change = [&](int from, int to) {
+    for (int i = from; i < to; ++i)
+      checkpoints.store_again(f.activate("counter/" + std::to_string(i)));
+  };
+  change(0, 5'000);
+  checkpoints.begin(start);
+  checkpoints.turn(start);
+  BOOST_TEST(f.port.imaged.size() == 128u);
+  change(5'000, 13'000);
+  checkpoints.turn(start);
+  BOOST_TEST(f.port.imaged.size() == 2'048u);
+}
+
 BOOST_AUTO_TEST_CASE(waiter_table_forgets_a_dropped_ticket) {
   waiter_table table({});
   const auto add = [&](slot_number slot, Lane lane) {
