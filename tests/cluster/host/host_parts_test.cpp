@@ -84,7 +84,7 @@ struct host_parts {
     tables.apply(*flatbuffers::GetRoot<engine::Record>(p.records[0].data()), {index, 0, start});
     tables.end_entry({index, 1, entry_type::command, nullptr});
   }
-  slot_number activate(const char* local) {
+  slot_number activate(std::string_view local) {
     const auto slot = actors.intern(local, counter);
     actors[slot].state = slot_state::phase::ready;
     return slot;
