@@ -221,7 +221,7 @@ void add_holds(CLI::App& bench, const std::shared_ptr<flags>& f, int& exit_code)
 }  // namespace
 
 void add_bench_command(CLI::App& app, int& exit_code) {
-  auto* bench = app.add_subcommand("bench", "Measure a running node");
+  auto* bench = app.add_subcommand("bench", "Measure a test node; leaves plants and orders on it");
   bench->require_subcommand(1);
   add_commands(*bench, std::make_shared<flags>(), exit_code);
   add_holds(*bench, std::make_shared<flags>(), exit_code);

@@ -83,8 +83,8 @@ class http_loop {
       if (result_.first_failure.empty())
         result_.first_failure =
             std::to_string(answer.status) + " " + std::string(answer.body.substr(0, 300));
-    } else if (now >= measure_from_ && now < stop_at_) {
-      ++result_.answered;
+    } else if (now >= measure_from_) {
+      if (now < stop_at_) ++result_.answered;
       result_.latency.add(since_ns(sent));
     }
     if (now < stop_at_) send_next(l);

@@ -91,8 +91,8 @@ class native_loop {
     if (reply.sequence() <= s.known || reply.sequence() == sequences_[s.actor])
       return fail("an actor's sequence did not grow");
     sequences_[s.actor] = std::max(sequences_[s.actor], reply.sequence());
-    if (now >= measure_from_ && now < stop_at_) {
-      ++result_.answered;
+    if (now >= measure_from_) {
+      if (now < stop_at_) ++result_.answered;
       result_.latency.add(static_cast<std::uint64_t>(
           std::chrono::duration_cast<std::chrono::nanoseconds>(now - s.sent).count()));
     }

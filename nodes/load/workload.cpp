@@ -129,8 +129,12 @@ workload::workload(const options& o) : options_(o) {
   if (options_.payload > fixed_bytes) padding_ = remarks();
 }
 
+/// A run reuses the orders of earlier runs, so each size of order has its own plants.
 std::string workload::plant_of(std::uint32_t actor) const {
-  return "bench-" + std::to_string(actor % options_.plants);
+  std::string name = "bench-";
+  if (options_.operations != 1 || options_.components != 0)
+    name += std::to_string(options_.operations) + 'x' + std::to_string(options_.components) + '-';
+  return name + std::to_string(actor % options_.plants);
 }
 
 std::string workload::order_of(std::uint32_t actor) const { return "B-" + std::to_string(actor); }
