@@ -6,6 +6,7 @@
 
 #include "nodes/history/list_lines.hpp"
 #include "nodes/history/movement_types.hpp"
+#include "nodes/history/placeholders.hpp"
 #include "nodes/history/recipients.hpp"
 #include "nodes/history/row_cells.hpp"
 #include "nodes/history/stops/stock_stops.hpp"
@@ -82,6 +83,7 @@ class table_reader {
       if (one.direction() < 0 && !one.row.unweighed)
         signed_rows += one.row.quantity.is_negative() ? 1 : -1;
     if (table_.what == content::stock) drop_subtotals();
+    if (!unaddressed_.empty()) drop_mistyped_issues();
     if (has_inputs()) drop_repeated_outputs();
     if (signed_rows > 0 && table_.what != content::movements) doubt_positive_rows();
     const bool is_signed = signed_rows > 0 || table_.chosen[field::sign] || has_in_and_out();
@@ -405,6 +407,10 @@ class table_reader {
                                                   : cells_.id({field::reference});
     }
     if (table_.what == content::movements) read_whereabouts(cells_, type, row);
+    if (type.is_sap_code && row.what == type.type->what && has_only_filler_words(row.partner) &&
+        (row.what == action::departure || row.what == action::supplier_return) &&
+        !are_empty({field::order}))
+      unaddressed_[row.line] = cells_.id({field::order});
     if (has_in_and_out() && row.reference.empty()) row.reference = row.document;
     if (row.unweighed || !row.quantity.is_zero()) found_.push_back({row, type});
   }
@@ -576,6 +582,29 @@ class table_reader {
     });
   }
 
+  /// A slip in a numeric type often gives another valid type, such as 621 or 161 for 261. A row
+  /// that sends goods to nobody, but names an order that makes something else, may be its issue.
+  void drop_mistyped_issues() {
+    std::map<std::string_view, std::set<std::string_view>> products;  // by order
+    for (const auto& [row, type] : rows_)
+      if (row.what == action::output)
+        products[row.reference].insert(row.material);
+      else if (row.what == action::issue)
+        products.try_emplace(row.reference);
+    std::erase_if(rows_, [&](const typed_row& one) {
+      const auto named = unaddressed_.find(one.row.line);
+      const auto order =
+          named == unaddressed_.end() ? products.end() : products.find(named->second);
+      if (order == products.end() || order->second.contains(one.row.material)) return false;
+      out_.noted.add(level::unread, number_, one.row.line,
+                     "The type of movement sends goods to a customer or supplier, but the row "
+                     "names none, and has the production order " +
+                         std::string(order->first) + ". Correct the type, or add the recipient",
+                     one.row.material);
+      return true;
+    });
+  }
+
   /// In a sheet with one row for each ingredient, each row repeats what the batch has made.
   void drop_repeated_outputs() {
     std::ranges::stable_sort(rows_, std::greater(), [](const auto& one) { return one.row.at; });
@@ -603,6 +632,7 @@ class table_reader {
   stop_marks& marks_;
   const tables::row* row_ = nullptr;
   std::map<std::uint32_t, decimal> marked_lines_;  // of a stock list, as `find_in` gives them
+  std::map<std::uint32_t, std::string_view> unaddressed_;  // orders of outflows to nobody, by line
   bool has_status_ = states_stock_status(table_);
   bool has_issues_ = table_.has_meaning("issue");
   struct {

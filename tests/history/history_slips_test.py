@@ -15,6 +15,7 @@ from slip_judge import Judge, doubts_of
 
 FIRST = int(os.environ.get("HISTORY_SEED", "0"))
 SEEDS = range(FIRST, FIRST + int(os.environ.get("HISTORY_SEEDS", "40")))
+FAILED_SEEDS = [21512063]  # 621 for 261
 SAVE = os.environ.get("HISTORY_SAVE")
 PLANTS_PER_NODE = 20
 HARMLESS = ("Date", "Delivery note", "Material Document", "Customer")  # a customer counts under the name that was written
@@ -116,7 +117,7 @@ class Slips(unittest.TestCase):
         self.play(self.check_clean, SEEDS[::4])
 
     def test_a_recall_is_right_or_a_doubt_covers_what_it_misses(self):
-        self.play(self.check_slips, SEEDS)
+        self.play(self.check_slips, [*SEEDS, *(seed for seed in FAILED_SEEDS if seed not in SEEDS)])
         self.assertGreaterEqual(self.tally["with a miss"], len(SEEDS) // 10, "too few slips broke a trace")
 
 

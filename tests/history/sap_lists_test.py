@@ -119,6 +119,18 @@ class Lists(Case):
                          [("unread", 4), ("ambiguous", 5)])
         self.assertEqual([one[:2] for one in self.remarks({"a.csv": table([BOUGHT, line(2, 351, 40)])})], [("unread", 3)])
 
+    def test_an_outflow_to_nobody_that_names_a_production_order(self):
+        product = {"lot": "P1", "material": "P", "order": 71}
+        made, used = line(2, 101, 10, **product), line(2, 261, -5, order=71)
+        for rows, unread in (([made, line(2, 621, -40, order=71)], [4]), ([used, line(2, 161, -40, order=71)], [4]),
+                             ([made, line(2, 601, -40, order=71, customer="n/a")], [4]),
+                             ([made, line(2, 601, -40, order=71, customer="K1")], []), ([made, line(2, 601, -40, order=99)], []),
+                             ([made, used, line(3, 601, -10, **product)], []), ([made, line(2, 551, -40, order=71)], [])):
+            with self.subTest(rows[-1]):
+                self.assertEqual([row for level, row, _ in self.remarks({"a.csv": table([BOUGHT, *rows])}) if level == "unread"], unread)
+        self.load({"a.csv": table([BOUGHT, made, used, line(2, 161, -40, order=71)])}, accept=True)
+        self.assertIn("history_unread", [one["cause"] for one in recall(self.cluster, self.plant, batch="A1")["doubts"]])
+
     def test_subcontracting(self):
         there, product = {"special": "O", "vendor": "V", "po": 48}, {"lot": "P1", "material": "P"}
         self.book(BOUGHT, *PROVIDED, line(3, 543, -30, **there), line(3, 101, 3, vendor="V", po=48, **product),
