@@ -39,6 +39,12 @@ class Recount(Case):
         self.cluster.commission("enterprise")
         self.setUp()
 
+    def outlast_retention(self):
+        audit = f"/v1/audit?plant={self.plant}&actor=batch/B"
+        for number in range(150):
+            self.cluster.must("erp", self.plant, f"materials/M{number}/define", {"revision": "A", "base_unit": "EA"})
+        eventually("the reports are gone", lambda: wait_truncated(self.cluster.live, self.plant) and not self.cluster.get(audit)["items"])
+
     def upload(self, files, query="replace=none"):
         got = send(self.cluster, self.plant, files, query).json
         self.assertEqual(got.get("outcome"), "started", got.get("remarks") or got)
@@ -331,6 +337,25 @@ class Recount(Case):
         self.assertEqual(self.unread_movements("B,651,10,C1,Kiosk,,, B,652,-10,C1,Kiosk,,,"), [3])
         self.assertEqual(self.unread_movements("B,651,100,C1,Kiosk,,, B,652,-100,C1,Kiosk,,, B,651,10,C1,Kiosk,,,"), [])
 
+    def test_any_standing_return_of_the_customer_may_be_the_reversed_one(self):
+        self.ship()
+        self.open_stock()
+        rows = "B,651,10,C1,Kiosk,,, B,652,-10,C1,Kiosk,,,"
+        self.assertEqual(self.unread_movements(rows), [])
+        self.report("return", 6, document="OTHER", occurred_at=f"{DAY}T12:00:00Z")
+        self.assertEqual([self.unread_movements(rows.replace("Kiosk", name)) for name in ("Kiosk", "Hotel")], [[3], []])
+
+    def test_a_reversed_return_after_retention(self):
+        self.use_own_cluster(SHORT_JOURNAL)
+        self.ship()
+        self.open_stock()
+        self.report("return", 10, document="C1")
+        self.outlast_retention()
+        rows = "B,651,10,C1,Kiosk,,, B,652,-10,C1,Kiosk,,,"
+        self.assertEqual(self.unread_movements(rows, at := now()), [3])
+        self.report("ship", 10, name="C1")
+        self.assertEqual(self.unread_movements(rows, at), [])
+
     def test_a_use_that_was_partly_returned_accounts_for_its_row(self):
         self.open_stock()
         amount = {"material": "BUN", "quantity": "25", "unit": "EA"}
@@ -448,10 +473,7 @@ class Recount(Case):
         self.use_own_cluster(SHORT_JOURNAL)
         self.report("scrap", 100)
         files = {"scrap.csv": f"Date,Item,Lot,Qty\n{now().date()},BUN,B,100\n".encode()}
-        audit = f"/v1/audit?plant={self.plant}&actor=batch/B"
-        for number in range(150):
-            self.cluster.must("erp", self.plant, f"materials/M{number}/define", {"revision": "A", "base_unit": "EA"})
-        eventually("the report is gone", lambda: wait_truncated(self.cluster.live, self.plant) and not self.cluster.get(audit)["items"])
+        self.outlast_retention()
         self.upload(files)
         self.assertEqual(self.causes(), ["history_overlap"])
 

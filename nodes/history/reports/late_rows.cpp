@@ -103,9 +103,11 @@ class late_row_matcher {
  public:
   using row_list = std::vector<const movement*>;
 
-  late_row_matcher(std::vector<stock_report> reports, const table_periods& periods,
-                   const order_outputs& made)
-      : reports_(std::move(reports)), periods_(periods), made_(made) {}
+  late_row_matcher(const reported_lot& lot, const table_periods& periods, const order_outputs& made)
+      : reports_(lot.reports),
+        returns_unknown_until_(lot.returns_unknown_until),
+        periods_(periods),
+        made_(made) {}
 
   /// The stronger evidence comes first, so that the remark names the right row.
   row_list unmatched(row_list rows) {
@@ -143,9 +145,20 @@ class late_row_matcher {
     return rows;
   }
 
+  /// A return that wrongly stands hides goods at a customer. So neither its quantity nor its
+  /// table's period rules a report out.
+  [[nodiscard]] bool may_be_standing_return(const movement& m) const {
+    if (m.what != action::customer_return) return false;
+    if (returns_unknown_until_.given() && m.at < returns_unknown_until_.plus_ms(paperwork_ms_max))
+      return true;
+    return std::ranges::any_of(reports_, [&](const stock_report& one) {
+      return one.change.is_positive() && tells_as_much(one, m) &&
+             (is_near(m, one) || names(m, one));
+    });
+  }
+
   /// A row and its reversal need no report. But if a report of the row stands, the reversal needs
-  /// one too. Reports from before the tables begin belong to an earlier export. That is not
-  /// assumed of a return, because a wrong guess would hide goods at a customer.
+  /// one too. Reports from before the tables begin belong to an earlier export.
   row_list reversals_of_standing_reports(const row_pairs& pairs) {
     if (pairs.empty()) return {};
     row_list originals, out;
@@ -154,15 +167,13 @@ class late_row_matcher {
       originals.push_back(original);
       from = std::min(from, periods_.at(original->source).first);
     }
-    auto recent = reports_;
-    std::erase_if(recent, [from](const stock_report& one) {
-      return one.at < from && one.what != action::customer_return;
-    });
-    auto unreported =
-        late_row_matcher(std::move(recent), periods_, made_).without_report(std::move(originals));
+    auto recent = *this;
+    std::erase_if(recent.reports_, [from](const stock_report& one) { return one.at < from; });
+    auto unreported = recent.without_report(std::move(originals));
     std::ranges::sort(unreported);
     for (const auto& [original, reversal] : pairs)
-      if (!std::ranges::binary_search(unreported, original)) out.push_back(reversal);
+      if (!std::ranges::binary_search(unreported, original) || may_be_standing_return(*original))
+        out.push_back(reversal);
     return out;
   }
 
@@ -291,6 +302,7 @@ class late_row_matcher {
   }
 
   std::vector<stock_report> reports_;  // `change` is the part that no row has taken yet
+  timestamp returns_unknown_until_;
   const table_periods& periods_;
   const order_outputs& made_;
 };
@@ -311,8 +323,7 @@ void check_late_movements(upload& read, const plant_reports& reported) {
   std::map<std::string_view, late_row_matcher::row_list> by_lot;
   for (const auto& m : rows) by_lot[m.lot].push_back(&m);
   for (const auto& [id, own] : by_lot)
-    for (const auto* m :
-         late_row_matcher(live_lot(reported, id).reports, periods, made).unmatched(own))
+    for (const auto* m : late_row_matcher(live_lot(reported, id), periods, made).unmatched(own))
       read.noted.add(remarks::level::unread, m->source, m->line,
                      "The row is later than the opening stock, so it is not imported, and the "
                      "reports of lot " +

@@ -37,9 +37,9 @@ struct stock_report {
   return is_outflow(m.what) ? -m.quantity : m.quantity;
 }
 /// Paperwork and its report may be some days apart.
+inline constexpr auto paperwork_ms_max = 7 * day_ms;
 [[nodiscard]] inline bool is_near(const movement& m, const stock_report& report) {
-  constexpr auto week_ms = 7 * day_ms;
-  return m.at < report.at.plus_ms(week_ms) && report.at < m.at.plus_ms(week_ms);
+  return m.at < report.at.plus_ms(paperwork_ms_max) && report.at < m.at.plus_ms(paperwork_ms_max);
 }
 
 struct reported_lot {
@@ -49,6 +49,7 @@ struct reported_lot {
   bool counted_in = false;
   std::string_view id = {},
                    material = {};  // of a row that names it; the material only of a stock line
+  timestamp returns_unknown_until = {};  // given if retention may have removed a customer return
 };
 
 struct plant_reports {

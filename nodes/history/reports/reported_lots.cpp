@@ -33,10 +33,12 @@ class lot_report_reader {
     out.past.carries |= actors::has_only_history(state_);
     out.stopped = actors::stopped_in(state_.stock);
     out.counted_in = state_.counted_in;
+    const auto known_from = oldest_.given() ? oldest_ : view_.stamp;
+    if (state_.last_return.given() && !has_first_event_) out.returns_unknown_until = known_from;
     auto undated = actors::quantity_in(state_.stock) - out.past.carried - owed_;
     for (const auto& one : reports_) undated -= one.change;
     if (!undated.is_zero()) {
-      add_other(undated, oldest_.given() ? oldest_ : view_.stamp).earliest = state_.received_at;
+      add_other(undated, known_from).earliest = state_.received_at;
       reports_.back().is_sum = true;
     }
     std::ranges::stable_sort(reports_, {}, &stock_report::at);
@@ -179,6 +181,7 @@ class lot_report_reader {
       for (const auto& one : page->events) {
         if (one.sequence > view_.sequence) return {};
         if (!oldest_.given()) oldest_ = one.stamp;
+        has_first_event_ |= one.sequence == 1;
         const auto type = static_cast<batch::Event>(one.member);
         take_arrival(type, one);
         take_use(type, one);
@@ -233,6 +236,7 @@ class lot_report_reader {
   batch::StateT state_;
   decimal owed_;
   timestamp oldest_;  // of the events that the journal has
+  bool has_first_event_ = false;
   std::vector<stock_report> reports_;
   std::map<std::string, std::size_t> by_key_;                         // positions in `reports_`
   std::map<std::string, std::vector<std::string>> outputs_;           // a link may precede its use
