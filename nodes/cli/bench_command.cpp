@@ -162,7 +162,9 @@ void add_common(CLI::App& to, flags& f) {
   to.add_option("--seconds", o.seconds, "measured time")
       ->check(CLI::Range(0.1, 3600.0))
       ->capture_default_str();
-  to.add_option("--warm-up", o.warm_up, "seconds before the measurement")->capture_default_str();
+  to.add_option("--warm-up", o.warm_up, "seconds before the measurement")
+      ->check(CLI::NonNegativeNumber)
+      ->capture_default_str();
   to.add_option("--token-prefix", o.token_prefix, "tokens are PREFIX + system")
       ->capture_default_str();
   to.add_option("--token", o.token, "one token for all systems, instead of the prefix");
