@@ -7,7 +7,7 @@ import time
 import unittest
 
 import feed_contract
-from millrace_cluster import PATIENCE_S, Cluster, Stub, eventually, run
+from millrace_cluster import PATIENCE_S, ROOT, Cluster, Stub, eventually, run
 from mqtt_plant import Broker
 from receivers import SECRETS, MailServer
 
@@ -402,6 +402,81 @@ class TrytonQuality(Hook, unittest.TestCase):
         self.cluster.start()
         self.wait_caught_up()
         self.assertEqual(self.inspections, lots)
+
+
+class ShippedTrytonMapping(Hook, unittest.TestCase):
+    """The receiver evaluates the lookup's domain, and its technician decides each inspection at once."""
+
+    def matches(self, record, domain):
+        if domain[0] == "OR":
+            return any(self.matches(record, one) for one in domain[1:])
+        if isinstance(domain[0], list):
+            return all(self.matches(record, one) for one in domain)
+        field, comparison, value = domain
+        return {"=": record[field] == value, ">=": record[field] >= value}[comparison]
+
+    def serve(self, request):
+        first = request.json["params"][0]
+        if request.json["method"].endswith(".search"):
+            return 200, {"id": 1, "result": [n + 1 for n, one in enumerate(self.inspections) if self.matches(one, first)][:1]}
+        lost = self.losses.pop() if self.losses else ""
+        if lost != "request":
+            now = time.strftime("%Y-%m-%d %H:%M:%S", time.gmtime())
+            self.inspections.append({"number": first[0]["number"], "state": "failed", "write_date": now})
+        return None if lost else (200, {"id": 1, "result": [len(self.inspections)]})
+
+    def produce(self, lost, *inspections):
+        self.inspections, self.losses = list(inspections), [lost]
+        self.listen(self.serve, mapping=(ROOT / "config/mappings/tryton_qms_lots.json").read_text(), settle_ms="300")
+        self.released(self.name)
+        self.must("mes", f"orders/{self.name}/report-production", report="P", batch=self.name, quantity="1", unit="EA",
+                  stock="quality_inspection")
+        eventually("the loss has happened", lambda: not self.losses)
+        self.wait_caught_up()
+
+    def test_an_inspection_that_is_decided_before_the_repeat_is_found(self):
+        self.produce("response")
+        self.assertEqual(len(self.inspections), 1, self.inspections)
+
+    def test_a_verdict_on_earlier_output_does_not_replace_the_inspection(self):
+        self.produce("request", {"number": self.name, "state": "passed", "write_date": "2000-01-01 00:00:00"})
+        self.assertEqual(len(self.inspections), 2, self.inspections)
+
+
+class LeaderChange(Hook, unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = cls.keep(Cluster(3, env=cls.env))
+        cls.cluster.start().commission(cls.plant)
+        cls.define()
+
+    def test_a_former_leader_leaves_the_rest_of_its_page_to_the_next(self):
+        lots, created, may_respond = [f"{self.name}-1", f"{self.name}-2"], [], threading.Event()
+
+        def respond(request):
+            if request.method == "GET":
+                return (200, {"id": 1}) if request.path[1:] in created else (404, {})
+            created.append(request.json["lot"])
+            if len(created) == 1:
+                may_respond.wait(PATIENCE_S)
+            return 200, {"id": 1}
+
+        before = self.head()
+        for lot in lots:
+            self.receive(lot)
+        rules = mapping({"types": [RECEIVED], "body": {"lot": {"$from": "/actor"}}, "lookup": {"path": "/{/actor}", "document": "/id"}})
+        with Stub(respond) as receiver:
+            self.addCleanup(may_respond.set)
+            self.endpoint = self.own_feed(url=receiver.url, secrets="hook", mapping=rules, after=before,
+                                          timeout_ms="600000", settle_ms="300")
+            eventually("the first request has arrived", lambda: created)
+            former = self.cluster.leader(self.plant)
+            done = run("cluster", "drain", former.number, "--reason", "test", "--url", self.cluster.url)
+            self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+            eventually("the next leader has sent the second lot", lambda: len(created) > 1)
+            may_respond.set()
+            former.stop()  # waits for the feed
+            self.assertEqual(created, lots)
 
 
 class Templates(Hook, unittest.TestCase):

@@ -47,6 +47,8 @@ class message_store {
   [[nodiscard]] virtual result<bool> was_sent(const std::string& name) = 0;
   [[nodiscard]] virtual result<void> note_sent(const std::string& name) = 0;
 
+  /// False once this node has stopped leading the plant.
+  [[nodiscard]] virtual bool is_leading() const = 0;
   /// Whether an earlier run of the feed may have sent events that follow the cursor.
   [[nodiscard]] virtual bool is_resumed() const = 0;
   /// Whether a request has ended with this event, and a repeat must do the same.

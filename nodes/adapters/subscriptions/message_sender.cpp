@@ -40,6 +40,9 @@ error at_event(std::string code, const std::string& detail, const message& one) 
                                actor_of(one) + "): " + detail + (detail.ends_with('.') ? "" : ".")};
 }
 
+/// The next leader sends the same messages, and waits only for an attempt that has already begun.
+error not_leading() { return {"node.not_ready", "This node no longer leads the plant."}; }
+
 /// Tells the operator how to pass an event that cannot be set aside.
 std::string advice_to_skip(const feed_event& event) {
   if (event.meta.type == snapshot_type)
@@ -120,6 +123,7 @@ result<void> message_sender::send_next(pass& run) {
   }
   const auto group = take_group(run);
   if (!group) return group.error();
+  if (!store_.is_leading()) return not_leading();
   const auto outcome = attempt_group(*group, open_recipients(), nullptr);
   if (outcome.verdict.what != verdict_kind::acknowledged)
     return follow_failure(run, *group, outcome.verdict);
@@ -247,6 +251,7 @@ result<void> message_sender::send_again(kept_message kept, const renderer& rende
     if (*was_sent) return store_.remove(kept);
     if (!transport_->recipients().empty() && open_recipients().empty()) return {};
   }
+  if (!store_.is_leading()) return not_leading();
   const auto outcome =
       attempt_group({&one, 1}, is_for_all ? open_recipients() : std::vector{kept.recipient}, &kept);
   if (outcome.verdict.what == verdict_kind::acknowledged) {

@@ -28,6 +28,7 @@ class absent_store final : public message_store {
   result<void> remove(const kept_message&) override { return missing(); }
   result<bool> was_sent(const std::string&) override { return missing(); }
   result<void> note_sent(const std::string&) override { return missing(); }
+  [[nodiscard]] bool is_leading() const override { return true; }
   [[nodiscard]] bool is_resumed() const override { return false; }
   [[nodiscard]] bool ends_group(const std::string&) const override { return false; }
   result<void> note_group_end(const std::string&) override { return {}; }

@@ -42,7 +42,7 @@ feed_runner::feed_runner(endpoints::blocking_engine& engine,
       reader_(engine, plant_),
       pages_(std::move(pages)),
       store_(
-          ledger_, cursor_, [this] { return save(); }, std::move(may_set_aside)) {
+          ledger_, cursor_, [this] { return save(); }, std::move(may_set_aside), leading_) {
   reader_.kept_messages = &store_;
   store_.redact = [this](const std::string& text) { return resolved_.redact(text); };
   if (!feed_.wishes.retained_kinds.empty())
@@ -142,6 +142,11 @@ result<void> feed_runner::load_cursor() {
   gathered_.reset();
   reads_before_cursor_ = pages_->read_count();
   if (auto stored = feed_.cursor_in(*ledger)) {
+    // After a failed save, the sink would send its last batches again without knowing that they
+    // are repeats. A new sink treats them as a new leader's does.
+    if (stored->written != cursor_.written ||
+        (!stored->snapshot_kinds.empty() && stored->snapshot_after != cursor_.snapshot_after))
+      sink_.reset();
     cursor_ = std::move(*stored);
     saved_index_ = cursor_.at.index;
     if (feed_.wishes.snapshot_kinds.empty()) cursor_.snapshot_kinds.clear();

@@ -19,11 +19,13 @@ class ledger_store final : public connectors::message_store {
  public:
   /// `ledger` and `cursor` outlive it.
   ledger_store(endpoints::input_ledger& ledger, feed_cursor& cursor,
-               std::function<result<void>()> save_cursor, std::function<bool()> is_enabled)
+               std::function<result<void>()> save_cursor, std::function<bool()> is_enabled,
+               std::function<bool()> is_leading)
       : ledger_(ledger),
         cursor_(cursor),
         save_cursor_(std::move(save_cursor)),
-        is_enabled_(std::move(is_enabled)) {}
+        is_enabled_(std::move(is_enabled)),
+        is_leading_(std::move(is_leading)) {}
 
   /// The next `refresh` reads the ledger.
   void invalidate() { is_current_ = false; }
@@ -37,6 +39,7 @@ class ledger_store final : public connectors::message_store {
   result<void> remove(const connectors::kept_message& one) override;
   result<bool> was_sent(const std::string& name) override;
   result<void> note_sent(const std::string& name) override;
+  [[nodiscard]] bool is_leading() const override { return is_leading_(); }
   [[nodiscard]] bool is_resumed() const override { return is_resumed_; }
   [[nodiscard]] bool ends_group(const std::string& event) const override;
   result<void> note_group_end(const std::string& event) override;
@@ -50,7 +53,7 @@ class ledger_store final : public connectors::message_store {
   endpoints::input_ledger& ledger_;
   feed_cursor& cursor_;
   std::function<result<void>()> save_cursor_;
-  std::function<bool()> is_enabled_;
+  std::function<bool()> is_enabled_, is_leading_;
   std::vector<connectors::kept_message> kept_;
   std::map<std::string, endpoint_input::ContentT> contents_;  // by key
   bool is_current_ = false, is_resumed_ = true;

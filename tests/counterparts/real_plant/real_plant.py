@@ -85,7 +85,7 @@ def real_plant() -> Iterator[RealPlant]:
                       headers=f"X-Odoo-Database: {odoo_server.DATABASE}", poll_interval_ms="1000", verify_interval_s="5", settle_ms="3000")
         login = {"url": f"{urls['qms']}/{tryton_server.DATABASE}/", "username": "millrace", "password": "tryton"}
         plant.connect("qms", "qms", "rest", "tryton_qms", poll_interval_ms="1000", **login)
-        plant.connect("qms-lots", "qms", "webhook", "tryton_qms_lots", secrets="signing", settle_ms="3000", **login)
+        plant.connect("qms-lots", "qms", "webhook", "tryton_qms_lots", secrets="signing", **login)
         try:
             yield plant
         except AssertionError:

@@ -44,7 +44,9 @@ class Laboratory:
 
     def measure(self, lot: str, pressure: float) -> str:
         """Opens the lot's inspection, also again, and enters the value. Returns Tryton's verdict."""
-        inspection, = self.technician.call("quality.inspection.search", [["number", "=", lot]])
+        found = self.technician.search("quality.inspection", [["number", "=", lot]], "state create_date write_date")
+        assert len(found) == 1, f"the QMS's inspections of {lot}: expected one, found {found}"
+        inspection = found[0]["id"]
         self.technician.press("quality.inspection", inspection, "pending")
         self.technician.call("quality.inspection.write", [inspection], {"points": {"pressure": pressure}})
         return self.technician.press("quality.inspection", inspection, "process")
