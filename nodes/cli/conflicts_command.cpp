@@ -13,7 +13,7 @@ namespace {
 
 struct options : plant_options {
   std::string resend, discard, reason;
-  bool all = false;
+  bool all = false, force = false;
 };
 
 int list(const options& o) {
@@ -44,8 +44,10 @@ int list(const options& o) {
 
 int resolve(const options& o, const std::string& id, const char* how) {
   auto node = node_of(o);
-  const auto done = node.must("ops", "POST", "/v1/plants/" + o.plant + "/conflicts/" + id + how,
-                              json_value::make_object({{"reason", o.reason}}));
+  auto body = json_value::make_object({{"reason", o.reason}});
+  if (o.force) body.set("force", true);
+  const auto done =
+      node.must("ops", "POST", "/v1/plants/" + o.plant + "/conflicts/" + id + how, body);
   return done ? exit_fine : say(done.error());
 }
 
@@ -68,6 +70,8 @@ void add_conflicts_command(CLI::App& plant, int& exit_code) {
   auto* reason = command->add_option("--reason", o->reason, "why it is sent again or given up");
   auto* again = command->add_option("--resend", o->resend, "id of the command to send again");
   auto* gone = command->add_option("--discard", o->discard, "id of the command to discard");
+  command->add_flag("--force", o->force, "Resend even if the idempotency key has expired")
+      ->needs(again);
   again->needs(reason)->excludes(gone);
   gone->needs(reason);
   command->callback([o, &exit_code] { exit_code = run(*o); });

@@ -90,7 +90,7 @@ void declare_conflicts(description& out) {
            .summary = "Send the command to the current generation",
            .needs = access::operator_write,
            .plants = scope::path,
-           .request = "{reason}",
+           .request = R"({reason, force?: boolean "Even if its idempotency key has expired"})",
            .response = "CommandResult",
            .other_responses = {{202, "CommandResult"}},
            .tag = "system"});

@@ -143,12 +143,18 @@ class Advice:
         """Resend each command. If the plant did not keep its body, the sender repeats it, as failover.md says."""
         workload = self.operator.workload
         for conflict in json.loads(self.site.run("plant", "conflicts", plant, "-o", "json"))["items"]:
+            resend, discard = (["plant", "conflicts", plant, how, conflict["id"], *REASON] for how in ("--resend", "--discard"))
             if conflict["type"] == "diverged" and self.already_repeated(conflict):
-                self.site.run("plant", "conflicts", plant, "--discard", conflict["id"], *REASON)
+                self.site.run(*discard)
                 continue
-            output = self.site.run("plant", "conflicts", plant, "--resend", conflict["id"], *REASON, unless="branch.body_unknown")
+            output = self.site.run(*resend, unless="branch.body_unknown|endpoint_input.cursor_moved|`--force`")
+            if "`--force`" in output:
+                output = self.site.run(*(discard if self.already_repeated(conflict) else [*resend, "--force"]),
+                                       unless="endpoint_input.cursor_moved")
+            if "endpoint_input.cursor_moved" in output:
+                self.site.run(*discard)
             if "branch.body_unknown" in output:
                 actor = conflict["actor"].rpartition("/")[2]
                 for command in workload.missing([c for c in workload.acknowledged[:] if c.actor == actor]):
                     workload.carry_out(command, again=True)
-                self.site.run("plant", "conflicts", plant, "--discard", conflict["id"], *REASON)
+                self.site.run(*discard)

@@ -207,12 +207,12 @@ class Installation:
             process.kill()
 
     def run(self, *arguments: object, on: Machine | None = None, stdin: str = "", unless: str | None = None) -> str:
-        """Repeat a command until it succeeds or its error contains `unless`. Returns its output, then its messages."""
+        """Repeat a command until it succeeds or its error matches `unless`. Returns its output, then its messages."""
         results = []
 
         def obstacle() -> str | None:
             results.append(done := self.attempt(*arguments, on=on, stdin=stdin))
-            if done.returncode == 0 or (unless and unless in done.stderr):
+            if done.returncode == 0 or (unless and re.search(unless, done.stderr)):
                 return None
             return f"`millrace {shlex.join(done.args)}` exits with {done.returncode}: {done.stderr.strip()}"
 

@@ -3,7 +3,9 @@
 import os
 import re
 import subprocess
+import time
 import unittest
+import uuid
 
 from access_tools import token_entry
 from gaps import close_cluster_gaps
@@ -188,9 +190,10 @@ class Conflicts(unittest.TestCase):
         eventually("the failover succeeds", lambda: run(*failover).returncode == 0)
         standby.wait_ready()
 
-    def test_a_hold_that_is_resent_before_its_receipt_can_be_resent_again(self):
+    def lose_standby(self):
+        """A cluster whose node 1 is the only voter of hamburg, and whose standby is down."""
         cluster = self.enterContext(Cluster(3))
-        first, standby = cluster.nodes[0], cluster.join("west")
+        standby = cluster.join("west")
         stock(cluster, "hamburg", 1)
         cluster.request("POST", "/v1/cluster/plants/hamburg/move", {"voters": [1], "standbys": [4], "reason": "test"})
 
@@ -202,14 +205,24 @@ class Conflicts(unittest.TestCase):
         cluster.request("POST", "/v1/cluster/plants/_system/move", {"voters": [4], "reason": "test"})
         eventually("the system group has moved", lambda: [r["node"] for r in placement(cluster, "_system")["replicas"]] == [4])
         standby.kill()
-        cluster.must("erp", "hamburg", "batches/LATE/receive", LOT)
-        cluster.must("qms", "hamburg", "batches/LATE/place-hold", HOLD)
+        return cluster
+
+    def fail_over(self, cluster, settings=""):
+        """The standby takes over, and node 1 returns."""
+        first, standby = cluster.nodes[0], cluster.nodes[3]
         for node in cluster.nodes:
             node.kill()
+            node.config.write_text(f"{node.config.read_text()}\n{settings}")
         standby.start()
         failover = ["region", "failover", "local", "--url", standby.url, "--reason", "test", "--site-stopped", "test"]
         eventually("the failover succeeds", lambda: run(*failover).returncode == 0)
         first.start()
+
+    def test_a_hold_that_is_resent_before_its_receipt_can_be_resent_again(self):
+        cluster = self.lose_standby()
+        cluster.must("erp", "hamburg", "batches/LATE/receive", LOT)
+        cluster.must("qms", "hamburg", "batches/LATE/place-hold", HOLD)
+        self.fail_over(cluster)
 
         def conflicts():
             return {one["command"]: one for one in cluster.get("/v1/plants/hamburg/conflicts")["items"]}
@@ -225,6 +238,55 @@ class Conflicts(unittest.TestCase):
         self.assertNotEqual(conflicts()["place-hold"]["type"], "duplicate")
         self.assertEqual(resend("place-hold").status, 200)
         self.assertEqual(len(cluster.state("hamburg", "batches/LATE")["holds"]), 1)
+
+    def test_a_command_whose_key_has_expired_is_resent_only_by_force_and_only_once(self):
+        cluster = self.lose_standby()
+        key = str(uuid.UUID(f"{int(time.time() * 1000):012x}70008{0:015x}"))
+
+        def receive(lot, headers=None):
+            """Without a key in `headers`, the node makes a UUIDv7."""
+            got = cluster.nodes[0].request("POST", f"/v1/plants/hamburg/batches/{lot}/receive", LOT, "erp", headers)
+            self.assertEqual(got.status, 200, got.body)
+
+        receive("KEYLESS")
+        receive("REPEATED", {"Idempotency-Key": key})
+        self.fail_over(cluster, "[limits]\nwindow_ids = 16\n")
+
+        def conflicts():
+            return {one["actor"].removeprefix("batch/"): one["id"] for one in cluster.get("/v1/plants/hamburg/conflicts")["items"]}
+
+        def resolve(verb, lot, *options):
+            return run("plant", "conflicts", "hamburg", verb, ids[lot], "--reason", "test", "--url", cluster.nodes[3].url, *options)
+
+        def quantities():
+            return [cluster.state("hamburg", f"batches/{lot}").get("allocatable", "0") for lot in ("KEYLESS", "REPEATED")]
+
+        def replace_window():
+            for _ in range(20):
+                cluster.must("erp", "hamburg", "batches/OTHER/receive", LOT)
+            time.sleep(1)  # the window's start is rounded up to a second, and new keys must be later
+
+        eventually("both are conflicts", lambda: {"KEYLESS", "REPEATED"} <= set(conflicts()))
+        ids = conflicts()
+        repeat = cluster.request("POST", "/v1/plants/hamburg/batches/REPEATED/receive", LOT, "erp", {"Idempotency-Key": key})
+        self.assertEqual(repeat.status, 200, repeat.body)
+        replace_window()
+        rejections = [resolve("--resend", lot).stderr for lot in ("KEYLESS", "REPEATED")]
+        for rejection in rejections:
+            self.assertIn("command.expired", rejection)
+        self.assertEqual(quantities(), ["0", "1"])
+
+        forced = resolve("--resend", "KEYLESS", "--force")
+        self.assertEqual(forced.returncode, 0, forced.stderr + rejections[0])
+        self.assertIn("resend it with `--force`", rejections[0])
+        resolve("--discard", "REPEATED").check_returncode()
+        self.assertEqual(quantities(), ["1", "1"])
+        self.assertFalse({"KEYLESS", "REPEATED"} & set(conflicts()))
+
+        replace_window()
+        resolve("--resend", "KEYLESS", "--force").check_returncode()
+        self.assertIn("branch.resolved", resolve("--resend", "REPEATED", "--force").stderr)
+        self.assertEqual(quantities(), ["1", "1"])
 
 
 if __name__ == "__main__":

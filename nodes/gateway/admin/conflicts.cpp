@@ -93,16 +93,18 @@ result<request> again(const core& g, const std::string& plant, const conflict& o
 
 /// The plant remembers a rejection under its key, although the cause may have gone since, as when a
 /// hold was resent before its lot's receipt. So each remembered rejection leads to another key. The
-/// keys are derived from the first, so the command still takes effect only once.
-void submit_past_rejections(core& g, const call_ptr& c, request r,
+/// keys are derived from the first, so the command still takes effect only once. With
+/// `past_expiry`, an expired key leads to the next one too. Derived keys have no time to expire by.
+void submit_past_rejections(core& g, const call_ptr& c, request r, bool past_expiry,
                             std::function<void(const reply&)> then, int keys_left = 1'000) {
-  submit_one(g.engine, r, [&g, c, r, then, keys_left](const reply& told) {
-    c->later([&g, c, r, then, keys_left, told] {
-      if (told.outcome != engine::Outcome::refused || !told.replayed || keys_left == 0)
+  submit_one(g.engine, r, [&g, c, r, past_expiry, then, keys_left](const reply& told) {
+    c->later([&g, c, r, past_expiry, then, keys_left, told] {
+      const bool is_spent = told.replayed || (past_expiry && told.code == "command.expired");
+      if (told.outcome != engine::Outcome::refused || !is_spent || keys_left == 0)
         return then(told);
       auto next = r;
       next.key = "resent-" + sha256_hex(r.key).substr(0, 32);
-      submit_past_rejections(g, c, std::move(next), then, keys_left - 1);
+      submit_past_rejections(g, c, std::move(next), past_expiry, then, keys_left - 1);
     });
   });
 }
@@ -169,12 +171,13 @@ struct listing : std::enable_shared_from_this<listing> {
     auto r = again(g, plant, found[typed]);
     if (!r) return ++typed, next_type();
     r->dry_run = true;
-    submit_past_rejections(g, c, std::move(*r), [self = shared_from_this()](const reply& told) {
+    const auto note = [self = shared_from_this()](const reply& told) {
       self->found[self->typed].key_known =
           told.replayed && told.outcome != engine::Outcome::refused;
       ++self->typed;
       self->next_type();
-    });
+    };
+    submit_past_rejections(g, c, std::move(*r), /*past_expiry=*/true, note);
   }
   void answer();
 };
@@ -221,18 +224,32 @@ void resolve(core& g, const call_ptr& c, const std::string& plant, const conflic
   send_request(g, c, operator_request<kind::schema>(g, c, branch_at(plant, of.branch), resolved));
 }
 
-/// Through the ordinary way in: the actor decides as it would on any command.
+/// Through the ordinary way in: the actor decides as it would on any command. Once the key has
+/// expired, only the operator can tell whether the sender has repeated the command. An unchanged
+/// actor is no proof, because the repeat may be parked.
 void resend(core& g, const call_ptr& c, const std::string& plant, conflict of,
-            const std::string& reason) {
+            const std::string& reason, bool is_forced) {
   auto r = again(g, plant, of);
   if (!r) return c->fail(r.error());
+  // The key of an earlier resend may have left the window, so it cannot prevent a second execution.
+  if (of.row.resolution != kind::Resolution::open)
+    return resolve(g, c, plant, of, kind::Resolution::resent, reason);
   r->causation = "branch/" + of.branch;
   auto held = std::make_shared<conflict>(std::move(of));
-  submit_past_rejections(g, c, std::move(*r), [&g, c, plant, held, reason](const reply& told) {
+  const auto conclude = [&g, c, plant, held, reason](const reply& told) {
+    if (told.code == "command.expired")
+      return c->fail({told.code,
+                      "The command was not resent. Its idempotency key is older than the "
+                      "deduplication window, so the plant cannot tell whether the sender has "
+                      "repeated it. Inspect " +
+                          held->what().actor +
+                          " and its exceptions. If the command is there, discard the conflict. "
+                          "Otherwise resend it with `--force`."});
     if (told.outcome == engine::Outcome::refused)
       return c->fail({told.code, told.detail}, title_of(g.model, told.code), told.retry_after_s);
     resolve(g, c, plant, *held, kind::Resolution::resent, reason);
-  });
+  };
+  submit_past_rejections(g, c, std::move(*r), is_forced, conclude);
 }
 
 void post_conflict(core& g, const call_ptr& c, const std::string& plant, const std::string& id,
@@ -247,16 +264,18 @@ void post_conflict(core& g, const call_ptr& c, const std::string& plant, const s
   const auto reason = body->text("reason");
   if (reason.empty() || reason.size() > 1000)
     return c->fail({"request.invalid", "a reason is needed", {{"/reason", "1-1000 bytes"}}});
+  const auto* force = body->find("force");
+  const bool is_forced = force != nullptr && force->truth();
   const auto branch = id.substr(0, at), place = id.substr(at + 1);
   // Rows are read from behind a key: what stands just before this one is itself without its end.
-  const auto take = [&g, c, plant, branch, place, reason, verb,
+  const auto take = [&g, c, plant, branch, place, reason, verb, is_forced,
                      unknown](const result<std::vector<row_view>>& rows) {
     if (!rows) return c->fail(rows.error());
     const auto row = std::ranges::find(*rows, place, &row_view::key);
     auto found = row != rows->end() ? conflict_in(branch, *row) : std::nullopt;
     if (!found) return c->fail(unknown);
     if (verb == "discard") return resolve(g, c, plant, *found, kind::Resolution::discarded, reason);
-    resend(g, c, plant, std::move(*found), reason);
+    resend(g, c, plant, std::move(*found), reason, is_forced);
   };
   g.engine.rows(branch_at(plant, branch), table, place.substr(0, place.size() - 1), page,
                 on_thread_of<std::vector<row_view>>(c, take));

@@ -11,7 +11,7 @@ namespace millrace::gateway {
 struct core;
 
 /// GET  /v1/plants/{plant}/conflicts[?all=true&limit=&cursor=]  {items:[{id, type, …}], more, next}
-/// POST /v1/plants/{plant}/conflicts/{id}/resend  {reason}: the command again, under its own key
+/// POST /v1/plants/{plant}/conflicts/{id}/resend  {reason, force?}: the command again
 /// POST /v1/plants/{plant}/conflicts/{id}/discard {reason}
 /// A type is `duplicate` (the plant knows the key), `missing` (the actor has not changed since) or
 /// `diverged` (it has). For `ops` only.
