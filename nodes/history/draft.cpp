@@ -591,6 +591,7 @@ class table_reader {
         products[row.reference].insert(row.material);
       else if (row.what == action::issue)
         products.try_emplace(row.reference);
+    products.erase("");  // rows without an order
     std::erase_if(rows_, [&](const typed_row& one) {
       const auto named = unaddressed_.find(one.row.line);
       const auto order =

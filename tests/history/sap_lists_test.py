@@ -125,7 +125,8 @@ class Lists(Case):
         for rows, unread in (([made, line(2, 621, -40, order=71)], [4]), ([used, line(2, 161, -40, order=71)], [4]),
                              ([made, line(2, 601, -40, order=71, customer="n/a")], [4]),
                              ([made, line(2, 601, -40, order=71, customer="K1")], []), ([made, line(2, 601, -40, order=99)], []),
-                             ([made, used, line(3, 601, -10, **product)], []), ([made, line(2, 551, -40, order=71)], [])):
+                             ([made, used, line(3, 601, -10, **product)], []), ([made, line(2, 551, -40, order=71)], []),
+                             ([line(2, 261, -5, order="NULL"), line(2, 601, -40, order="NULL")], [])):
             with self.subTest(rows[-1]):
                 self.assertEqual([row for level, row, _ in self.remarks({"a.csv": table([BOUGHT, *rows])}) if level == "unread"], unread)
         self.load({"a.csv": table([BOUGHT, made, used, line(2, 161, -40, order=71)])}, accept=True)
