@@ -450,6 +450,14 @@ class LeaderChange(Hook, unittest.TestCase):
         cls.cluster.start().commission(cls.plant)
         cls.define()
 
+    def change(self, verb, node):
+        reason = ["--reason", "test"] if verb == "drain" else []
+        done = run("cluster", verb, node.number, *reason, "--url", self.cluster.url)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+
+    def before_the_response(self, former):
+        pass
+
     def test_a_former_leader_leaves_the_rest_of_its_page_to_the_next(self):
         lots, created, may_respond = [f"{self.name}-1", f"{self.name}-2"], [], threading.Event()
 
@@ -471,12 +479,22 @@ class LeaderChange(Hook, unittest.TestCase):
                                           timeout_ms="600000", settle_ms="300")
             eventually("the first request has arrived", lambda: created)
             former = self.cluster.leader(self.plant)
-            done = run("cluster", "drain", former.number, "--reason", "test", "--url", self.cluster.url)
-            self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+            self.change("drain", former)
             eventually("the next leader has sent the second lot", lambda: len(created) > 1)
+            self.before_the_response(former)
             may_respond.set()
             former.stop()  # waits for the feed
             self.assertEqual(created, lots)
+
+
+class LeaderReturns(LeaderChange):
+    def before_the_response(self, former):
+        time.sleep(2)  # a node compares its feeds with its plants twice a second
+        self.change("resume", former)
+        for node in self.cluster.nodes:
+            if node is not former:
+                self.change("drain", node)
+        eventually("it leads again", lambda: self.cluster.leader(self.plant) is former)
 
 
 class Templates(Hook, unittest.TestCase):

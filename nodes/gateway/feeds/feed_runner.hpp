@@ -2,6 +2,8 @@
 // events at a time, and the plant neither waits for it nor keeps its journal for it.
 #pragma once
 
+#include <atomic>
+
 #include "nodes/gateway/feeds/feed_cursor.hpp"
 #include "nodes/gateway/feeds/feed_reader.hpp"
 #include "nodes/gateway/feeds/ledger_store.hpp"
@@ -26,6 +28,11 @@ class feed_runner {
 
   [[nodiscard]] std::uint32_t revision() const { return feed_.endpoint.revision; }
   [[nodiscard]] endpoints::repeating_task& task() { return task_; }
+  /// Stops within the page, even if the node leads again, because another may have sent the rest.
+  void stop_leading() {
+    has_lost_lead_ = true;
+    task_.request_stop();
+  }
 
  private:
   using steady = std::chrono::steady_clock;
@@ -59,6 +66,7 @@ class feed_runner {
   std::string plant_;
   feed_definition feed_;
   std::chrono::milliseconds poll_interval_, save_interval_;
+  std::atomic<bool> has_lost_lead_ = false;
   std::function<bool()> leading_;
   endpoints::input_ledger ledger_;
   feed_reader reader_;

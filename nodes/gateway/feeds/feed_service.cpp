@@ -37,8 +37,10 @@ void feed_service::supervise() {
         wanted[{name, one.definition->name}] = one;
   }
   for (auto& [name, runner] : runners_)
-    if (const auto found = wanted.find(name);
-        found == wanted.end() || found->second.revision != runner->revision())
+    if (!node_.leads(name.first))
+      runner->stop_leading();
+    else if (const auto found = wanted.find(name);
+             found == wanted.end() || found->second.revision != runner->revision())
       runner->task().request_stop();
   std::erase_if(runners_, [](const auto& entry) { return entry.second->task().finished(); });
   std::erase_if(pages_, [](const auto& entry) { return entry.second.expired(); });
