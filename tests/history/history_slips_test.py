@@ -15,7 +15,7 @@ from slip_judge import Judge, doubts_of
 
 FIRST = int(os.environ.get("HISTORY_SEED", "0"))
 SEEDS = range(FIRST, FIRST + int(os.environ.get("HISTORY_SEEDS", "40")))
-FAILED_SEEDS = [21512063]  # 621 for 261
+FAILED_SEEDS = [21512063, 7301407]  # 621 for 261; a batch with the number of an ingredient
 SAVE = os.environ.get("HISTORY_SAVE")
 PLANTS_PER_NODE = 20
 HARMLESS = ("Date", "Delivery note", "Material Document", "Customer")  # a customer counts under the name that was written

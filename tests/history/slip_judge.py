@@ -28,7 +28,9 @@ class Judge:
         return not names.isdisjoint(one.partition("@")[0] for one in ids)
 
     def is_listed(self, lot, member):
-        return self.is_among(lot, [one["batch"] for one in self.recall[member]])
+        """A pie that the clerk gave the yeast's number is not listed just because the yeast is."""
+        others = {(one.number, one.material) for one in self.past.lots if one.material != lot.material}
+        return self.is_among(lot, [one["batch"] for one in self.recall[member] if (one["batch"], one["material"]) not in others])
 
     def has_cause(self, cause):
         return any(doubt["cause"] == cause for doubt in self.doubts)
