@@ -86,6 +86,8 @@ BOOST_AUTO_TEST_CASE(values_under_the_name_of_a_credential_are_hidden_in_every_n
       {R"(<w:Password Type="x">p</w:Password><a pwd='p'/>)",
        R"(<w:Password Type="x">[secret]</w:Password><a pwd='[secret]'/>)"},
       {R"({"Passwort":"p"})", R"({"Passwort":"[secret]"})"},
+      {"{\"pwd\"\t\n:\"p\"}", "{\"pwd\"\t\n:\"[secret]\"}"},
+      {"u[pwd]=p&u%5Bpwd%5D=q&u[id]=7", "u[pwd]=[secret]&u%5Bpwd%5D=[secret]&u[id]=7"},
       {R"(http://CORP\svc:p@proxy)", R"(http://CORP\svc:[secret]@proxy)"},
       {R"(["https://bob:p@w@h/x", "amqp:\/\/u:p@h"])",
        R"(["https://bob:[secret]@h/x", "amqp:\/\/u:[secret]@h"])"},

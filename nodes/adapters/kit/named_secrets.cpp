@@ -80,9 +80,11 @@ bool ends_with_one_of(std::string_view name, std::span<const std::string_view> e
 std::string_view name_before(std::string_view text, std::size_t sign) {
   auto name = text.substr(0, sign);
   if (text[sign] != '>') {
-    while (!name.empty() &&
-           (name.back() == '"' || name.back() == '\\' || name.back() == ' ' || name.back() == '\''))
-      name.remove_suffix(1);
+    const auto follows_name = [](char c) {
+      return c == '"' || c == '\\' || c == '\'' || c == ']' || c == ' ' || (c >= '\t' && c <= '\r');
+    };
+    while (!name.empty() && follows_name(name.back())) name.remove_suffix(1);
+    if (name.ends_with("%5D") || name.ends_with("%5d")) name.remove_suffix(3);  // user[password]
     return name;
   }
   name.remove_prefix(name.size() - std::min(name.size(), xml_tag_bytes_max));
