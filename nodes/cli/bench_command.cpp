@@ -14,6 +14,10 @@
 namespace millrace::cli {
 namespace {
 
+std::string quantile_text(const load::histogram& of, double q) {
+  return of.count() == 0 ? "none" : load::format_ns(of.quantile(q));
+}
+
 void print(const load::options& o, const load::outcome& r, bool json) {
   const auto us = [&](double q) { return static_cast<double>(r.latency.quantile(q)) / 1e3; };
   if (json) {
@@ -33,10 +37,9 @@ void print(const load::options& o, const load::outcome& r, bool json) {
       "%-6s %u in flight, %u actors, %u plants, %u bytes: %.0f commands/s   p50 %s  p90 %s  p99 %s "
       " p99.9 %s  max %s\n",
       o.native ? "native" : "HTTP", o.in_flight, o.actors, o.plants, o.payload, r.rate(),
-      load::format_ns(r.latency.quantile(0.5)).c_str(),
-      load::format_ns(r.latency.quantile(0.9)).c_str(),
-      load::format_ns(r.latency.quantile(0.99)).c_str(),
-      load::format_ns(r.latency.quantile(0.999)).c_str(), load::format_ns(r.latency.max()).c_str());
+      quantile_text(r.latency, 0.5).c_str(), quantile_text(r.latency, 0.9).c_str(),
+      quantile_text(r.latency, 0.99).c_str(), quantile_text(r.latency, 0.999).c_str(),
+      quantile_text(r.latency, 1.0).c_str());
 }
 
 void print(const load::options& o, const load::hold_options& h, const load::hold_outcome& r,
@@ -71,15 +74,15 @@ void print(const load::options& o, const load::hold_options& h, const load::hold
         us(r.all, 0.5), us(r.all, 0.9), us(r.all, 0.99), us(r.all, 1.0));
     return;
   }
-  const auto text = [](const load::histogram& of, double q) {
-    return load::format_ns(of.quantile(q));
-  };
-  std::printf("commands: %.0f/s of %.0f   p50 %s  p99 %s  max %s\n", r.commands.rate(), h.rate,
-              text(r.commands.latency, 0.5).c_str(), text(r.commands.latency, 0.99).c_str(),
-              text(r.commands.latency, 1.0).c_str());
+  std::printf("commands: %.0f/s", r.commands.rate());
+  if (h.burst == 0) std::printf(" of %.0f", h.rate);
+  std::printf("   p50 %s  p99 %s  max %s\n", quantile_text(r.commands.latency, 0.5).c_str(),
+              quantile_text(r.commands.latency, 0.99).c_str(),
+              quantile_text(r.commands.latency, 1.0).c_str());
   const auto row = [&](const char* name, const load::histogram& of) {
-    std::printf("%-22s p50 %s  p90 %s  p99 %s  max %s\n", name, text(of, 0.5).c_str(),
-                text(of, 0.9).c_str(), text(of, 0.99).c_str(), text(of, 1.0).c_str());
+    std::printf("%-22s p50 %s  p90 %s  p99 %s  max %s\n", name, quantile_text(of, 0.5).c_str(),
+                quantile_text(of, 0.9).c_str(), quantile_text(of, 0.99).c_str(),
+                quantile_text(of, 1.0).c_str());
   };
   std::printf("%llu holds\n", static_cast<unsigned long long>(r.all.count()));
   row("hold -> placed", r.placed);
@@ -89,8 +92,9 @@ void print(const load::options& o, const load::hold_options& h, const load::hold
   if (r.bursts.count() == 0) return;
   std::printf(
       "%llu bursts of %u commands, completed after %s (the longest %s); %llu holds in them\n",
-      static_cast<unsigned long long>(r.bursts.count()), h.burst, text(r.bursts, 0.5).c_str(),
-      text(r.bursts, 1.0).c_str(), static_cast<unsigned long long>(r.placed_in_burst.count()));
+      static_cast<unsigned long long>(r.bursts.count()), h.burst,
+      quantile_text(r.bursts, 0.5).c_str(), quantile_text(r.bursts, 1.0).c_str(),
+      static_cast<unsigned long long>(r.placed_in_burst.count()));
   row("in a burst: placed", r.placed_in_burst);
   row("in a burst: all three", r.all_in_burst);
 }

@@ -226,7 +226,7 @@ class holds_loop {
       return fail("an actor's sequence did not grow");
     sequences_[s.actor] = std::max(sequences_[s.actor], reply.sequence());
     if (!counts) return;
-    ++out_.commands.answered;
+    if (now < end_us_) ++out_.commands.answered;
     out_.commands.latency.add(took_ns);
   }
 
@@ -279,7 +279,8 @@ class holds_loop {
       if (when[i] == 0) {
         ++out_.unacknowledged;
         return note(work_.lot_of(hold) + " was not acknowledged by " +
-                    std::string(hold_systems[i]));
+                    std::string(hold_systems[i]) +
+                    ". Check that this system is bound and responds");
       }
     }
     const auto took_ns = [&](std::int64_t at) {

@@ -1,11 +1,13 @@
 """`millrace bench commands` measures what it was asked to. No speed is judged."""
 
+import concurrent.futures
 import signal
 import sys
 import threading
+import time
 import unittest
 
-from millrace_cluster import PROGRAM, ROOT
+from millrace_cluster import PROGRAM, ROOT, eventually
 
 sys.path.append(str(ROOT / "bench"))
 from deployment import Setup, deployed  # noqa: E402
@@ -32,6 +34,19 @@ class LoadGenerator(unittest.TestCase):
                 node.send_signal(signal.SIGSTOP)
                 threading.Timer(1, node.send_signal, [signal.SIGCONT]).start()
                 self.assertGreater(self.load("--prepared", "--via", via)["max_us"], 0)
+
+
+class OpenLoop(unittest.TestCase):
+    def test_a_response_after_the_end_of_the_run_does_not_count_for_the_rate(self):
+        site = self.enterContext(deployed(Setup(PROGRAM, PROGRAM, 0), "erp", "mes", "qms"))
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            run = pool.submit(site.load, "holds", "--plants", 1, "--actors", 1, "--warm-up", 0, "--seconds", 5, "--rate", 20,
+                              "--holds", 0.1, check=False)
+            eventually("the run has begun", lambda: "confirmed.v1" in str(site.cluster.get("/v1/plants/bench-0/orders/B-0?history=true")))
+            site.cluster.live.process.send_signal(signal.SIGSTOP)
+            time.sleep(5)
+            site.cluster.live.process.send_signal(signal.SIGCONT)
+            self.assertLess(run.result()["rate"], 20)
 
 
 if __name__ == "__main__":
