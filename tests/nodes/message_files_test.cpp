@@ -87,6 +87,7 @@ BOOST_AUTO_TEST_CASE(values_under_the_name_of_a_credential_are_hidden_in_every_n
        R"(<w:Password Type="x">[secret]</w:Password><a pwd='[secret]'/>)"},
       {R"({"Passwort":"p"})", R"({"Passwort":"[secret]"})"},
       {"{\"pwd\"\t\n:\"p\"}", "{\"pwd\"\t\n:\"[secret]\"}"},
+      {"key [secret]: expired", "key [secret]: expired"},
       {"u[pwd]=p&u%5Bpwd%5D=q&u[id]=7", "u[pwd]=[secret]&u%5Bpwd%5D=[secret]&u[id]=7"},
       {R"(http://CORP\svc:p@proxy)", R"(http://CORP\svc:[secret]@proxy)"},
       {R"(["https://bob:p@w@h/x", "amqp:\/\/u:p@h"])",

@@ -81,10 +81,12 @@ std::string_view name_before(std::string_view text, std::size_t sign) {
   auto name = text.substr(0, sign);
   if (text[sign] != '>') {
     const auto follows_name = [](char c) {
-      return c == '"' || c == '\\' || c == '\'' || c == ']' || c == ' ' || (c >= '\t' && c <= '\r');
+      return c == '"' || c == '\\' || c == '\'' || c == ' ' || (c >= '\t' && c <= '\r');
     };
     while (!name.empty() && follows_name(name.back())) name.remove_suffix(1);
-    if (name.ends_with("%5D") || name.ends_with("%5d")) name.remove_suffix(3);  // user[password]
+    if (text[sign] != '=') return name;
+    if (name.ends_with(']')) name.remove_suffix(1);  // a form's user[password]
+    if (name.ends_with("%5D") || name.ends_with("%5d")) name.remove_suffix(3);
     return name;
   }
   name.remove_prefix(name.size() - std::min(name.size(), xml_tag_bytes_max));
