@@ -30,7 +30,8 @@ class Judge:
     def is_listed(self, lot, member):
         """A pie that the clerk gave the yeast's number is not listed just because the yeast is."""
         others = {(one.number, one.material) for one in self.past.lots if one.material != lot.material}
-        return self.is_among(lot, [one["batch"] for one in self.recall[member] if (one["batch"], one["material"]) not in others])
+        listed = {(one["batch"].partition("@")[0], one["material"]) for one in self.recall[member]}
+        return self.is_among(lot, [number for number, _ in listed - others])
 
     def has_cause(self, cause):
         return any(doubt["cause"] == cause for doubt in self.doubts)
