@@ -121,6 +121,8 @@ add_test(NAME simulation_late_reply COMMAND simulation --nodes 3 --seed 83)
 add_test(NAME simulation_late_timer COMMAND simulation --nodes 3 --seed 266700090)
 # A reversal is parked, and its report is then discarded.
 add_test(NAME simulation_discarded_report COMMAND simulation --nodes 1 --seed 1953800158)
+# A use and a hold on a quantity have the same time, and the output follows the hold's disposition.
+add_test(NAME simulation_use_at_hold COMMAND simulation --nodes 1 --seed 810500244)
 # A former leader with uncommitted entries installs a snapshot in which an actor's row is behind.
 add_test(NAME simulation_stale_log COMMAND simulation --nodes 3 --seed 712200081)
 add_test(NAME simulation_members COMMAND simulation --nodes 4 --seeds 20)

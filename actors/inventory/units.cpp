@@ -32,8 +32,9 @@ std::optional<serials> reached_by(const millrace::batch::HoldEntryT& hold, const
     return reached_by(before, link);
   }
   if (hold.serials.empty()) {
-    // A use from before the hold is reached even if it is reported after the disposition.
-    const bool earlier = link.at.given() && link.at < hold.placed_at && link.serials.empty();
+    // A use from before the hold is reached even if it is reported after the disposition. Equal
+    // times, as within one journal entry, leave the order open.
+    const bool earlier = link.at.given() && link.at <= hold.placed_at && link.serials.empty();
     const bool disposed_of = hold.quantity && hold.quantity->is_zero() && !earlier;
     return disposed_of ? std::nullopt : std::optional(link.output_serials);
   }

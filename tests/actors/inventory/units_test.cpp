@@ -474,3 +474,14 @@ BOOST_AUTO_TEST_CASE(no_sequence_of_commands_lets_a_held_unit_leave) {
       });
   BOOST_CHECK(holds);
 }
+
+BOOST_AUTO_TEST_CASE(a_hold_without_stock_reaches_a_use_that_may_precede_it) {
+  millrace::batch::HoldEntryT hold;
+  hold.quantity = std::make_unique<millrace::decimal>();
+  hold.placed_at = millrace::timestamp::from_micros(1'000);
+  for (const auto used_at : {999, 1'000, 1'001}) {
+    millrace::batch::LinkT link;
+    link.at = millrace::timestamp::from_micros(used_at);
+    BOOST_TEST(millrace::actors::reached_by(hold, link).has_value() == (used_at != 1'001));
+  }
+}
