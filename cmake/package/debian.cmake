@@ -28,5 +28,5 @@ string(JOIN ", " CPACK_DEBIAN_DEV_PACKAGE_DEPENDS "millrace (= ${PROJECT_VERSION
        libcurl4-openssl-dev libflatbuffers-dev libjansson-dev libjemalloc-dev liblmdb-dev liblua5.4-dev libmosquitto-dev
        libpq-dev libpugixml-dev libsimdjson-dev libsodium-dev libspdlog-dev libssl-dev libsystemd-dev libtomlplusplus-dev
        libutf8proc-dev libxml2-dev libxxhash-dev libzip-dev libzmq3-dev libzstd-dev prometheus-cpp-dev unixodbc-dev
-       librdkafka-dev zlib1g-dev)
+       libqpid-proton11-dev librdkafka-dev zlib1g-dev)
 include(CPack)
