@@ -15,12 +15,16 @@
 
 namespace millrace {
 
+struct request_details;      // mapping/request_details.hpp
+struct mapping_credentials;  // mapping/credentials.hpp
+
 /// A read-only request that finds out whether a delivery has been booked.
 struct lookup_request {
   std::string method;  // empty = the mapping has no lookup
   std::string path;
   std::string body;
   std::string document_pointer;
+  std::shared_ptr<const request_details> details = {};  // as in `mapped_request`
 };
 
 /// How to read the response to a mapped request.
@@ -36,17 +40,21 @@ struct mapping_context {
   std::string plant;
   std::string time_zone;  // empty = UTC
   std::string reference;  // see attempt::reference; empty = the envelope's id
+  /// The secrets and the logon. Null = a mask stands for each, as in a preview.
+  std::shared_ptr<const mapping_credentials> credentials = {};
 };
 
 /// One request in an outer system's own form.
 struct mapped_request {
   std::string method;
   std::string path;  // appended to the endpoint's URL; may be empty or have a query
-  std::string body;  // JSON
+  std::string body;  // JSON, unless `details` names another format
   std::string
       document_pointer;  // where the answer holds the outer system's number; empty = nowhere
   response_rules response = {};
   lookup_request lookup = {};
+  /// Formats, headers and conditions. Null for plain JSON.
+  std::shared_ptr<const request_details> details = {};
 };
 
 /// Immutable once loaded; safe to share between threads.
