@@ -135,6 +135,9 @@ struct input_record {
   std::string source = {};  // for the operator: "orders.xml, document 2"
   std::string format = {};  // a hint from `poll` or `split` to `map`
   std::string origin = {};  // a hash of its file, for `posting_likeness`; empty in a retry
+  /// What `map` reads of the record's message, such as a header, as a JSON object. It is kept with
+  /// a rejected record (feature level 7).
+  std::string message = {};
 };
 
 /// A command for an actor of the endpoint's plant, as the HTTP API takes it.
@@ -242,6 +245,13 @@ struct pushed_message {
   std::string source = {};  // the `source` query parameter, usually a file name
 };
 
+/// The response to a pushed message, for a sender that expects its own protocol.
+struct pushed_reply {
+  int status = 200;
+  std::string media_type = {};
+  std::string body = {};
+};
+
 /// Reads records. Calls on one instance may block and never overlap. Only the plant's leader polls.
 /// Any node may take a pushed message or retry a record, and opens a new instance to do so.
 class input {
@@ -283,6 +293,12 @@ class input {
   [[nodiscard]] virtual disturbed_lots take_disturbed() { return {}; }
   /// True if `read_blocks` can find a `surplus`. The lots of released holds are then read too.
   [[nodiscard]] virtual bool finds_surplus() const { return false; }
+  /// Replaces the response to a pushed message. `report` is the usual response with the outcome of
+  /// each record, or the reason why the message was not taken. Nothing = send `report`.
+  [[nodiscard]] virtual std::optional<pushed_reply> reply(const pushed_message& /*message*/,
+                                                          const result<json_value>& /*report*/) {
+    return std::nullopt;
+  }
 };
 
 /// One line of `millrace endpoint test`.
