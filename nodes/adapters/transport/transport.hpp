@@ -28,6 +28,10 @@ struct request {
   std::string key = {};               // messages with the same key must keep their order
   bool may_repeat = false;            // an earlier attempt may have arrived
   long timeout_ms = 0;
+  bool is_latest = false;  // a state that replaces the last one at its target, so MQTT retains it
+  /// For a transport that gets all replies on one channel: whether this body is the final reply to
+  /// this request. Any thread may call it until `send` returns. Null = wait for no reply.
+  std::function<bool(const std::string& body)> is_reply = {};
 };
 
 struct response {
@@ -59,6 +63,16 @@ class sender {
   [[nodiscard]] virtual response begin(long /*timeout_ms*/) { return {response::outcome::stored}; }
   [[nodiscard]] virtual response commit(long /*timeout_ms*/) { return {response::outcome::stored}; }
   virtual void roll_back() {}
+  /// Sends up to `transport::group_size_max` messages in order, without waiting for each one, and
+  /// returns a response for each.
+  [[nodiscard]] virtual std::vector<response> send_all(std::span<const request> messages) {
+    std::vector<response> out;
+    for (const auto& one : messages) out.push_back(send(one));
+    return out;
+  }
+  /// As `subscriptions::transport::keep_connected`. After the first call, `send` and `send_all`
+  /// fail rather than connect.
+  [[nodiscard]] virtual result<bool> keep_connected() { return false; }
 };
 
 struct message {
@@ -114,6 +128,9 @@ struct transport {
   std::size_t senders = 1;        // connections that deliveries use at the same time
   bool answers = false;           // `send` can return `answered`, so it can search and log on
   bool has_transactions = false;  // see `sender::begin`
+  /// `send` is thread-safe. Deliveries open one sender, and call it `senders` times at once.
+  bool shares_sender = false;
+  std::size_t group_size_max = 1;  // see `sender::send_all`
 };
 
 }  // namespace millrace::transports
