@@ -2,9 +2,11 @@
 // deliveries, subscriptions and inputs alike. See docs/guides/write-a-connector.md.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -84,12 +86,15 @@ struct message {
   header_list headers = {};
   std::string failure = {};  // it could not be read whole, for example because it is too large
   std::string handle = {};   // what `receiver::settle` needs
+  bool may_be_cut = false;   // a file that was taken although the `completeness_test` failed
 };
 
 struct arrivals {
   std::vector<message> messages = {};
   std::string position = {};  // to store in the plant once these messages are committed
   bool more = false;          // receive again at once
+  /// As `input_page::unread_since`, for example for a file that has not settled yet.
+  std::optional<std::chrono::steady_clock::time_point> unread_since = {};
 };
 
 /// One thread at a time, on the plant's leader. The source keeps each message until `settle`, so
