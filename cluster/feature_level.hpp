@@ -78,6 +78,7 @@ enum class feature : level_number {
   reported_moves = 7,
   confirmed_counts = 7,
   undated_lists = 7,
+  late_outcomes = 7,
 };
 
 struct feature_note {
@@ -171,6 +172,8 @@ inline constexpr std::array features{
     feature_note{
         feature::undated_lists,
         "a stock list without a date also shows earlier movements that are imported later"},
+    feature_note{feature::late_outcomes,
+                 "a message that a system has accepted stays open until its result arrives"},
 };
 
 struct program_levels {

@@ -74,6 +74,10 @@ inline constexpr std::array error_catalogue{
     error_entry{321, "backup.under_way", 409, "The node is already preparing a backup"},
     error_entry{322, "backup.not_ready", 503, "The backup is not ready yet"},
     error_entry{323, "cursor.superseded", 410, "The cursor is of an earlier generation"},
+    error_entry{330, "result.repeated", 409, "The message already has this result"},
+    error_entry{331, "result.early", 409, "The result may belong to a message that is being sent"},
+    error_entry{332, "result.unknown", 404, "The result names no open message"},
+    error_entry{333, "result.conflict", 409, "The message has ended with another result"},
     // load
     error_entry{400, "plant.overloaded", 429, "The plant's queue for this priority class is full"},
     error_entry{401, "client.rate_limited", 429, "The client sends too fast"},

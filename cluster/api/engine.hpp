@@ -143,8 +143,8 @@ struct exception_view {
 /// One filed delivery with its attempts.
 struct delivery_view {
   std::string id;  // "plant~number"
-  std::string plant, key, type, tag, actor, correlation,
-      state;  // state: waiting, sending, retrying, blocked, dead, acknowledged, discarded
+  /// `state`: waiting, sending, retrying, blocked, accepted, dead, acknowledged, discarded
+  std::string plant, key, type, tag, actor, correlation, state;
   System system = System::none;
   std::uint32_t attempts = 0;
   timestamp filed_at, last_attempt, next_attempt;
@@ -155,7 +155,12 @@ struct delivery_view {
   std::string blocked_by = {};  // id of what it waits for,
   std::string blocker = {};     // that in words,
   std::string deadletter = {};  // and the id of the dead letter that causes the wait, if one does
+  /// Only in the state `accepted`, in which `document` is the ticket.
+  std::string reference = {};
+  timestamp accepted_at = {}, result_due = {};
 };
+/// The key under which queued_deliveries lists the accepted deliveries, oldest first.
+inline constexpr std::string_view accepted_key = "_accepted";
 /// With a subject appended, the key under which queued_deliveries lists that subject's bookings.
 /// One that has no delivery is in the state `expected` or `refused`.
 inline constexpr std::string_view subject_key = "_subject/";
@@ -172,6 +177,16 @@ struct endpoint_view {
   std::string last_error;
   std::uint32_t drain_per_s = 0;  // what waits for the end of a pause leaves at that rate
   std::uint64_t hold_wait_s = 0;  // the longest time that a hold has gone without an attempt
+  /// Of `waiting`, those that the system has accepted; and of these, those whose result is overdue.
+  std::uint64_t accepted = 0, overdue = 0;
+};
+
+/// What a system reports later about a delivery that it has accepted.
+struct late_result {
+  std::string name;  // the delivery's id, reference, short reference or ticket
+  bool booked = true;
+  std::string document = {};  // if it is booked
+  std::string reason = {};    // if it is rejected
 };
 
 /// One hop of a transaction.
@@ -270,6 +285,13 @@ class engine_api {
   enum class deadletter_op : std::uint8_t { retry, discard };
   virtual void deadletter(std::string id, deadletter_op op, bytes edited, principal by,
                           done<void> cb) = 0;
+  /// Ends the delivery to `system` that the result names, and responds after the commit. Errors:
+  /// result.repeated or result.conflict if it has ended before, result.early if the result may fit
+  /// a delivery later, and result.unknown.
+  virtual void settle_delivery(const std::string& /*plant*/, System, const late_result&,
+                               const principal& /*by*/, bool /*dry_run*/, done<void> cb) {
+    cb(error{"node.not_ready", "This engine does not settle deliveries."});
+  }
   virtual void endpoints(done<std::vector<endpoint_view>> cb) = 0;
   /// Nothing leaves before `until`, then what has waited at `drain_per_s` (0 = at once); holds are
   /// not slowed. Without `until` it goes on now, at the rate that the pause had.
@@ -325,14 +347,19 @@ struct attempt {
   /// The message sets a state, as a hold does, so a repeat changes nothing. Any other message may
   /// book a quantity or create a record, whatever its lane.
   bool sets_state = false;
+  /// The system has accepted the message, so do not send it: only ask for its result. Such an
+  /// attempt needs both `attempt_result::polled` and `delivery_limits::asks_results`.
+  bool accepted = false;
+  std::string ticket = {};  // with `accepted`: the `document` of the accepting response
 };
 struct attempt_result {
   enum class verdict : std::uint8_t {
     acknowledged,
     retry,
     dead,
-    gone
-  } what = verdict::retry;  // gone: 410, endpoint disabled
+    gone,     // 410, endpoint disabled
+    accepted  // the system has it, and its result comes later; `document` is the ticket, if any
+  } what = verdict::retry;
   std::string document;
   std::string detail;
   std::uint32_t retry_after_ms = 0;
@@ -358,12 +385,19 @@ struct attempt_result {
   /// With `retry`: the node keeps it back on purpose, so this counts as no attempt. It is offered
   /// again after `retry_after_ms`, without a back-off or a time limit.
   bool withheld = false;
+  /// With `dead`: the system has rejected it for certain, so an operator's retry gets a new id.
+  bool refused = false;
+  /// With `accepted`: later attempts ask for the result, with a back-off or after `retry_after_ms`.
+  bool polled = false;
+  /// With `accepted`: when the result is overdue. Zero selects one hour.
+  std::uint32_t result_within_s = 0;
 };
 /// Per-endpoint settings that the outbox enforces. Zero selects the default.
 struct delivery_limits {
   std::uint32_t timeout_ms = 0;
   double rate_per_s = 0;          // default: unlimited
   std::uint32_t concurrency = 0;  // attempts at the same time; holds get some extra
+  bool asks_results = false;      // the sink understands `attempt::accepted`
 };
 /// Sink seam: makes attempts; `cb` is called exactly once, from any thread.
 class sink {

@@ -82,6 +82,9 @@ class plant_host : private plant_tables::listener {
   void submit(std::vector<request> batch, std::shared_ptr<reply_sink> sink, timestamp now);
   void deadletter(std::uint64_t number, engine_api::deadletter_op op, bytes edited, std::string by,
                   timestamp now, done<void> cb);
+  /// As engine_api::settle_delivery.
+  void settle_delivery(System system, const late_result& reported, std::string by, bool dry_run,
+                       timestamp now, done<void> cb);
   /// A maintenance window of an endpoint. Without an end: it is over now.
   struct window_order {
     timestamp until;
@@ -317,6 +320,7 @@ class plant_host : private plant_tables::listener {
   void retry_oversized(timestamp now);
   void start_attempts(timestamp now);
   void end_delivery(delivery_end d);
+  void record_acceptance(delivery_end d);
   void answer_find(std::string_view source_plant, std::uint32_t generation, Lane lane,
                    const numbered_message& m);
   [[nodiscard]] engine::RecordT message_record(std::string_view source_plant,

@@ -63,6 +63,7 @@ void fields(T& t, V& v, IO io) {
     io(t.next_attempt, v.next_attempt), io(t.last_error, v.last_error);
     io(t.document, v.document), io(t.member, v.member), io(t.kind, v.kind), io(t.body, v.body);
     io(t.blocked_by, v.blocked_by), io(t.blocker, v.blocker), io(t.deadletter, v.deadletter);
+    io(t.reference, v.reference), io(t.accepted_at, v.accepted_at), io(t.result_due, v.result_due);
   } else if constexpr (std::is_same_v<view, endpoint_view>) {
     io(t.plant, v.plant), io(t.system, v.system), io(t.breaker, v.breaker);
     io(t.paused, v.paused), io(t.paused_until, v.paused_until);
@@ -71,6 +72,7 @@ void fields(T& t, V& v, IO io) {
     io(t.oldest, v.oldest), io(t.last_success, v.last_success);
     io(t.last_failure, v.last_failure), io(t.last_error, v.last_error);
     io(t.drain_per_s, v.drain_per_s), io(t.hold_wait_s, v.hold_wait_s);
+    io(t.accepted, v.accepted), io(t.overdue, v.overdue);
   } else if constexpr (std::is_same_v<view, plant_member>) {
     io(t.node, v.node), io(t.role, v.role), io(t.match, v.match), io(t.up, v.up);
     io(t.differs, v.differs);

@@ -157,6 +157,8 @@ route::AskT pack(const route_ask& a) {
   t.principal = a.principal;
   t.drain_per_s = a.drain_per_s;
   t.generation = a.generation;
+  t.document = a.document;
+  t.dry_run = a.dry_run;
   return t;
 }
 
@@ -186,6 +188,8 @@ route_ask unpack(route::AskT& t) {
   a.principal = std::move(t.principal);
   a.drain_per_s = t.drain_per_s;
   a.generation = t.generation;
+  a.document = std::move(t.document);
+  a.dry_run = t.dry_run;
   return a;
 }
 
@@ -234,7 +238,7 @@ bool sound(const route::RequestT& r) {
 }
 bool sound(const route::AskT& a) {
   return a.what >= static_cast<std::uint8_t>(asked::read) &&
-         a.what <= static_cast<std::uint8_t>(asked::resume) &&
+         a.what <= static_cast<std::uint8_t>(asked::settle) &&
          a.how <= static_cast<std::uint8_t>(consistency::local) && a.op <= 1 &&
          static_cast<unsigned>(a.system) <= static_cast<unsigned>(System::MAX);
 }

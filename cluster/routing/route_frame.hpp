@@ -38,7 +38,8 @@ enum class asked : std::uint8_t {
   plants,
   hold_streams,  // a round of a cut (plant_cut.hpp), under the number `index`
   cut,
-  resume  // sent only to a node that reported a quarantine, so never to an older version
+  resume,  // sent only to a node that reported a quarantine, so never to an older version
+  settle   // needs feature::late_outcomes
 };
 
 /// A question to a node; the fields of the engine's call that it stands for.
@@ -62,6 +63,8 @@ struct route_ask {
   std::string principal;
   std::uint32_t drain_per_s = 0;
   std::uint32_t generation = 0;  // of a position
+  std::string document;
+  bool dry_run = false;
 };
 
 /// What comes back: the part that the question asks for is filled.

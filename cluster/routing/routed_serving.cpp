@@ -14,6 +14,7 @@ bool for_leader(const route_ask& a) {
     case asked::rows:
     case asked::events:
     case asked::deadletter:
+    case asked::settle:
     case asked::pause:
       return true;
     case asked::exceptions:
@@ -32,7 +33,7 @@ bool for_leader(const route_ask& a) {
 
 /// Whether the request goes through the log, which a replaced leader cannot commit.
 bool uses_log(const route_ask& a) {
-  return a.what == asked::deadletter || a.what == asked::pause ||
+  return a.what == asked::deadletter || a.what == asked::settle || a.what == asked::pause ||
          (a.what == asked::read && a.how == consistency::linearizable);
 }
 
@@ -128,6 +129,10 @@ void routed_engine::serve(route_ask a, bool only_led, router::ask_done cb) {
                                    std::move(a.reason), {a.principal, 0, {}}, into(std::move(cb)));
     case asked::resume:
       return local_.resume_replica(a.where.plant, self_, into(std::move(cb)));
+    case asked::settle:
+      return local_.settle_delivery(a.where.plant, a.system,
+                                    {a.where.id, a.op == 0, a.document, a.reason},
+                                    {a.principal, 0, {}}, a.dry_run, into(std::move(cb)));
     case asked::plants:
       return local_.plants(into(std::move(cb), &route_content::plants));
     case asked::hold_streams:

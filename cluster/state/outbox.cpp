@@ -384,6 +384,7 @@ void outbox::verdict(std::uint64_t number, std::uint32_t attempt, const attempt_
       e.last_error = r.detail;
       settle(number, *p.what, engine::DeliveryEnd::dead, r, ended);
       return;
+    case attempt_result::verdict::accepted:
     case attempt_result::verdict::gone:
     case attempt_result::verdict::retry:
       fail(e, number, r, now, ended);

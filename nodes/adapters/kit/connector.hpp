@@ -196,6 +196,9 @@ struct mapped_record {
   /// Named in the outcome and counted per endpoint. An essential part rejects the record.
   std::vector<unread_part> unread = {};
   posting_likeness likeness = {};  // not used together with `subject`
+  /// With submit: results of deliveries to the endpoint's system. They follow the commands.
+  std::vector<late_result> results = {};
+  bool skips_unknown_results = false;  // else one that names no delivery rejects the record
 };
 
 /// A waiting record counts as rejected until a retry succeeds.

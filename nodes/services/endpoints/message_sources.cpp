@@ -30,6 +30,8 @@ std::string_view outcome_name(const attempt_result& outcome) {
       return outcome.not_sent ? "not_sent" : outcome.pending ? "pending" : "acknowledged";
     case attempt_result::verdict::dead:
       return "dead";
+    case attempt_result::verdict::accepted:
+      return "accepted";
     case attempt_result::verdict::retry:
     case attempt_result::verdict::gone:
       break;
