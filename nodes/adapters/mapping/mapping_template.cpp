@@ -15,6 +15,7 @@ namespace {
 // A short reference is this prefix and 60 bits of a hash: 16 characters, as SAP's fields allow.
 constexpr std::string_view short_reference_prefix = "MLRC";
 constexpr std::size_t short_reference_digits = 12;
+constexpr std::string_view secrets_prefix = "/millrace/secrets/", login_prefix = "/login/";
 constexpr std::string_view base32_digits = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 
 std::string hash_digits(std::string_view text, std::size_t count) {
@@ -182,6 +183,11 @@ bool has_own_reference(std::string_view text) {
   return false;
 }
 
+const private_values& private_values::hidden() {
+  static const private_values none;
+  return none;
+}
+
 template_renderer::template_renderer(const json_value& file, const json_value& message,
                                      mapping_context context,
                                      const connectors::value_reader* sender)
@@ -197,6 +203,25 @@ const json_value& template_renderer::context_values() {
   return context_values_.set("reference", context_.reference)
       .set("short_reference", std::string(short_reference_prefix) +
                                   hash_digits(context_.reference, short_reference_digits));
+}
+
+void template_renderer::add_context(std::string_view name, json_value value) {
+  context_values();
+  context_values_.set(name, std::move(value));
+}
+
+bool template_renderer::is_private(std::string_view pointer) const {
+  return private_ != nullptr && (pointer.starts_with(secrets_prefix) ||
+                                 (pointer.starts_with(login_prefix) && file_.has("login")));
+}
+
+const json_value* template_renderer::find_private(std::string_view pointer) {
+  static const json_value hidden(hidden_value);
+  ++private_reads_;
+  if (private_ == &private_values::hidden()) return &hidden;
+  if (pointer.starts_with(secrets_prefix))
+    return private_->secrets.at(pointer.substr(secrets_prefix.size() - 1));
+  return similar_at(private_->login, pointer.substr(login_prefix.size() - 1));
 }
 
 const json_value* template_renderer::look(std::string_view pointer, const json_value* item) {
@@ -223,9 +248,15 @@ const json_value* template_renderer::find(std::string_view pointer, const json_v
     return sender_ != nullptr ? similar_at(root, path) : at_or_field(root, path);
   };
   constexpr std::string_view context_prefix = "/millrace/";
-  if (pointer.starts_with('@')) return item != nullptr ? at(*item, pointer.substr(1)) : nullptr;
+  if (pointer.starts_with('@')) {
+    private_reads_ += in_private_list_ ? 1 : 0;
+    return item != nullptr ? at(*item, pointer.substr(1)) : nullptr;
+  }
+  if (is_private(pointer)) return find_private(pointer);
   if (pointer.starts_with(context_prefix))
-    return context_values().find(pointer.substr(context_prefix.size()));
+    return pointer.starts_with("/millrace/headers/")  // their names have no letter case
+               ? similar_at(context_values(), pointer.substr(context_prefix.size() - 1))
+               : context_values().at(pointer.substr(context_prefix.size() - 1));
   if (item == nullptr) return at(message_, pointer);
   // Searching a wide message again for each item of a long list would take quadratic time.
   auto known = found_.find(pointer);
@@ -254,7 +285,33 @@ result<std::string> template_renderer::text(const std::string& pattern, const js
 template_renderer::rendered template_renderer::body(const json_value& node,
                                                     const json_value* item) {
   const auto what = template_directive(node);
+  if (what.empty()) {
+    if (node.is_object()) return object(node, item);
+    if (node.is_array()) return array(node, item);
+    return std::optional(node);
+  }
+  const auto reads_before = private_reads_;
+  auto out = directive(what, node, item);
+  const bool quotes_values = what == "$from" || what == "$text";
+  if (out || !quotes_values || private_reads_ == reads_before ||
+      out.error().code == "mapping.missing")
+    return out;
+  return error{out.error().code,
+               "the hidden value of " + node.dump() + " does not fit its options"};
+}
+
+template_renderer::rendered template_renderer::directive(std::string_view what,
+                                                         const json_value& node,
+                                                         const json_value* item) {
   if (what == "$from") return from(node, item);
+  if (what == "$secret") {
+    const auto name = node.text("$secret");
+    const auto* value =
+        private_ != nullptr ? find_private("/millrace/secrets" + pointer_step(name)) : nullptr;
+    if (value != nullptr) return std::optional(*value);
+    return error{"mapping.missing",
+                 "the secret \"" + name + "\" is not among the endpoint's `mapping_secrets`"};
+  }
   if (what == "$const") return std::optional(*file_.find("constants")->find(node.text("$const")));
   if (what == "$text") {
     auto out =
@@ -264,14 +321,14 @@ template_renderer::rendered template_renderer::body(const json_value& node,
   }
   if (what == "$lua") return scripted(node, item);
   if (what == "$each") return each(node, item);
-  if (node.is_object()) return object(node, item);
-  if (node.is_array()) return array(node, item);
-  return std::optional(node);
+  return object(node, item);
 }
 
 template_renderer::rendered template_renderer::from(const json_value& node,
                                                     const json_value* item) {
   const auto pointer = node.text("$from");
+  if (private_ == &private_values::hidden() && is_private(pointer))
+    return std::optional(json_value(hidden_value));
   const auto is_blank = [](const json_value* v) {
     return v == nullptr || v->is_null() || (v->is_string() && v->text().empty());
   };
@@ -310,6 +367,8 @@ template_renderer::rendered template_renderer::from(const json_value& node,
 
 template_renderer::rendered template_renderer::scripted(const json_value& node,
                                                         const json_value* item) {
+  if (in_private_list_)
+    return error{"mapping.script", "Lua cannot read the items of a logon's response"};
   if (!script_) script_.emplace(file_, message_, context_values());
   auto value = script_->run(*node.find("$lua"), item);
   if (!value) return std::move(value).error();
@@ -349,10 +408,15 @@ template_renderer::rendered template_renderer::each(const json_value& node,
   const auto* list = look(pointer, item);
   json_value out = json_value::make_array();
   if (list == nullptr || list->is_null()) return std::optional(std::move(out));
+  if (private_ == &private_values::hidden() && is_private(pointer))
+    return std::optional(std::move(out));
   if (!list->is_array())
     return error{"mapping.not_a_list", "what is at " + pointer + " is not a list"};
+  const bool is_hidden = is_private(pointer) || (in_private_list_ && pointer.starts_with('@'));
   for (const auto& entry : list->items()) {
+    const bool outer = std::exchange(in_private_list_, is_hidden);
     auto part = body(*node.find("do"), &entry);
+    in_private_list_ = outer;
     if (!part) return part;
     if (*part) out.push(**std::move(part));
   }

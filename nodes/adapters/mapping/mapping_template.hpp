@@ -30,6 +30,16 @@ struct pattern_part {
 /// True if `text` contains a reference of Millrace's, in its long or short form.
 [[nodiscard]] bool has_own_reference(std::string_view text);
 
+/// What templates read from outside the message, and what neither Lua nor an error may show.
+struct private_values {
+  json_value secrets;  // an object by name, for "$secret" and /millrace/secrets/NAME
+  json_value login;    // {"token": ..., "response": ...}, for /login/...
+
+  /// Renders each such value as `hidden_value`, for a preview or a log.
+  [[nodiscard]] static const private_values& hidden();
+};
+inline constexpr std::string_view hidden_value = "[hidden]";
+
 /// Renders templates for one message. All errors have a code in `mapping.*`.
 class template_renderer {
  public:
@@ -40,6 +50,12 @@ class template_renderer {
   /// a missing value, and the names of members match like those of columns.
   template_renderer(const json_value& file, const json_value& message, mapping_context context,
                     const connectors::value_reader* sender = nullptr);
+
+  /// `values` outlives the renderer. Without this call, a template finds no secret and no logon.
+  /// /login is diverted from the message only if the file has a "login".
+  void use_private(const private_values& values) { private_ = &values; }
+  /// Makes `value` readable at /millrace/NAME, also for Lua. Call it before rendering.
+  void add_context(std::string_view name, json_value value);
 
   [[nodiscard]] result<std::string> text(const std::string& pattern, const json_value* item,
                                          escaping how);
@@ -53,6 +69,9 @@ class template_renderer {
 
  private:
   const json_value& context_values();
+  [[nodiscard]] bool is_private(std::string_view pointer) const;
+  const json_value* find_private(std::string_view pointer);
+  rendered directive(std::string_view what, const json_value& node, const json_value* item);
   rendered from(const json_value& node, const json_value* item);
   rendered scripted(const json_value& node, const json_value* item);
   rendered shaped(const json_value& node, json_value value, const std::string& origin) const;
@@ -64,6 +83,9 @@ class template_renderer {
   const json_value& message_;
   mapping_context context_;
   const connectors::value_reader* sender_;
+  const private_values* private_ = nullptr;
+  std::size_t private_reads_ = 0;
+  bool in_private_list_ = false;  // the current item is a part of the logon's response
   std::unordered_set<const json_value*> read_;
   json_value context_values_;  // made on first use, as is the script
   std::optional<mapping_script> script_;
