@@ -17,7 +17,7 @@ ORDER = {
     "actors/quality": "reasons balance doubts recall .",
     "nodes": "common tables http client adapters ingress config audit joining backup health services history native console"
     " gateway assembly setup onboarding fallback simulators load demo cli compat",
-    "nodes/adapters": ". kit mirror mapping feed rest file sql mqtt amqp opcua b2mml epcis idoc documents sap odoo tryton kafka sql_feed"
+    "nodes/adapters": ". kit mirror mapping feed folder sftp ftp rest file sql mqtt amqp opcua b2mml epcis idoc documents sap odoo tryton kafka sql_feed"
     " subscriptions authoring",
     "nodes/adapters/kit": "xml . servers http files machines",
     "nodes/adapters/opcua": ". stack",

@@ -34,6 +34,10 @@ struct request {
   /// For a transport that gets all replies on one channel: whether this body is the final reply to
   /// this request. Any thread may call it until `send` returns. Null = wait for no reply.
   std::function<bool(const std::string& body)> is_reply = {};
+  /// When the message was made, and its place among those of that time. Both are the same in every
+  /// attempt, and give files names that sort in order.
+  timestamp created_at = {};
+  std::uint64_t number = 0;
 };
 
 struct response {
@@ -52,6 +56,7 @@ struct response {
   bool concerns_all = false;  // credentials or settings are wrong, so every message would fail
   std::int64_t retry_after_s = 0;
   std::vector<std::string> credentials = {};  // obtained at run time; logs must hide them
+  bool stays_unknown = false;                 // with `unknown`: no further attempt can find out
 };
 
 /// One connection, used by one thread at a time. It connects on first use and after a failure.
@@ -136,6 +141,9 @@ struct transport {
   /// `send` is thread-safe. Deliveries open one sender, and call it `senders` times at once.
   bool shares_sender = false;
   std::size_t group_size_max = 1;  // see `sender::send_all`
+  /// The sender itself finds out whether a request with `may_repeat` has arrived, and does not send
+  /// it twice. If it cannot tell, it sends nothing and sets `response::stays_unknown`.
+  bool recognizes_repeats = false;
 };
 
 }  // namespace millrace::transports
