@@ -15,8 +15,7 @@
 
 namespace millrace {
 
-struct request_details;      // mapping/request_details.hpp
-struct mapping_credentials;  // mapping/credentials.hpp
+struct request_details;  // mapping/request_details.hpp
 
 /// A read-only request that finds out whether a delivery has been booked.
 struct lookup_request {
@@ -40,8 +39,6 @@ struct mapping_context {
   std::string plant;
   std::string time_zone;  // empty = UTC
   std::string reference;  // see attempt::reference; empty = the envelope's id
-  /// The secrets and the logon. Null = a mask stands for each, as in a preview.
-  std::shared_ptr<const mapping_credentials> credentials = {};
 };
 
 /// One request in an outer system's own form.

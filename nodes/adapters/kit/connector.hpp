@@ -100,6 +100,8 @@ struct endpoint_context {
   /// refusal is returned as an error.
   std::function<result<void>(const input_command&, std::string_view key)> submit = {};
   bool is_input_only = false;  // the endpoint has `direction=in`
+  /// The values of the setting `mapping_secrets`, by the names that the mapping uses.
+  std::map<std::string, std::string> mapping_secrets = {};
 };
 
 /// Sends deliveries. `attempt_delivery` and `preview` are thread-safe and must not block. The

@@ -37,6 +37,8 @@ struct setting {
   /// It says where deliveries are booked. When its value changes, also that of a secret, the open
   /// holds are sent again.
   bool names_target = false;
+  /// The feature level from which an endpoint may give it a value, because older nodes lack it.
+  std::uint32_t level = 0;
 };
 
 /// The settings of one endpoint. An absent setting reads as empty, 0 or false.
