@@ -17,8 +17,8 @@ ORDER = {
     "actors/quality": "reasons balance doubts recall .",
     "nodes": "common tables http client adapters ingress config audit joining backup health services history native console"
     " gateway assembly setup onboarding fallback simulators load demo cli compat",
-    "nodes/adapters": ". kit mirror mapping feed folder sftp ftp rest file sql mqtt amqp opcua b2mml epcis idoc documents sap odoo tryton kafka sql_feed"
-    " subscriptions authoring",
+    "nodes/adapters": ". kit format mirror mapping transport exchange feed folder sftp ftp rest file sql mqtt amqp"
+    " opcua b2mml epcis idoc documents sap odoo tryton kafka sql_feed subscriptions authoring",
     "nodes/adapters/kit": "xml . servers http files machines",
     "nodes/adapters/opcua": ". stack",
     "nodes/cli": ". everyday config_files setup workbench",
@@ -27,7 +27,7 @@ ORDER = {
     "nodes/services": "gaps engine . secrets messages endpoints",
 }
 ORDERED_AT_EVERY_DEPTH = ("actors", "nodes")
-CONNECTOR_TABLE = "nodes/adapters/connector_table.cpp"  # it includes every connector
+CONNECTOR_TABLES = ("nodes/adapters/connector_table.cpp", "nodes/adapters/transport_table.cpp")  # they include every connector
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 HERE = "tests/lint/folders.py"
 
@@ -60,7 +60,7 @@ def places_of(path: pathlib.Path) -> list[tuple[str, str]]:
 
 def wrong_direction(path: pathlib.Path, header: pathlib.Path) -> str | None:
     """The folder of `path` that comes before the folder of `header`, if there is one."""
-    is_exempt = str(path) == CONNECTOR_TABLE or str(path) in released_files()
+    is_exempt = str(path) in CONNECTOR_TABLES or str(path) in released_files()
     own, other = places_of(path)[:1 if is_exempt else None], dict(places_of(header))
     for parent, folder in own:
         order = ORDER.get(parent, "").split()

@@ -38,6 +38,9 @@ struct request {
   /// attempt, and give files names that sort in order.
   timestamp created_at = {};
   std::uint64_t number = 0;
+  bool is_query = false;              // a search, lookup, poll or logon, which books nothing
+  std::string response_type = {};     // the media type that the mapping expects in the response
+  const attempt* delivery = nullptr;  // for its trace context; null for anything else
 };
 
 struct response {
@@ -57,6 +60,9 @@ struct response {
   std::int64_t retry_after_s = 0;
   std::vector<std::string> credentials = {};  // obtained at run time; logs must hide them
   bool stays_unknown = false;                 // with `unknown`: no further attempt can find out
+  // For the message log: a status such as "PUBACK", and the headers that the sender has added.
+  std::string note = {};
+  header_list added_headers = {};
 };
 
 /// One connection, used by one thread at a time. It connects on first use and after a failure.
@@ -144,6 +150,8 @@ struct transport {
   /// The sender itself finds out whether a request with `may_repeat` has arrived, and does not send
   /// it twice. If it cannot tell, it sends nothing and sets `response::stays_unknown`.
   bool recognizes_repeats = false;
+  /// Replaces the mapping's method in requests, previews and the message log, as in "PUBLISH".
+  std::string method = {};
 };
 
 }  // namespace millrace::transports
