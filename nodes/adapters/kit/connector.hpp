@@ -248,6 +248,7 @@ struct pushed_message {
   std::string body;
   std::map<std::string, std::string, std::less<>> headers = {};  // names in lower case
   std::string source = {};  // the `source` query parameter, usually a file name
+  std::string id = {};      // of a message from a queue: the same in a redelivery
 };
 
 /// The response to a pushed message, for a sender that expects its own protocol.
