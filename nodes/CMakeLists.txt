@@ -38,6 +38,10 @@ file(GENERATE OUTPUT "${PROJECT_BINARY_DIR}/gen/nodes/built_in_subscriptions.cpp
 set(built_in "")
 millrace_append_texts(built_in setup/templates/*.in template "")
 file(GENERATE OUTPUT "${PROJECT_BINARY_DIR}/gen/nodes/kind_templates.inc" CONTENT "${built_in}")
+# Likewise those of `millrace mapping new`.
+set(built_in "")
+millrace_append_texts(built_in "${PROJECT_SOURCE_DIR}/config/templates/*.json" json "")
+file(GENERATE OUTPUT "${PROJECT_BINARY_DIR}/gen/nodes/mapping_templates.inc" CONTENT "${built_in}")
 include("${PROJECT_SOURCE_DIR}/cmake/console.cmake")
 string(JOIN "|" cold_paths adapters/authoring/ adapters/odoo/ adapters/opcua/ adapters/sap/ adapters/tryton/ assembly/ audit/ backup/ cli/ client/ compat/ config/ console/ demo/
        fallback/ gateway/access/ gateway/admin/ gateway/history/ gateway/lookup/ gateway/upkeep/ health/ joining/ onboarding/ services/secrets/

@@ -1,4 +1,4 @@
-// `mapping new` and `mapping check` work offline. `mapping replay` asks a cluster.
+// `mapping new`, `templates` and `check` work offline. `mapping replay` asks a cluster.
 #include <CLI/CLI.hpp>
 #include <cstdio>
 #include <filesystem>
@@ -6,6 +6,7 @@
 
 #include "nodes/adapters/authoring/mapping_review.hpp"
 #include "nodes/adapters/authoring/mapping_starter.hpp"
+#include "nodes/adapters/authoring/mapping_templates.hpp"
 #include "nodes/cli/everyday/listing.hpp"
 #include "nodes/cli/plant_parts.hpp"
 #include "nodes/cli/workbench/workbench_commands.hpp"
@@ -17,7 +18,7 @@ namespace {
 
 struct authoring_options {
   session_options session;
-  std::string system, direction = "both", path, samples, endpoint;
+  std::string system, direction = "both", path, samples, endpoint, template_name;
   std::size_t messages_max = 1'000;
 };
 
@@ -26,8 +27,22 @@ result<void> write_new_file(const std::string& path, const std::string& content)
   return wrong_usage("Cannot write " + path + '.');
 }
 
+/// A template replaces the generated rules. The samples remain those of the system.
+result<authoring::mapping_starter> chosen_starter(const authoring_options& o) {
+  if (o.system.empty() && o.template_name.empty())
+    return wrong_usage("Give --system, or --template with a name from `mapping templates`.");
+  if (o.system.empty() && !o.samples.empty()) return wrong_usage("--samples needs --system.");
+  auto starter = o.system.empty() ? result<authoring::mapping_starter>(authoring::mapping_starter())
+                                  : authoring::start_mapping(o.system, o.direction);
+  if (!starter || o.template_name.empty()) return starter;
+  const auto text = authoring::mapping_template_text(o.template_name);
+  if (!text) return text.error();
+  starter->text = *text;
+  return starter;
+}
+
 result<int> write_starter(const authoring_options& o) {
-  const auto starter = authoring::start_mapping(o.system, o.direction);
+  const auto starter = chosen_starter(o);
   if (!starter) return wrong_usage(starter.error().detail);
   if (!o.samples.empty() && starter->envelopes.empty())
     return wrong_usage("This mapping has no deliveries, so there are no samples for --samples.");
@@ -43,7 +58,18 @@ result<int> write_starter(const authoring_options& o) {
     std::fputs(starter->text.c_str(), stdout);
   } else if (const auto written = write_new_file(o.path, starter->text); !written) {
     return written.error();
+  } else if (const auto file = json_value::parse(starter->text); file && !o.template_name.empty()) {
+    terminal::note(file->text("description"));
   }
+  return exit_fine;
+}
+
+result<int> list_templates(const authoring_options& o) {
+  const auto all = authoring::list_mapping_templates();
+  if (o.session.output == "json")
+    terminal::json(json_value::make_object({{"items", all}}));
+  else
+    terminal::table(all);
   return exit_fine;
 }
 
@@ -117,15 +143,22 @@ void add_mapping_authoring_commands(CLI::App& group, int& exit_code) {
           outcome ? *outcome : terminal::report_error(outcome.error(), o->session.output == "json");
     });
   };
-  auto* v = verb("new", "Write a starting mapping with a rule for every delivery type of a system",
+  auto* v = verb("new", "Write a starting mapping for a system, or from a vendor's template",
                  write_starter);
   v->add_option("FILE", o->path, "The new file; default: standard output");
-  v->add_option("--system", o->system, "erp, mes, qms, wms or another system")->required();
+  v->add_option("--system", o->system, "erp, mes, qms, wms or another system");
+  auto* from_template =
+      v->add_option("--template", o->template_name, "A name from `millrace mapping templates`");
   v->add_option("--direction", o->direction, "The sides to map")
+      ->excludes(from_template)
       ->check(CLI::IsMember({"in", "out", "both"}))
       ->capture_default_str();
   v->add_option("--samples", o->samples,
                 "Also write an example of every delivery to this file, for `mapping try`");
+
+  v = verb("templates", "List the templates for vendors' interfaces", list_templates);
+  v->add_option("-o,--output", o->session.output, "Output format")
+      ->check(CLI::IsMember({"table", "json"}));
 
   v = verb("check", "Check a mapping's pointers and coverage offline; exit with 1 on a warning",
            check_mapping_file);
