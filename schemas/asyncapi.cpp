@@ -29,6 +29,8 @@ constexpr std::array platform_events{
     std::pair{"platform.exception.corrected.v1", "A parked fact was corrected and posted"},
     std::pair{"platform.exception.discarded.v1", "A parked fact was given up"},
     std::pair{"platform.delivery.acknowledged.v1", "An external system acknowledged a delivery"},
+    std::pair{"platform.delivery.accepted.v1",
+              "An external system accepted a delivery, and reports its result later"},
     std::pair{"platform.delivery.dead.v1", "A delivery was given up"},
     std::pair{"platform.delivery.retried.v1", "A dead letter is delivered again"},
     std::pair{"platform.delivery.discarded.v1", "A dead letter was discarded"},

@@ -119,6 +119,7 @@ class kind_reader {
     auto made = table(object);
     made.wire_name = attribute_or_empty(object, name_attributes[Attribute]);
     made.sets_state = has_attribute(object, "sets_state");
+    made.releases = has_attribute(object, "releases");
     return made;
   }
 

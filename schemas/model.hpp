@@ -49,6 +49,7 @@ struct table_model {
   std::vector<std::pair<std::string, std::string>> references;  // field name -> kind
   // deliveries
   bool sets_state = false;
+  bool releases = false;
 };
 
 struct index_model {

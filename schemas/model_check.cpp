@@ -42,7 +42,8 @@ constexpr std::array placements{placement{"kind", "state"},
                                 placement{"delivery", "delivery"},
                                 placement{"row", "row"},
                                 placement{"early", "command"},
-                                placement{"sets_state", "delivery"}};
+                                placement{"sets_state", "delivery"},
+                                placement{"releases", "delivery"}};
 constexpr std::size_t field_name_max = 60;
 constexpr std::size_t fields_max = 256;
 

@@ -28,6 +28,11 @@ plant_host::plant_host(host_options options, const kind_registry& kinds, host_po
     const auto* message = k != nullptr ? k->model().delivery(member) : nullptr;
     return message != nullptr && message->sets_state;
   });
+  tables_.deliveries().recognize_releases_by([&kinds](std::string_view name, std::uint8_t member) {
+    const auto* k = kinds.find(name);
+    const auto* message = k != nullptr ? k->model().delivery(member) : nullptr;
+    return message != nullptr && message->releases;
+  });
 }
 
 plant_host::~plant_host() = default;

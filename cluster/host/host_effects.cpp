@@ -231,11 +231,40 @@ void plant_host::on_attempt(std::uint64_t number, std::uint32_t attempt, attempt
     port_->alarm("endpoint.failing",
                  std::string("Deliveries to ") + EnumNameSystem(v.system) +
                      " are waiting. Check the endpoint's URL and credentials: " + r.detail);
+  if (r.what == attempt_result::verdict::accepted && !port_->allows(feature::late_outcomes)) {
+    r.what = attempt_result::verdict::dead;
+    r.unknown = true;
+    r.detail = "the system has accepted it, but waiting for a result needs feature level 7";
+  }
   tables_.deliveries().verdict(number, attempt, r, now, ended);
   for (auto& d : ended) end_delivery(std::move(d));
 }
 
+void plant_host::record_acceptance(delivery_end d) {
+  engine::RecordT r;
+  r.source = engine::Source::host;
+  r.system = d.system;
+  r.correlation = std::move(d.correlation);
+  r.acceptance = std::make_unique<engine::AcceptanceT>(std::move(*d.acceptance));
+  host_record(std::move(r));
+}
+
+void plant_host::settle_delivery(System system, const late_result& reported, std::string by,
+                                 bool dry_run, timestamp now, done<void> cb) {
+  if (!leading_) return cb(not_leader());
+  auto end = tables_.deliveries().match(system, reported, tables_.fetcher());
+  if (!end) return cb(end.error());
+  if (dry_run) return cb({});
+  if (discards_.contains(end->number) || !tables_.deliveries().reserve(end->number))
+    return cb(error{"result.early", "Another outcome of the message is being committed."});
+  discards_[end->number] = std::move(cb);
+  end->by = std::move(by);
+  end_delivery(std::move(*end));
+  end_turn(now);
+}
+
 void plant_host::end_delivery(delivery_end d) {
+  if (d.acceptance) return record_acceptance(std::move(d));
   auto done_how = std::make_unique<engine::DeliveryDoneT>();
   done_how->number = d.number;
   done_how->end = d.end;
@@ -247,6 +276,7 @@ void plant_host::end_delivery(delivery_end d) {
   done_how->unknown = d.unknown;
   done_how->not_sent = d.not_sent;
   done_how->overtook = d.overtook;
+  done_how->refused = d.refused && port_->allows(feature::late_outcomes);
   if (port_->allows(feature::connectors)) {
     done_how->attempts = d.attempts;
     done_how->last_failure = std::move(d.last_failure);
@@ -276,7 +306,8 @@ void plant_host::deadletter(std::uint64_t number, engine_api::deadletter_op op, 
   }
   // A booking without a delivery can only be given up, and no actor waits for that.
   const bool booking = v.state == "expected" || v.state == "refused";
-  if (booking ? op != engine_api::deadletter_op::discard : v.state != "dead") {
+  const bool accepted = v.state == "accepted" && edited.empty();
+  if (booking ? op != engine_api::deadletter_op::discard : v.state != "dead" && !accepted) {
     cb(error{"deadletter.not_open", "the delivery is " + v.state});
     return;
   }
@@ -284,7 +315,7 @@ void plant_host::deadletter(std::uint64_t number, engine_api::deadletter_op op, 
     cb(not_leader());
     return;
   }
-  if (discards_.contains(number)) {
+  if (discards_.contains(number) || !tables_.deliveries().reserve(number)) {
     cb(error{"deadletter.not_open", "it is being discarded or retried"});
     return;
   }
@@ -307,6 +338,11 @@ void plant_host::deadletter(std::uint64_t number, engine_api::deadletter_op op, 
       r.delivery->body = std::move(edited);
       r.delivery->by = std::move(by);
       const auto* k = kinds_->find(split_local(v.actor).first);
+      if (accepted) {  // its actor still waits for the first outcome
+        discards_[number] = std::move(cb);
+        host_record(std::move(r));
+        break;
+      }
       if (k == nullptr || !k->receives_retries() || !port_->allows(feature::connectors)) {
         host_record(std::move(r), std::move(cb));
         break;

@@ -386,8 +386,12 @@ void plant_host::verdict_out(verdict& v, journal_index index, bool reading, time
       break;
     }
     case waiter::kind::delivery:
-      if (index == 0 && w->again && w->again->consumed)
-        tables_.deliveries().unsettle(w->again->consumed->number);
+      if (index == 0 && w->again && w->again->consumed) {
+        const auto number = w->again->consumed->number;
+        tables_.deliveries().unsettle(number);
+        if (auto caller = discards_.extract(number))
+          caller.mapped()(error{"node.not_ready", "Nothing was committed. Try again."});
+      }
       break;
     case waiter::kind::timer:  // moved by what was not committed in the end, it is due still
       if (const auto* t = w->again ? w->again->consumed.get() : nullptr;

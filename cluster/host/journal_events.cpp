@@ -173,6 +173,17 @@ bool own_events(pager& to, const kind* k, std::string_view plant, const engine::
             }))
       return false;
   }
+  if (const auto* a = r.acceptance()) {
+    if (!to.next(r, stamp, "platform.delivery.accepted.v1", [&](event_view& v) {
+          const auto id = std::string(plant) + '~' + std::to_string(a->number());
+          set_json(v, id,
+                   json_object({{"delivery", id},
+                                {"system", EnumNameSystem(r.system())},
+                                {"document", text(a->ticket())},
+                                {"detail", text(a->detail())}}));
+        }))
+      return false;
+  }
   if (text(r.code()) == endpoint_pause_code && r.consumed() != nullptr) {
     const auto end = time_of(r.consumed()->due());
     const auto until = end == time_of(r.at()) ? timestamp() : end;  // ending at once is a resume
@@ -291,6 +302,11 @@ void append_hops(const kind_registry& kinds, const log_entry& e, std::string_vie
       first.document = text(d->document());
       first.attempt = d->attempts();
       if (first.detail.empty()) first.detail = text(d->detail());
+    } else if (const auto* a = r->acceptance()) {
+      first.what = "accepted";
+      first.system = EnumNameSystem(r->system());
+      first.document = text(a->ticket());
+      first.detail = text(a->detail());
     } else if (const auto* command =
                    k != nullptr && r->command() != 0 ? k->model().command(r->command()) : nullptr) {
       first.type = command->wire_name;

@@ -254,6 +254,11 @@ void plant_tables::apply_consumed(const engine::Record& r, const position& at) {
 
 void plant_tables::apply_operator(const engine::Record& r, const position& at) {
   if (r.delivery() != nullptr) end_filed(r.delivery()->number(), r.delivery(), at);
+  if (r.acceptance() != nullptr) {
+    engine::AcceptanceT accepted;
+    r.acceptance()->UnPackTo(&accepted);
+    outbox_.accept(accepted, at.stamp, at.index, fetcher());
+  }
   if (text(r.code()) == founded_code && r.consumed() != nullptr)
     apply_founding(r.consumed()->generation(), at);
   if (text(r.code()) == time_set_back_code || text(r.code()) == time_jumped_code)
@@ -298,7 +303,7 @@ void plant_tables::end_filed(std::uint64_t number, const engine::DeliveryDone* d
   const auto edited = d != nullptr ? octets(d->body()) : bytes();
   outbox_.end(number, how, d != nullptr ? text(d->document()) : std::string_view(),
               d != nullptr ? text(d->detail()) : std::string_view(),
-              edited.empty() ? nullptr : &edited, at.stamp, at.index);
+              edited.empty() ? nullptr : &edited, at.stamp, at.index, d != nullptr && d->refused());
   listener_->delivery_ended(number);
 }
 

@@ -62,6 +62,8 @@ class routed_engine final : public engine_api, public cluster_api {
                    done<std::vector<delivery_view>> cb) override;
   void queued_deliveries(const std::string& plant, const std::string& key, std::uint32_t limit,
                          done<std::vector<delivery_view>> cb) override;
+  void settle_delivery(const std::string& plant, System system, const late_result& reported,
+                       const principal& by, bool dry_run, done<void> cb) override;
   void deadletter(std::string id, deadletter_op op, bytes edited, principal by,
                   done<void> cb) override;
   void endpoints(done<std::vector<endpoint_view>> cb) override;

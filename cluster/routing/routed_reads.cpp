@@ -243,7 +243,7 @@ void routed_engine::queued_deliveries(const std::string& plant, const std::strin
   a.limit = limit;
   ask(std::move(a), false, [key, cb = std::move(cb)](result<route_content> r) {
     if (!r) return cb(r.error());
-    if (!key.starts_with(subject_key) && key != withheld_key)
+    if (!key.starts_with(subject_key) && key != withheld_key && key != accepted_key)
       std::erase_if(r->deliveries, [&](const auto& one) { return one.key != key; });
     cb(std::move(r->deliveries));
   });
@@ -258,6 +258,21 @@ void routed_engine::deadletter(std::string id, deadletter_op op, bytes edited, p
   a.op = static_cast<std::uint8_t>(op);
   a.body = std::move(edited);
   a.principal = std::move(by.name);
+  ask(std::move(a), true, no_content(std::move(cb)));
+}
+
+void routed_engine::settle_delivery(const std::string& plant, System system,
+                                    const late_result& reported, const principal& by, bool dry_run,
+                                    done<void> cb) {
+  route_ask a;
+  a.what = asked::settle;
+  a.where = {plant, {}, reported.name};
+  a.system = system;
+  a.op = reported.booked ? 0 : 1;
+  a.document = reported.document;
+  a.reason = reported.reason;
+  a.principal = by.name;
+  a.dry_run = dry_run;
   ask(std::move(a), true, no_content(std::move(cb)));
 }
 

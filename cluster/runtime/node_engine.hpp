@@ -135,6 +135,8 @@ class node_engine final : public local_node, public entry_source {
                    done<std::vector<delivery_view>> cb) override;
   void queued_deliveries(const std::string& plant, const std::string& key, std::uint32_t limit,
                          done<std::vector<delivery_view>> cb) override;
+  void settle_delivery(const std::string& plant, System system, const late_result& reported,
+                       const principal& by, bool dry_run, done<void> cb) override;
   void deadletter(std::string id, deadletter_op op, bytes edited, principal by,
                   done<void> cb) override;
   void endpoints(done<std::vector<endpoint_view>> cb) override;

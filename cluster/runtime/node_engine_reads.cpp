@@ -173,6 +173,19 @@ void node_engine::deadletter(std::string id, deadletter_op op, bytes edited, pri
       std::move(cb));
 }
 
+void node_engine::settle_delivery(const std::string& plant, System system,
+                                  const late_result& reported, const principal& by, bool dry_run,
+                                  done<void> cb) {
+  const auto shell = find(plant);
+  if (!shell) return cb(unknown_plant(plant));
+  shell->administer(
+      [system, reported, name = by.name, dry_run](plant_host& host, timestamp now,
+                                                  done<void> answer) {
+        host.settle_delivery(system, reported, name, dry_run, now, std::move(answer));
+      },
+      std::move(cb));
+}
+
 result<endpoint_set_ptr> node_engine::endpoints_in_memory(std::string_view plant) const {
   const auto shell = find(plant);
   if (!shell) return error{"node.not_ready", "The plant has no replica on this node."};

@@ -17,12 +17,12 @@ namespace {
 constexpr std::uint16_t settling_doublings_max = 5;  // about 3 s between lookups
 
 /// What may go, in the order in which it is looked at: what has waited for the end of a window is
-/// slow already, and comes before the rest.
+/// slow already, and comes before the rest. Questions for results come last.
 template <class Endpoint>
 auto ready_sets(Endpoint& e) {
   using load = endpoint_gate::load;
   return std::array{std::pair{&e.ready_holds, load::hold}, std::pair{&e.ready_waited, load::waited},
-                    std::pair{&e.ready, load::usual}};
+                    std::pair{&e.ready, load::usual}, std::pair{&e.ready_questions, load::usual}};
 }
 
 /// The outer system has refused it for certain: 422, or a refusal that it repeats ("HTTP 409 again:
@@ -37,6 +37,10 @@ bool was_refused(std::string_view error) {
 /// trusted.
 bool may_be_booked(std::string_view error) {
   return !was_refused(error) && !error.starts_with("HTTP 4") && !error.starts_with("mapping.");
+}
+
+acceptances::ending ending_without_booking(bool is_dead) {
+  return is_dead ? acceptances::ending::rejected : acceptances::ending::withdrawn;
 }
 
 retry_limits retry_limits_of(const outbox_limits& all) {
@@ -108,6 +112,7 @@ void outbox::enqueue(std::uint64_t number, System system, std::string_view key, 
     q.back = number;
     wake(q.front);  // it may have to give way
     auto& front = e.items.find(q.front)->second;
+    if (front.accepted && placed.lane == Lane::hold) holds_behind_.insert(q.front);
     if (front.withheld && front.state == phase::waiting) {  // likewise
       unready(e, q.front, front);
       front.withheld = false;
@@ -120,6 +125,7 @@ void outbox::enqueue(std::uint64_t number, System system, std::string_view key, 
 }
 
 outbox::ready_set& outbox::ready_of(endpoint& e, const item& i) {
+  if (i.accepted) return e.ready_questions;
   // Withheld deliveries are offered again and again, and would use up the attempts for holds.
   if (i.lane == Lane::hold && (!i.withheld || i.behind != 0)) return e.ready_holds;
   return e.gate.has_waited(std::max(i.due_from, i.retried_at)) ? e.ready_waited : e.ready;
@@ -127,12 +133,16 @@ outbox::ready_set& outbox::ready_of(endpoint& e, const item& i) {
 
 void outbox::unready(endpoint& e, std::uint64_t number, const item& i) {
   const std::pair key{i.next_attempt.micros(), number};
-  for (auto* ready : {&e.ready, &e.ready_holds, &e.ready_waited})
+  for (auto* ready : {&e.ready, &e.ready_holds, &e.ready_waited, &e.ready_questions})
     if (ready->erase(key) > 0) return;
 }
 
 void outbox::make_ready(endpoint& e, std::uint64_t number, item& i, timestamp when) {
   i.state = phase::waiting;
+  if (i.accepted && !acceptances_.find(number)->polled) {
+    i.next_attempt = {};
+    return;
+  }
   i.next_attempt = when;
   ready_of(e, i).emplace(when.micros(), number);
 }
@@ -148,6 +158,8 @@ void outbox::remove(endpoint& e, std::uint64_t number) {
     --e.dead;
     dead_.erase(number);
   }
+  acceptances_.remove(number, ending_without_booking(i.state == phase::dead));
+  holds_behind_.erase(number);
   end_booking(number, i);
   drop(i);
   e.holds_in_outage.erase(number);
@@ -184,7 +196,7 @@ void outbox::remove(endpoint& e, std::uint64_t number) {
 
 bool outbox::end(std::uint64_t number, engine::DeliveryEnd how, std::string_view,
                  std::string_view detail, const bytes* edited, timestamp at_time,
-                 journal_index index) {
+                 journal_index index, bool refused) {
   const auto p = find(number);
   if (p.what == nullptr) {
     const bool discards = how == engine::DeliveryEnd::discarded && bookings_.find(number);
@@ -196,6 +208,7 @@ bool outbox::end(std::uint64_t number, engine::DeliveryEnd how, std::string_view
   switch (how) {
     case engine::DeliveryEnd::acknowledged:
       ++e.acknowledged;
+      acceptances_.remove(number, acceptances::ending::booked);
       remove(e, number);
       return true;
     case engine::DeliveryEnd::discarded:
@@ -208,6 +221,8 @@ bool outbox::end(std::uint64_t number, engine::DeliveryEnd how, std::string_view
       if (e.under_way.erase(number) > 0) e.gate.leave(true, at_time);
       hash_.remove(hash_of(number, i));
       i.state = phase::dead;
+      i.accepted = false;
+      i.refused = refused;
       hash_.add(hash_of(number, i));
       i.last_error = detail;
       if (!i.what) {  // the host has tried to bring it back: a row that says where it belongs stays
@@ -229,8 +244,9 @@ bool outbox::end(std::uint64_t number, engine::DeliveryEnd how, std::string_view
     case engine::DeliveryEnd::retried:
       break;
   }
-  if (i.state != phase::dead) return false;
   const bool edits = edited != nullptr && !edited->empty();
+  const bool was_dead = i.state == phase::dead;
+  if (!was_dead && (edits || !i.accepted)) return false;
   if (edits && (!i.what || i.damaged)) return false;  // the host brings it back before it edits it
   hash_.remove(hash_of(number, i));
   if (edits) {
@@ -241,14 +257,18 @@ bool outbox::end(std::uint64_t number, engine::DeliveryEnd how, std::string_view
     i.size = static_cast<std::uint32_t>(edited->size());
     keep(i, std::make_shared<const filing>(std::move(changed)));
     edits_[number] = index;
-  } else if (was_refused(i.last_error)) {
+  } else if (was_dead && (i.refused || was_refused(i.last_error))) {
     retries_[number] = index;
   }
-  --e.dead;
-  dead_.erase(number);
+  e.dead -= dead_.erase(number);
+  unready(e, number, i);
+  if (e.under_way.erase(number) > 0) e.gate.give_back();
+  acceptances_.remove(number, ending_without_booking(was_dead));
   dirty_.insert(number);
-  i.attempts = i.answered = 0;
-  i.in_doubt = may_be_booked(i.last_error);
+  i.answered = 0;
+  if (was_dead) i.attempts = 0;  // else a question may be under way, whose number must not recur
+  i.in_doubt = !was_dead || (!i.refused && may_be_booked(i.last_error));
+  i.accepted = i.refused = i.unbooked = false;
   i.retried_at = std::min(at_time, now_);
   bookings_.set_refused(i.booking, false);
   make_ready(e, number, i, i.retried_at);
@@ -260,6 +280,7 @@ std::vector<attempt> outbox::poll(timestamp now, const fetch& load, std::size_t 
                                   std::vector<delivery_end>& ended) {
   std::vector<attempt> out;
   if (!took_over_.given()) took_over_ = now;
+  ready_copies(load);
   for (auto& [system, e] : endpoints_)
     for (const auto& [ready, what] : ready_sets(e))
       while (out.size() < limit && !ready->empty() && ready->begin()->first <= now.micros()) {
@@ -267,12 +288,26 @@ std::vector<attempt> outbox::poll(timestamp now, const fetch& load, std::size_t 
         auto& i = e.items.find(number)->second;
         if (e.gate.next(now, what).given() || e.gate.full(what)) break;
         if (suspended_ && ready != &e.ready_holds) break;
-        if (hold_back(e, number, i)) continue;
+        if (i.accepted && !e.asks_results) break;
+        const auto front = queues_[i.queue].front;
+        i.is_copy = front != number;
+        if (i.is_copy && !e.items.at(front).accepted) {  // its own turn is near
+          ready->erase(ready->begin());
+          i.next_attempt = {};
+          continue;
+        }
+        if (!i.accepted && !i.is_copy && hold_back(e, number, i)) continue;
         bool rebuilt = false;
         auto f = content(number, i, load, &rebuilt);
+        if (!f && i.is_copy) {
+          ready->erase(ready->begin());
+          i.next_attempt = {};
+          continue;
+        }
         if (!f) {
           ready->erase(ready->begin());
           attempt_result lost;
+          lost.unknown = i.accepted;
           lost.detail = "damaged: neither its row nor the journal has its content";
           settle(number, i, engine::DeliveryEnd::dead, lost, ended);
           continue;
@@ -305,7 +340,7 @@ attempt outbox::begin(System system, endpoint& e, std::uint64_t number, item& i,
   i.others_pass = i.attempts == 0 || e.success_started > i.last_attempt;
   i.last_attempt = now;
   ++i.attempts;
-  ++e.attempts;
+  if (!i.accepted) ++e.attempts;
   const auto timeout_ms = timeout_ms_of(e);
   const auto until = now.plus_ms(attempt_ms_of(timeout_ms));
   e.overdue_from = e.under_way.empty() ? until : std::min(e.overdue_from, until);
@@ -331,9 +366,19 @@ attempt outbox::begin(System system, endpoint& e, std::uint64_t number, item& i,
   a.reference = reference(number);
   a.names_fact = !f->fact.empty();
   a.after_restore = a.names_fact && generations_.last().generation > chain_generation;
+  a.sets_state = sets_state(*f);
+  if (i.accepted) {
+    a.accepted = true;
+    a.ticket = acceptances_.find(number)->ticket;
+    return a;
+  }
+  if (i.is_copy) {
+    name_copy(i, a);
+    a.overtakes = true;
+    return a;
+  }
   i.overtook |= bookings_.overtakes(i.booking);
   a.overtakes = i.overtook;
-  a.sets_state = sets_state(*f);
   add_doubt(number, i, now, a);
   return a;
 }
@@ -363,6 +408,8 @@ void outbox::verdict(std::uint64_t number, std::uint32_t attempt, const attempt_
   if (p.what == nullptr || p.what->state != phase::sending || p.what->attempts != attempt) return;
   auto& e = *p.where;
   e.under_way.erase(number);
+  if (p.what->accepted) return take_answer(e, number, *p.what, r, now, ended);
+  if (p.what->is_copy) return take_copy_verdict(e, number, *p.what, r, now);
   p.what->withheld = r.withheld;
   if (r.unknown) {
     p.what->in_doubt = true;
@@ -370,10 +417,13 @@ void outbox::verdict(std::uint64_t number, std::uint32_t attempt, const attempt_
   }
   switch (r.what) {
     case attempt_result::verdict::acknowledged:
+    case attempt_result::verdict::accepted:
       on_recovery(e, now);
       e.gate.leave(true, now);
       if (!r.not_sent) e.last_success = now;  // it is shown as the last contact
       e.success_started = std::max(e.success_started, p.what->last_attempt);
+      if (r.what == attempt_result::verdict::accepted)
+        return propose_acceptance(number, *p.what, r, ended);
       settle(number, *p.what, engine::DeliveryEnd::acknowledged, r, ended);
       return;
     case attempt_result::verdict::dead:
@@ -384,7 +434,6 @@ void outbox::verdict(std::uint64_t number, std::uint32_t attempt, const attempt_
       e.last_error = r.detail;
       settle(number, *p.what, engine::DeliveryEnd::dead, r, ended);
       return;
-    case attempt_result::verdict::accepted:
     case attempt_result::verdict::gone:
     case attempt_result::verdict::retry:
       fail(e, number, r, now, ended);
@@ -473,6 +522,7 @@ void outbox::settle(std::uint64_t number, item& i, engine::DeliveryEnd how, cons
   d.document = r.document;
   d.unknown = how == engine::DeliveryEnd::dead && r.unknown;
   d.pending = how == engine::DeliveryEnd::acknowledged && r.pending;
+  d.refused = how == engine::DeliveryEnd::dead && r.refused && !r.unknown;
   d.attempts = i.attempts;
   if (i.attempts > 1) d.last_failure = i.last_error;
   d.not_sent = r.not_sent;
@@ -508,7 +558,7 @@ void outbox::expire(timestamp now, std::vector<delivery_end>& ended) {
 void outbox::unsettle(std::uint64_t number) {
   const auto p = find(number);
   if (p.what == nullptr || p.what->state != phase::settling) return;
-  make_ready(*p.where, number, *p.what, p.what->last_attempt);
+  make_ready(*p.where, number, *p.what, std::max(p.what->last_attempt, p.what->due_from));
 }
 
 void outbox::restart() {
@@ -529,6 +579,13 @@ void outbox::restart() {
     for (const auto& [ready, what] : ready_sets(e)) ready->clear();
     // Rows are loaded before the time is known.
     for (auto& [number, i] : e.items) i.due_from = std::min(i.due_from, now_);
+    for (const auto number : e.holds) {  // copies
+      auto& i = e.items.at(number);
+      i.sent_ahead = false;
+      if (queues_[i.queue].front == number) continue;
+      i.state = phase::waiting;
+      i.next_attempt = {};
+    }
   }
   for (const auto& q : queues_) {
     if (q.front == 0) continue;
@@ -536,7 +593,9 @@ void outbox::restart() {
     auto& i = e.items.find(q.front)->second;
     i.withheld = i.unbooked = false;
     if (i.state == phase::dead) continue;
-    i.attempts = i.answered = 0;
+    i.answered = 0;
+    i.attempts = i.accepted ? 1 : 0;
+    if (i.accepted && i.behind != 0) holds_behind_.insert(q.front);
     i.in_doubt = i.inherited = true;  // the previous leader may have sent it
     make_ready(e, q.front, i, i.due_from);
   }
@@ -547,9 +606,15 @@ timestamp outbox::next_wake(timestamp now) const {
   const auto sooner = [&](timestamp t) {
     if (!wake.given() || t < wake) wake = t;
   };
+  if (!holds_behind_.empty()) sooner(now);
   for (const auto& [system, e] : endpoints_) {
     if (!e.under_way.empty()) sooner(e.overdue_from);
     for (const auto& [ready, what] : ready_sets(e)) {
+      if (ready == &e.ready_questions && !ready->empty() && !e.asks_results) {
+        // The endpoint may get a connector that can ask.
+        sooner(std::max(e.configured_until, now.plus_ms(1000)));
+        continue;
+      }
       if (ready->empty() || e.gate.full(what) || (suspended_ && ready != &e.ready_holds)) continue;
       sooner(std::max(timestamp::from_micros(std::max<std::int64_t>(ready->begin()->first, 1)),
                       e.gate.next(now, what)));

@@ -3,18 +3,20 @@
 // leader of the moment.
 //
 //   waiting -> sending -> settling -> gone (acknowledged | discarded)
-//                 |           |
+//                 |           |  `-> accepted -> gone | dead | waiting (retried)
 //                 v           v
 //             retrying      dead -> waiting (retried, edited) | gone (discarded)
 //
 // A key never has more than one delivery under way, and a dead one stops its own key and the
-// deliveries whose bookings wait for its booking.
+// deliveries whose bookings wait for its booking. So does an accepted one, but copies of the holds
+// behind it are sent ahead. Its attempts only ask for the result, and go through the same phases.
 #pragma once
 
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -26,6 +28,7 @@
 #include "cluster/base/set_hash.hpp"
 #include "cluster/journal/generations.hpp"
 #include "cluster/raft/log_entry.hpp"
+#include "cluster/state/acceptances.hpp"
 #include "cluster/state/bookings.hpp"
 #include "cluster/state/endpoint_gate.hpp"
 #include "cluster/storage/write_batch.hpp"
@@ -86,6 +89,9 @@ struct delivery_end {
   std::uint32_t attempts = 0;
   std::string last_failure = {};
   bool overtook = false;
+  bool refused = false;
+  /// If it is set, the delivery does not end: this is to be journaled instead.
+  std::optional<engine::AcceptanceT> acceptance = {};
 };
 
 /// Pure, not thread-safe; all times are microseconds of business time, handed in.
@@ -110,9 +116,13 @@ class outbox {
   [[nodiscard]] std::vector<engine::MessageT> take_notices() { return std::exchange(notices_, {}); }
   /// Ends as a record says. False when the record means nothing (no such delivery, or not in that
   /// state).
-  /// `index`: the record's entry.
+  /// `index`: the record's entry. `refused`: as in engine::DeliveryDone.
   bool end(std::uint64_t number, engine::DeliveryEnd how, std::string_view document,
-           std::string_view detail, const bytes* edited, timestamp at, journal_index index = 0);
+           std::string_view detail, const bytes* edited, timestamp at, journal_index index = 0,
+           bool refused = false);
+  /// The system has the delivery, and its result comes later. `index`: the record's entry.
+  void accept(const engine::AcceptanceT& what, timestamp at, journal_index index,
+              const fetch& load);
   /// Applies Delivery.replaces to the delivery of `f.key` that has `f.tag`. Member 0 removes it,
   /// wherever it is queued. Otherwise a dead letter takes the new body and keeps its place and
   /// reference; one that an operator has retried meanwhile stays as it is. False when `f` still has
@@ -142,6 +152,18 @@ class outbox {
   void classify_by(std::function<bool(std::string_view kind, std::uint8_t member)> sets_state) {
     sets_state_ = std::move(sets_state);
   }
+  /// Tells which of those end a hold. Without it, none does.
+  void recognize_releases_by(std::function<bool(std::string_view, std::uint8_t)> releases) {
+    releases_ = std::move(releases);
+  }
+
+  // ---- late results: outbox_results.cpp ----
+  /// The end that a reported result means. Errors: those of engine_api::settle_delivery.
+  [[nodiscard]] result<delivery_end> match(System system, const late_result& reported,
+                                           const fetch& load) const;
+  /// Stops asking for a result, because an end is being journaled; unsettle() takes that back.
+  /// False if another end is.
+  [[nodiscard]] bool reserve(std::uint64_t number);
 
   // ---- a planned change of leader: outbox_handover.cpp ----
   /// Until resume_attempts() or restart(), only deliveries that set a state are attempted.
@@ -234,6 +256,10 @@ class outbox {
     bool unbooked = false;    // in doubt only if it sets a state, by the handover record
     bool withheld = false;    // its last attempt was, see attempt_result
     bool keeps_booking = false;
+    bool accepted = false;       // it is not sent again; never with phase::dead
+    bool refused = false;        // with phase::dead: see engine::DeliveryDone
+    bool is_copy = false;        // its current attempt sends a copy ahead of an accepted delivery
+    bool sent_ahead = false;     // since the last acceptance of its key
     bool overtook = false;       // when one of its attempts began
     std::uint16_t attempts = 0;  // all of this leader
     std::uint16_t answered = 0;  // those that count towards attempts_max
@@ -261,9 +287,11 @@ class outbox {
     std::uint64_t dead = 0, bytes = 0, acknowledged = 0, attempts = 0, failures = 0;
     timestamp last_success, last_failure;
     std::string last_error;
-    ready_set ready,   // (when, number): fronts of keys that may go;
-        ready_holds,   // those of lane hold go first and have attempts of their own;
-        ready_waited;  // those that a maintenance window has kept back leave at its rate
+    ready_set ready,            // (when, number): fronts of keys that may go;
+        ready_holds,            // those of lane hold go first and have attempts of their own;
+        ready_waited;           // those that a maintenance window has kept back leave at its rate
+    ready_set ready_questions;  // accepted deliveries whose result can be asked for
+    bool asks_results = false;
     std::map<std::uint64_t, timestamp> under_way;  // number -> when its answer is overdue
     timestamp overdue_from;                        // none of them is before
     timestamp success_started;                     // the latest start of an acknowledged attempt
@@ -314,6 +342,23 @@ class outbox {
   void keep(item& i, std::shared_ptr<const filing> f);
   void drop(item& i);
 
+  // outbox_results.cpp
+  void propose_acceptance(std::uint64_t number, item& i, const attempt_result& r,
+                          std::vector<delivery_end>& ended);
+  void take_answer(endpoint& e, std::uint64_t number, item& i, const attempt_result& r,
+                   timestamp now, std::vector<delivery_end>& ended);
+  [[nodiscard]] delivery_end end_by_result(std::uint64_t number, const filing& f,
+                                           const late_result& reported) const;
+  [[nodiscard]] std::uint64_t dead_in_doubt(System system, std::string_view name,
+                                            const fetch& load) const;
+  [[nodiscard]] bool may_accept_soon(System system) const;
+  [[nodiscard]] bool waits_for_result(std::uint64_t number) const;
+  /// Makes the holds ready that stand behind the accepted deliveries in `holds_behind_`.
+  void ready_copies(const fetch& load);
+  void take_copy_verdict(endpoint& e, std::uint64_t number, item& i, const attempt_result& r,
+                         timestamp now);
+  void name_copy(item& i, attempt& a);
+
   // outbox_bookings.cpp. A `number` is a delivery's, or that of a booking without one.
   [[nodiscard]] std::string id_of(std::uint64_t number) const {
     return plant_ + '~' + std::to_string(number);
@@ -333,6 +378,7 @@ class outbox {
   void wake(std::uint64_t number);
   void wake_yielding();
   /// Whether it is a hold, or a hold's wait for postings, that a withheld delivery would delay.
+  /// A hold also passes an accepted one.
   [[nodiscard]] bool passes_withheld(std::uint64_t number, const item& i) const;
   void wake_passing_holds(timestamp now);
   void note_wait_of_hold(const item& i);
@@ -349,7 +395,7 @@ class outbox {
   generations generations_;
   outbox_limits limits_;
   random random_;
-  std::function<bool(std::string_view, std::uint8_t)> sets_state_;
+  std::function<bool(std::string_view, std::uint8_t)> sets_state_, releases_;
   bool suspended_ = false;
   std::set<std::uint64_t> suspended_holds_;  // taken out of ready_holds meanwhile
   timestamp took_over_;                      // the first poll since restart()
@@ -366,6 +412,8 @@ class outbox {
   std::map<std::uint64_t, journal_index> edits_;    // entries of the last edits
   std::map<std::uint64_t, journal_index> retries_;  // entries of the last retries after a refusal
   bookings bookings_;
+  acceptances acceptances_;
+  std::set<std::uint64_t> holds_behind_;  // accepted deliveries whose keys may need copies
   std::vector<engine::MessageT> notices_;
   std::set<std::uint64_t> held_back_;  // fronts of keys that wait for a booking
   std::set<std::uint64_t> yielding_;   // of those, the ones that a refusal lets go

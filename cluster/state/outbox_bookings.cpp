@@ -125,7 +125,8 @@ bool outbox::passes_withheld(std::uint64_t number, const item& i) const {
       return false;
   }
   const auto* cause = item_of(cause_of(number));
-  return cause != nullptr && cause->withheld;
+  return cause != nullptr &&
+         (cause->withheld || (cause->accepted && !own->what().overtakes.empty()));
 }
 
 /// Any wait but the one that follows a repeat means that the hold has more to block.
@@ -186,7 +187,8 @@ void outbox::name_blocker(std::uint64_t number, const fetch& load, delivery_view
   out.blocked_by = id_of(blocker);
   if (const auto* i = item_of(blocker)) {
     const auto f = content(blocker, *i, load);
-    out.blocker = "the delivery of " + (f ? f->actor : queues_[i->queue].key);
+    out.blocker = (i->accepted ? "the result of the delivery of " : "the delivery of ") +
+                  (f ? f->actor : queues_[i->queue].key);
   } else {
     out.blocker = "a posting of " + bookings_.find(blocker)->parts.front().actor +
                   " that the system has not confirmed";

@@ -40,7 +40,7 @@ engine::HandoverT outbox::handover() const {
   engine::HandoverT out;
   for (const auto& q : queues_) {
     const auto* i = q.front != 0 ? item_of(q.front) : nullptr;
-    if (i == nullptr || i->state == phase::dead) continue;
+    if (i == nullptr || i->state == phase::dead || i->accepted) continue;
     if (is_unfinished(q.front) || (i->in_doubt && !i->unbooked))
       out.in_doubt.push_back(q.front);
     else if (i->attempts > 0)

@@ -1,8 +1,8 @@
 // The outbox's rows in the state environment, which bodies stay in memory, and what operators see
 // of it and order. row := version:u8=2 system:u8 lane:u8 member:u8 flags:u8 filed_at key tag actor
 // correlation causation kind error body index:u64 place:u32 edited:u64 [retried:u64
-// [booking:u64 keeps_booking:u8 [fact]]]
-// flags: 1 dead, 2 damaged; version 1 ends with the body
+// [booking:u64 keeps_booking:u8 [fact [acceptance]]]]
+// flags: 1 dead, 2 damaged, 4 refused; version 1 ends with the body
 #include <algorithm>
 
 #include "cluster/api/lost_time.hpp"
@@ -19,15 +19,15 @@ namespace {
 
 constexpr std::uint8_t row_version = 2;
 
-bytes row_of(const filing& f, bool dead, bool damaged, std::string_view why,
+bytes row_of(const filing& f, bool dead, bool damaged, bool refused, std::string_view why,
              const delivery_origin& origin, journal_index retried, std::uint64_t booking,
-             bool keeps_booking) {
+             bool keeps_booking, const acceptance* accepted) {
   row_writer w;
   w.u8(row_version)
       .u8(static_cast<std::uint8_t>(f.system))
       .u8(static_cast<std::uint8_t>(f.lane))
       .u8(f.member)
-      .u8(static_cast<std::uint8_t>((dead ? 1 : 0) | (damaged ? 2 : 0)));
+      .u8(static_cast<std::uint8_t>((dead ? 1 : 0) | (damaged ? 2 : 0) | (refused ? 4 : 0)));
   w.time(f.filed_at)
       .text(f.key)
       .text(f.tag)
@@ -38,10 +38,11 @@ bytes row_of(const filing& f, bool dead, bool damaged, std::string_view why,
       .text(why);
   w.blob(*f.body);
   w.u64(origin.index).u32(origin.place).u64(origin.edited);
-  const bool has_tail = booking != 0 || !f.fact.empty();
+  const bool has_tail = booking != 0 || !f.fact.empty() || accepted != nullptr;
   if (retried != 0 || has_tail) w.u64(retried);  // older programs read the row without it
   if (has_tail) w.u64(booking).u8(keeps_booking ? 1 : 0);
-  if (!f.fact.empty()) w.text(f.fact);
+  if (!f.fact.empty() || accepted != nullptr) w.text(f.fact);
+  if (accepted != nullptr) accepted->save(w);
   return w.seal();
 }
 
@@ -52,6 +53,8 @@ struct stored {
   std::string why;
   journal_index retried = 0;
   std::uint64_t booking = 0;
+  bool refused = false;
+  std::optional<acceptance> accepted;
 };
 
 journal_index entry_of(const std::map<std::uint64_t, journal_index>& entries,
@@ -73,6 +76,7 @@ result<stored> parse(bytes_view row) {
   const auto flags = in->u8();
   out.dead = (flags & 1) != 0;
   out.damaged = (flags & 2) != 0;
+  out.refused = (flags & 4) != 0;
   out.what.filed_at = in->time();
   for (auto* text : {&out.what.key, &out.what.tag, &out.what.actor, &out.what.correlation,
                      &out.what.causation, &out.what.kind, &out.why})
@@ -89,6 +93,7 @@ result<stored> parse(bytes_view row) {
       out.what.keeps_booking = in->u8() != 0;
     }
     if (!in->at_end()) out.what.fact = in->text();
+    if (!in->at_end()) out.accepted = acceptance::load(*in, out.what.system);
   }
   if (!in->ok()) return error{"state.damaged", "outbox: the row is short"};
   return out;
@@ -169,10 +174,10 @@ std::vector<std::pair<std::uint64_t, bytes>> outbox::take_dirty() {
     if (!p.what->what) continue;
     const bool dead = p.what->state == phase::dead;
     out.emplace_back(number,
-                     row_of(*p.what->what, dead, p.what->damaged,
+                     row_of(*p.what->what, dead, p.what->damaged, p.what->refused,
                             dead ? std::string_view(p.what->last_error) : std::string_view(),
                             origin_of(number, *p.what), entry_of(retries_, number), p.what->booking,
-                            p.what->keeps_booking));
+                            p.what->keeps_booking, acceptances_.find(number)));
   }
   bookings_.take_dirty(out);
   dirty_.clear();
@@ -210,6 +215,12 @@ result<void> outbox::load(std::uint64_t number, bytes_view row) {
   i.place = parsed->what.origin.place;
   i.booking = parsed->booking;
   i.keeps_booking = parsed->what.keeps_booking;
+  i.refused = parsed->refused;
+  if (parsed->accepted) {
+    i.accepted = !parsed->dead;
+    i.overtook = parsed->accepted->overtook;
+    acceptances_.add(number, std::move(*parsed->accepted));
+  }
   if (parsed->what.origin.edited != 0) edits_[number] = parsed->what.origin.edited;
   if (parsed->retried != 0) retries_[number] = parsed->retried;
   const auto system = parsed->what.system;
@@ -276,15 +287,21 @@ endpoint_view outbox::view(System system, timestamp now) const {
     const auto& i = e->items.at(number);
     const auto queued_at = std::min(i.filed_at, i.due_from);  // withholding advances due_from
     if (queued_at >= unattended_since) break;
-    if (i.state != phase::dead)
+    const bool copy_is_due = queues_[i.queue].front != number && i.next_attempt.given();
+    if (i.state != phase::dead && (copy_is_due || !waits_for_result(number)))
       unattended_since =
           std::min(unattended_since, std::max({queued_at, i.retried_at, i.last_attempt}));
   }
   v.hold_wait_s = static_cast<std::uint64_t>(now.micros() - unattended_since.micros()) / 1'000'000;
   for (const auto& [number, i] : e->items) {
-    if (i.state == phase::dead) continue;
+    if (i.state == phase::dead || waits_for_result(number)) continue;
     v.oldest = std::min(i.filed_at, i.due_from);
     break;
+  }
+  for (const auto& [number, one] : acceptances_.all()) {
+    if (one.system != system || dead_.contains(number)) continue;
+    ++v.accepted;
+    if (one.due <= now) ++v.overdue;
   }
   return v;
 }
@@ -331,6 +348,15 @@ bool outbox::view(std::uint64_t number, const fetch& load, delivery_view& out) c
     out.last_attempt = i.last_attempt;
     out.next_attempt = i.next_attempt;
     out.last_error = i.last_error;
+    if (i.accepted) {
+      const auto& known = *acceptances_.find(number);
+      out.state = "accepted";
+      out.document = known.ticket;
+      out.reference = known.reference;
+      out.accepted_at = known.at;
+      out.result_due = known.due;
+      return true;
+    }
     switch (i.state) {
       case phase::waiting:
         out.state = i.attempts > 0 ? "retrying" : "waiting";
@@ -355,6 +381,13 @@ std::vector<std::uint64_t> outbox::queued(std::string_view key, std::size_t limi
   if (key == withheld_key) return withheld(limit);
   if (key.starts_with(subject_key)) return of_subject(key.substr(subject_key.size()), limit);
   std::vector<std::uint64_t> out;
+  if (key == accepted_key) {
+    for (const auto& [number, one] : acceptances_.all()) {
+      if (out.size() == limit) break;
+      if (!dead_.contains(number)) out.push_back(number);
+    }
+    return out;
+  }
   for (const auto& [system, e] : endpoints_) {
     const auto found = queue_of_.find(queue_name(system, key));
     if (found == queue_of_.end()) continue;
@@ -376,7 +409,9 @@ std::vector<std::uint64_t> outbox::dead(std::uint64_t after, std::size_t limit) 
 std::uint64_t outbox::hash_of(std::uint64_t number, const item& i) const {
   const auto& q = queues_[i.queue];
   const std::uint64_t fields[] = {static_cast<std::uint64_t>(q.system), number, i.size,
-                                  i.state == phase::dead,
+                                  i.accepted               ? 2U
+                                  : i.state == phase::dead ? 1U
+                                                           : 0U,
                                   static_cast<std::uint64_t>(i.filed_at.micros())};
   return XXH3_64bits_withSeed(fields, sizeof fields, XXH3_64bits(q.key.data(), q.key.size()));
 }
@@ -430,6 +465,7 @@ void outbox::configure(timestamp now, const std::function<delivery_limits(System
     const auto given = limits_of(system);
     const auto& usual = limits_.endpoint;
     e.timeout_ms = given.timeout_ms;
+    e.asks_results = given.asks_results;
     e.gate.limit_concurrency(given.concurrency > 0 ? given.concurrency : usual.under_way_max);
     if (given.rate_per_s > 0)
       e.gate.limit_rate(given.rate_per_s, 1 + given.rate_per_s / 10);

@@ -41,7 +41,7 @@ void staged_sink::attempt_delivery(attempt a, done_attempt cb) {
   std::unique_lock lock(mutex_);
   const bool ordinary = ordinary_.contains(a.plant);
   lock.unlock();
-  if (ordinary) return real_.attempt_delivery(std::move(a), std::move(cb));
+  if (ordinary || a.accepted) return real_.attempt_delivery(std::move(a), std::move(cb));
   auto* engine = engine_.load();
   if (engine == nullptr) return cb(put_off("the node is starting"));
   address site{a.plant, "plant", a.plant};

@@ -78,6 +78,11 @@ void put_what(const schema_model& model, const kind_model* kind, const engine::R
     x.some("document", text(d->document())).some("detail", text(d->detail()));
     x.some("by", text(d->by()));
   }
+  if (const auto* a = r.acceptance()) {
+    json_object x(o.key("delivery"));
+    x.number("number", a->number()).text("end", "accepted");
+    x.some("document", text(a->ticket())).some("detail", text(a->detail()));
+  }
 }
 
 std::string record_of(const schema_model& model, const chained_entry& e, std::uint32_t ordinal,

@@ -106,7 +106,9 @@ struct logged_attempt {
     to[field::system] = EnumNameSystem(sent.system);
     to[field::direction] = "out";
     to[field::outcome] = outcome_name(outcome);
-    if (outcome.what != attempt_result::verdict::acknowledged) to[field::problem] = "problem";
+    if (outcome.what != attempt_result::verdict::acknowledged &&
+        outcome.what != attempt_result::verdict::accepted)
+      to[field::problem] = "problem";
     to[field::attempt] = std::to_string(sent.attempt);
     to[field::duration_ms] = std::to_string(duration / std::chrono::milliseconds(1));
     to[field::document] = outcome.document;  // the output has removed its secrets

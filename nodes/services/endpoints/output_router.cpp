@@ -16,10 +16,10 @@ outcome_handler with_delivery_log(const attempt& a, outcome_handler next) {
   return [plant = a.plant, system = EnumNameSystem(a.system), id = a.id, number = a.attempt,
           correlation = a.correlation, finish = std::move(next)](attempt_result outcome) {
     using verdict = attempt_result::verdict;
-    if (outcome.what == verdict::acknowledged)
-      spdlog::debug(
-          "delivery plant={} system={} id={} attempt={} verdict=acknowledged correlation={}", plant,
-          system, id, number, correlation);
+    if (outcome.what == verdict::acknowledged || outcome.what == verdict::accepted)
+      spdlog::debug("delivery plant={} system={} id={} attempt={} verdict={} correlation={}", plant,
+                    system, id, number,
+                    outcome.what == verdict::accepted ? "accepted" : "acknowledged", correlation);
     else
       spdlog::warn(
           "delivery plant={} system={} id={} attempt={} verdict={} correlation={} detail=\"{}\"",
@@ -92,6 +92,12 @@ bool output_router::is_abandoned(const attempt& a) const {
 
 void output_router::attempt_delivery(attempt a, std::function<void(attempt_result)> cb) {
   const auto through = route(a.plant, a.system);
+  // The endpoint has changed since the outbox read its limits, and would send the message again.
+  if (a.accepted && !limits(a.plant, a.system).asks_results) {
+    attempt_result open;
+    open.detail = "the endpoint cannot ask for results";
+    return cb(std::move(open));
+  }
   cb = with_message_log(a, through, std::move(cb));
   if (!through && is_abandoned(a)) {
     attempt_result given_up;

@@ -37,7 +37,7 @@ bool was_closed_before(const plant_gap& gap, timestamp time) {
 }  // namespace
 
 void release_gate::attempt_delivery(attempt a, std::function<void(attempt_result)> cb) {
-  if (!lifts_last_hold(a)) return next_.attempt_delivery(std::move(a), std::move(cb));
+  if (a.accepted || !lifts_last_hold(a)) return next_.attempt_delivery(std::move(a), std::move(cb));
   auto* source = engine_.load();
   if (source == nullptr) return cb(connectors::attempt_deferred("The node is starting."));
   read_possible_gaps(*source, a.plant, [this, a, cb](const result<plant_gaps>& all) {
