@@ -9,7 +9,7 @@
 #include <ctime>
 #include <sstream>
 
-#include "nodes/adapters/file/xml_records.hpp"
+#include "nodes/adapters/format/xml_records.hpp"
 #include "nodes/adapters/kit/connector.hpp"
 #include "nodes/adapters/kit/stops.hpp"
 #include "nodes/adapters/kit/xml/xml_tree.hpp"

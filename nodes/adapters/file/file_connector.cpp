@@ -6,7 +6,7 @@
 #include <sstream>
 
 #include "nodes/adapters/file/csv_records.hpp"
-#include "nodes/adapters/file/xml_records.hpp"
+#include "nodes/adapters/format/xml_records.hpp"
 #include "nodes/adapters/kit/files/drop_folder.hpp"
 #include "nodes/adapters/kit/part_topics.hpp"
 #include "nodes/adapters/kit/record_list.hpp"

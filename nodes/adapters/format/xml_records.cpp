@@ -1,5 +1,5 @@
 // Only the current record is held in memory.
-#include "nodes/adapters/file/xml_records.hpp"
+#include "nodes/adapters/format/xml_records.hpp"
 
 #include <algorithm>
 #include <map>
