@@ -243,7 +243,7 @@ void routed_engine::queued_deliveries(const std::string& plant, const std::strin
   a.limit = limit;
   ask(std::move(a), false, [key, cb = std::move(cb)](result<route_content> r) {
     if (!r) return cb(r.error());
-    if (!key.starts_with(subject_key) && key != withheld_key && key != accepted_key)
+    if (!key.starts_with(subject_key) && key != withheld_key && !key.starts_with(accepted_key))
       std::erase_if(r->deliveries, [&](const auto& one) { return one.key != key; });
     cb(std::move(r->deliveries));
   });

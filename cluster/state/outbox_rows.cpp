@@ -4,6 +4,7 @@
 // [booking:u64 keeps_booking:u8 [fact [acceptance]]]]
 // flags: 1 dead, 2 damaged, 4 refused; version 1 ends with the body
 #include <algorithm>
+#include <charconv>
 
 #include "cluster/api/lost_time.hpp"
 #include "cluster/state/outbox.hpp"
@@ -381,11 +382,12 @@ std::vector<std::uint64_t> outbox::queued(std::string_view key, std::size_t limi
   if (key == withheld_key) return withheld(limit);
   if (key.starts_with(subject_key)) return of_subject(key.substr(subject_key.size()), limit);
   std::vector<std::uint64_t> out;
-  if (key == accepted_key) {
-    for (const auto& [number, one] : acceptances_.all()) {
-      if (out.size() == limit) break;
-      if (!dead_.contains(number)) out.push_back(number);
-    }
+  if (key.starts_with(accepted_key)) {  // a number may follow, after which the list starts
+    std::uint64_t after = 0;
+    std::from_chars(key.data() + accepted_key.size(), key.data() + key.size(), after);
+    const auto& all = acceptances_.all();
+    for (auto it = all.upper_bound(after); it != all.end() && out.size() < limit; ++it)
+      if (!dead_.contains(it->first)) out.push_back(it->first);
     return out;
   }
   for (const auto& [system, e] : endpoints_) {

@@ -169,6 +169,13 @@ groups:
         annotations:
           summary: Deliveries to the {{ $labels.system }} of plant {{ $labels.plant }} have failed
           runbook: docs/operations/runbooks.md#millracedeadletters
+      - alert: MillraceResultOverdue
+        expr: max by (job, plant) (millrace_doctor_findings{code="result_overdue"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: A system of plant {{ $labels.plant }} has not reported the results of accepted messages
+          runbook: docs/operations/runbooks.md#millraceresultoverdue
       - alert: MillraceExceptionsOpen
         expr: max by (job, plant) (millrace_plant_open_exceptions) > 0
         for: 60m

@@ -175,11 +175,12 @@ void examination::read_endpoints(const std::string&, const json_value& response)
 void examination::read_queues(const std::string&, const json_value& response) {
   for (const auto& q : items(response, "items")) {
     const auto name = q.text("plant"), where = name + ", " + q.text("system");
-    if (truth(q, "paused") && integer(q, "waiting") > 0)
-      found_.push_back(diagnose(
-          "deliveries_paused", name,
-          where + ": deliveries are paused, so the system lacks " + q.text("waiting") + " of them",
-          "millrace endpoint list --plant " + name));
+    if (const auto unsent = integer(q, "waiting") - integer(q, "accepted");
+        truth(q, "paused") && unsent > 0)
+      found_.push_back(diagnose("deliveries_paused", name,
+                                where + ": deliveries are paused, so the system lacks " +
+                                    std::to_string(unsent) + " of them",
+                                "millrace endpoint list --plant " + name));
     if (integer(q, "hold_wait_s") >= hold_wait_s_max)
       found_.push_back(diagnose(
           "hold_waiting", name,

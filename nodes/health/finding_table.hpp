@@ -85,6 +85,8 @@ inline constexpr auto finding_types = std::to_array<finding_type>({
     {"endpoint_misconfigured", "endpoint", severity::fault, "MillraceMisconfigured"},
     // Deliveries were rejected or given up, and wait for an operator.
     {"dead_letters", "deadletter", severity::fault, "MillraceDeadLetters"},
+    // A system has accepted messages, and has not reported their results in time.
+    {"result_overdue", "endpoint", severity::fault, "MillraceResultOverdue"},
     // An external system rejected a hold, or it is not enforced after `hold.enforce_timeout_s`.
     {"hold_unenforced", "hold", severity::fault, "MillraceHoldOverdue"},
     // A hold has waited a minute without a delivery attempt.

@@ -39,7 +39,7 @@ std::vector<diagnosis> check_unproven_queues(const json_value& queues,
   auto missing = expected;
   for (const auto& q : items(queues, "items")) {
     missing.erase({q.text("plant"), q.text("system")});
-    if (integer(q, "waiting") == 0 || truth(q, "paused")) continue;
+    if (integer(q, "waiting") == integer(q, "accepted") || truth(q, "paused")) continue;
     if (has_failed_last(q))
       out.push_back(failing_queue(q));
     else if (integer(q, "attempts") > 0 && q.text("last_success").empty())  // else none is due

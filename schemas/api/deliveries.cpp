@@ -9,6 +9,8 @@ void declare_queues(description& out) {
   out.types["DeliveryQueue"] = R"({id, plant, system, breaker: `closed`|`open`|`half_open`,
       paused: boolean, paused_until?: Time, pause_reason?, drain_per_s?: integer,
       hold_wait_s?: integer "The longest time that a hold has gone without a delivery attempt",
+      accepted?: integer "Of `waiting`, those that the system has, and whose result is to come",
+      overdue?: integer "Of `accepted`, those whose result is overdue",
       waiting: integer, dead: integer, acknowledged: integer, attempts: integer,
       failures: integer, oldest?: Time, last_success?: Time, last_failure?: Time, last_error?})";
   out.add({.route = "GET /v1/endpoints",
@@ -41,13 +43,14 @@ void declare_dead_letters(description& out) {
   out.types["DeadLetter"] = R"({id, plant, system, key, type, state, actor?, correlation?,
       attempts: integer, filed_at?: Time, last_attempt?: Time, next_attempt?: Time,
       last_error?, outcome_unknown?: boolean "The system may have booked this dead letter",
-      document?, blocked_by?, blocker?, deadletter?, body?: map<any>})";
+      reference? "Of an accepted delivery", accepted_at?: Time, result_due?: Time,
+      document? "The ticket of an accepted delivery", blocked_by?, blocker?, deadletter?, body?: map<any>})";
   out.add({.route = "GET /v1/deliveries",
-           .summary = "List the open deliveries of a lot or a key, and what each waits for",
+           .summary = "List the open deliveries of a lot or a key, or the accepted ones",
            .needs = access::read,
            .plants = scope::filtered,
-           .query = "plant, batch?, key?, limit?: integer",
-           .response = "{items: DeadLetter[], truncated: boolean}"});
+           .query = "plant, batch?, key?, state?: `accepted`, cursor?, limit?: integer",
+           .response = "{items: DeadLetter[], truncated: boolean, next?}"});
   out.add({.route = "GET /v1/deadletters",
            .summary = "List dead letters; a filtered page may be empty and still have `next`",
            .needs = access::read,

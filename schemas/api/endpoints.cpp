@@ -33,7 +33,8 @@ void declare_endpoint_reads(description& out) {
       last_received_at?: Time, error?, failing_since?: Time, unread?: map<integer>})";
   out.types["EndpointOutput"] = R"({breaker, paused: boolean, waiting: integer, dead: integer,
       acknowledged: integer, last_success?: Time "Since the plant's leader took over",
-      last_failure?: Time, last_error?})";
+      accepted?: integer "Of `waiting`, those that the system has, and whose result is to come",
+      overdue?: integer, last_failure?: Time, last_error?})";
   out.types["EndpointFeed"] = R"({caught_up: boolean, copying: boolean, position?, lag_ms?: integer,
       set_aside?: integer "Messages of a subscription that are kept as rejected records",
       unreadable?: integer, last_success?: Time, error?, failing_since?: Time,

@@ -275,6 +275,19 @@ tests:
       - {eval_time: 200m, alertname: MillraceDeadLetters}
   - interval: 1m
     input_series:
+      - {series: 'millrace_doctor_findings{job="millrace",plant="hamburg",instance="a",code="result_overdue"}', values: 0x9 1x99 0x99}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: MillraceResultOverdue}
+      - eval_time: 20m
+        alertname: MillraceResultOverdue
+        exp_alerts:
+          - exp_labels: {job: millrace, plant: hamburg, severity: warning}
+            exp_annotations:
+              summary: A system of plant hamburg has not reported the results of accepted messages
+              runbook: docs/operations/runbooks.md#millraceresultoverdue
+      - {eval_time: 200m, alertname: MillraceResultOverdue}
+  - interval: 1m
+    input_series:
       - {series: 'millrace_plant_open_exceptions{job="millrace",plant="hamburg",instance="a"}', values: 0x9 1x99 0x99}
       - {series: 'millrace_plant_open_exceptions{job="millrace",plant="hamburg",instance="b"}', values: 0x9 1x99 0x99}
     alert_rule_test:

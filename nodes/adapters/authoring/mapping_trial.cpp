@@ -143,6 +143,13 @@ json_value shown_record(const connectors::input_record& record,
     return stops.empty() ? out : out.set("stops", shown_commands(stops, problems));
   }
   out.set("commands", shown_commands(mapped.commands, problems));
+  auto results = json_value::make_array();
+  for (const auto& one : mapped.results)
+    results.push(json_value::make_object(
+        {{"reference", one.name},
+         {"outcome", one.booked ? "booked" : "rejected"},
+         {one.booked ? "document" : "reason", one.booked ? one.document : one.reason}}));
+  if (!mapped.results.empty()) out.set("settles", std::move(results));
   return problems.empty() ? out : out.set("status", "rejected").set("reason", problems);
 }
 

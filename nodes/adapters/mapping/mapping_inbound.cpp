@@ -10,6 +10,7 @@
 #include "nodes/adapters/kit/stops.hpp"
 #include "nodes/adapters/kit/unread_parts.hpp"
 #include "nodes/adapters/mapping/mapping_lots.hpp"
+#include "nodes/adapters/mapping/mapping_settle.hpp"
 #include "nodes/adapters/mapping/mapping_stops.hpp"
 #include "nodes/adapters/mapping/mapping_unread.hpp"
 
@@ -154,7 +155,7 @@ class record_mapper {
       if (is_met && !*is_met) continue;
       is_rule_unsure_ = !is_met || (failure_ && !rule.has("when"));
       if (is_rule_unsure_) {
-        if (!rule.has("ignore")) add_all(*rule.find("commands"), nullptr, found);
+        if (rule.has("commands")) add_all(*rule.find("commands"), nullptr, found);
       } else if (rule.has("ignore")) {
         is_meant_for_others_ = rule.has("when") && !failure_;
         return {action::filter, std::move(found), rule.text("ignore")};
@@ -177,10 +178,14 @@ class record_mapper {
     const auto key = intact_text(inbound_, "key");
     out.subject = intact_text(rule, "subject");
     out.version = sortable_position(intact_text(rule, "version"));
-    add_all(*rule.find("commands"), nullptr, out.commands);
-    if (out.commands.empty()) {
+    if (const auto* commands = rule.find("commands")) add_all(*commands, nullptr, out.commands);
+    if (const auto* settle = rule.find("settle")) succeeded(add_late_results(*settle, scope_, out));
+    if (out.commands.empty() && !out.results.empty()) {
+      out.summary = "result for " + out.results.front().name;
+    } else if (out.commands.empty()) {
       out.what = action::filter;
-      out.reason = "The matching rule has no command for this record.";
+      out.reason = rule.has("settle") ? "The record has no final result."
+                                      : "The matching rule has no command for this record.";
     } else {
       out.summary = out.commands.front().kind + ' ' + out.commands.front().id;
       if (out.subject.empty() && is_bare_status(scope_, key, out.commands))

@@ -126,8 +126,9 @@ void add_problem_commands(const everyday_builder& builder) {
   dead.add_option("verb", o.subject, "list, get, retry or discard")
       ->required()
       ->check(CLI::IsMember({"list", "get", "retry", "discard"}));
-  dead.add_option("words", o.words,
-                  "ID... and NAME=VALUE edits; filters are system, type, key and error");
+  dead.add_option(
+      "words", o.words,
+      "ID... and NAME=VALUE edits; filters are system, type, key, error and state=accepted");
   dead.add_flag("--all", o.all, "act on every dead letter that passes the filters");
   builder.add_verb_options(dead);
 }

@@ -77,11 +77,18 @@ result<int> act_on_exception(api_session& api, const std::string& verb, const st
   return exit_fine;
 }
 
+bool selects_accepted(word_span words) { return std::ranges::count(words, "state=accepted") > 0; }
+
+std::string list_target(const std::string& site, bool accepted) {
+  return accepted ? with_query("/v1/deliveries", {{"plant", site}, {"state", "accepted"}})
+                  : with_query("/v1/deadletters", {{"plant", site}});
+}
+
 result<listed_items> read_dead_letters(api_session& api, word_span words, std::size_t limit) {
-  const auto filters = known_filters(words, {"system", "type", "key", "error"});
+  const auto filters = known_filters(words, {"system", "type", "key", "error", "state"});
   if (!filters) return filters.error();
-  auto list = read_plant_lists(api, filters->empty() ? limit : 0, [](const std::string& site) {
-    return with_query("/v1/deadletters", {{"plant", site}});
+  auto list = read_plant_lists(api, filters->empty() ? limit : 0, [&](const std::string& site) {
+    return list_target(site, selects_accepted(words));
   });
   if (!list) return list;
   for (const auto& filter : *filters)
@@ -103,12 +110,13 @@ result<json_value> read_dead_letter(api_session& api, const std::string& id) {
   const auto number = json_value(id.substr(id.rfind('~') + 1)).integer();
   if (site == id || number < 1) return wrong_usage("A dead letter's id is PLANT~NUMBER.");
   const auto cursor = number == 1 ? std::string() : site + '~' + std::to_string(number - 1);
-  auto page =
-      api.get(with_query("/v1/deadletters", {{"plant", site}, {"cursor", cursor}, {"limit", "1"}}));
-  if (!page) return page;
-  if (value_at(*page, "/items/0/id").text() != id)
-    return error{"deadletter.unknown", "There is no such dead letter."};
-  return value_at(*page, "/items/0");
+  for (const bool accepted : {false, true}) {
+    auto page =
+        api.get(with_query(list_target(site, accepted), {{"cursor", cursor}, {"limit", "1"}}));
+    if (!page && !accepted) return page;  // an older node has no list of accepted messages
+    if (page && value_at(*page, "/items/0/id").text() == id) return value_at(*page, "/items/0");
+  }
+  return error{"deadletter.unknown", "There is no such dead letter."};
 }
 
 result<int> act_on_dead_letter(api_session& api, const std::string& verb, const std::string& id,
@@ -163,11 +171,16 @@ result<int> run_dlq_verb(api_session& api, word_span words, const std::string& d
     if (!data.empty()) return wrong_usage("--data needs the id of one dead letter.");
     auto list = read_dead_letters(api, words.subspan(1), all ? 0 : api.options().limit);
     if (!list) return list.error();
+    if (words[0] == "list" && selects_accepted(words))
+      return print_list(
+          api, *list,
+          {"id", "system", "type", "reference", "document", "result_due", "last_error"});
     if (words[0] == "list")
       return print_list(api, *list, {"id", "system", "type", "key", "filed_at", "last_error"});
     std::vector<std::string> ids;
     for (const auto& one : list->items) {
-      if (words[0] == "retry" && has_unknown_outcome(one.text("last_error")))
+      if (words[0] == "retry" &&
+          (one.text("state") == "accepted" || has_unknown_outcome(one.text("last_error"))))
         list->incomplete.emplace_back(one.text("id") +
                                       " was skipped because it may have been booked. Check the "
                                       "external system, then retry it by its id.");

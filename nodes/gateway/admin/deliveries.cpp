@@ -35,6 +35,9 @@ void append_delivery(const core& g, const delivery_view& d, std::string& out) {
   o.when("filed_at", d.filed_at).when("last_attempt", d.last_attempt);
   if (d.state != "dead") o.when("next_attempt", d.next_attempt);
   o.some("last_error", d.last_error).some("document", d.document);
+  o.some("reference", d.reference)
+      .when("accepted_at", d.accepted_at)
+      .when("result_due", d.result_due);
   if (has_unknown_outcome(d.last_error)) o.key("outcome_unknown") += "true";
   o.some("blocked_by", d.blocked_by).some("blocker", d.blocker).some("deadletter", d.deadletter);
   if (type != nullptr && !d.body.empty()) table_to_json(g.model, *type, d.body, o.key("body"));
@@ -52,6 +55,7 @@ void append_endpoint(const endpoint_view& e, std::string& out) {
   if (e.drain_per_s != 0) o.number("drain_per_s", e.drain_per_s);
   if (e.hold_wait_s != 0) o.number("hold_wait_s", e.hold_wait_s);
   o.number("waiting", e.waiting).number("dead", e.dead);
+  if (e.accepted != 0) o.number("accepted", e.accepted).number("overdue", e.overdue);
   o.number("acknowledged", e.acknowledged)
       .number("attempts", e.attempts)
       .number("failures", e.failures);
@@ -72,12 +76,39 @@ bool split_endpoint(core& g, const call_ptr& c, std::string_view text, std::stri
   return false;
 }
 
+void get_accepted(core& g, const call_ptr& c) {
+  const auto limit = limit_of(c->target, 100);
+  const auto plant = std::string(c->target.get("plant"));
+  if (c->target.get("state") != "accepted" || plant.empty() || !c->target.get("batch").empty() ||
+      !c->target.get("key").empty())
+    return c->fail({"request.invalid", "Use state=accepted with a plant, and no batch or key."});
+  if (bad_limit(c, limit) || unknown_plant(g, c, plant)) return;
+  const auto size = static_cast<std::uint32_t>(limit);
+  const auto cursor = c->target.get("cursor");
+  const auto answer = [&g, c, size](auto found) {
+    if (!found) return c->fail(found.error());
+    std::string out;
+    {
+      json_object o(out);
+      o.flag("truncated", found->size() >= size);
+      if (found->size() >= size) o.text("next", found->back().id);
+      json_array items(o.key("items"));
+      for (const auto& d : *found) append_delivery(g, d, items.next());
+    }
+    c->json(200, std::move(out));
+  };
+  g.engine.queued_deliveries(plant,
+                             std::string(accepted_key).append(cursor.substr(cursor.rfind('~') + 1)),
+                             size, on_thread_of<std::vector<delivery_view>>(c, answer));
+}
+
 }  // namespace
 
 void get_deliveries(core& g, const call_ptr& c) {
   const auto limit = limit_of(c->target, 100);
   const auto plant = std::string(c->target.get("plant"));
   const auto batch = c->target.get("batch"), key = c->target.get("key");
+  if (!c->target.get("state").empty()) return get_accepted(g, c);
   if (plant.empty() || batch.empty() == key.empty())
     return c->fail({"request.invalid", "Name a plant, and either a batch or a key."});
   if (bad_limit(c, limit) || unknown_plant(g, c, plant)) return;

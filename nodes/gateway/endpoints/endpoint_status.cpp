@@ -222,12 +222,13 @@ class plant_endpoints {
                                         {"waiting", q.waiting},
                                         {"dead", q.dead},
                                         {"acknowledged", q.acknowledged}});
+    if (q.accepted > 0) out.set("accepted", q.accepted).set("overdue", q.overdue);
     if (q.last_success.given()) out.set("last_success", q.last_success.to_string());
     if (q.last_failure.given()) out.set("last_failure", q.last_failure.to_string());
     if (!q.last_error.empty()) out.set("last_error", endpoints::display_text(q.last_error));
-    const bool stuck =
-        q.last_failure > q.last_success && q.oldest.plus_ms(failing_after_ms) < wall_clock();
-    if (q.waiting > 0 && (q.breaker != "closed" || stuck))
+    const bool stuck = q.last_failure > q.last_success && q.oldest.given() &&
+                       q.oldest.plus_ms(failing_after_ms) < wall_clock();
+    if (q.waiting > q.accepted && (q.breaker != "closed" || stuck))
       add_with("deliveries_failing",
                "deliveries fail (" + out.text("last_error") +
                    "); waiting: " + std::to_string(q.waiting) + ", breaker " + q.breaker + ". Run",
@@ -237,6 +238,11 @@ class plant_endpoints {
            "dead letters need attention: " + std::to_string(q.dead) +
                ". See GET /v1/deadletters?plant=" + site_.plant,
            "millrace dlq list --plant " + site_.plant});
+    if (q.overdue > 0)
+      add({"result_overdue",
+           "the system has accepted messages, but their results are overdue: " +
+               std::to_string(q.overdue) + ". Look them up there",
+           "millrace dlq list state=accepted --plant " + site_.plant});
     item_.set("output", std::move(out));
   }
 

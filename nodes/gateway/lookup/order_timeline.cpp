@@ -75,6 +75,7 @@ actors::order_wait wait_of_delivery(const delivery_view& d,
                                     const std::vector<endpoint_view>& queues) {
   auto text = "Delivery of " + d.type;
   if (d.state == "dead") return {text + " failed: " + d.last_error, d.system, {}, d.id};
+  if (d.state == "accepted") return {text + " is accepted, and waits for its result", d.system};
   if (!d.blocked_by.empty())
     return {
         text + " waits for " + d.blocker + " (" + d.blocked_by + ')', d.system, {}, d.deadletter};

@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::size_t message_parameter_bytes_max = 200;
 constexpr std::string_view message_outcomes = R"(`acknowledged`|`pending`|`not_sent`|`retry`|`dead`|
-    `committed`|`duplicate`|`filtered`|`rejected`|`waiting`|`envelope`|`refused`)";
+    `committed`|`duplicate`|`filtered`|`rejected`|`waiting`|`envelope`|`refused`|`accepted`)";
 
 error invalid_parameter(std::string_view name, const std::string& problem) {
   return {"request.invalid",

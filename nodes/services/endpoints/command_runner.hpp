@@ -69,6 +69,8 @@ class command_runner {
   /// so on.
   void run_together(std::span<command_job> jobs);
 
+  [[nodiscard]] const command_origin& origin() const { return origin_; }
+
  private:
   struct record_run;
   /// Skips the steps that need no request. Nothing if the record has ended.

@@ -7,6 +7,7 @@
 #include "nodes/adapters/kit/thread_progress.hpp"
 #include "nodes/adapters/kit/unread_parts.hpp"
 #include "nodes/adapters/mapping/script_allowance.hpp"
+#include "nodes/services/endpoints/late_results.hpp"
 #include "nodes/services/endpoints/message_sources.hpp"
 #include "nodes/services/endpoints/record_schedule.hpp"
 #include "nodes/services/endpoints/recurring_holds.hpp"
@@ -199,6 +200,8 @@ std::string record_processor::committed_digest(const input_record& record,
   std::string meaning;
   for (const auto& c : mapped.commands)
     meaning += c.kind + '\n' + c.id + '\n' + c.command + '\n' + c.body.dump();
+  for (const auto& one : mapped.results)
+    meaning += one.name + (one.booked ? "\nbooked" : "\nrejected");
   return digest + short_digest(meaning);
 }
 
@@ -549,6 +552,16 @@ result<void> record_processor::commit(std::span<work> group, command_runner& run
       jobs.push_back({item.id, item.mapped->commands, *item.settlement.outcome, item.report});
   }
   runner.run_together(jobs);
+  std::vector<result_job> results;
+  auto ran = jobs.begin();
+  for (const auto& item : group) {
+    if (ran == jobs.end() || &ran->report != &item.report) continue;
+    if (!item.mapped->results.empty() && !ran->failure && !is_kept(item.report.status))
+      results.push_back({*item.mapped, *ran});
+    ++ran;
+  }
+  if (!results.empty())
+    settle_deliveries(shared_.engine, runner.origin(), options_.mode == run_mode::dry_run, results);
 
   result<void> outcome;
   std::vector<work*> ended;

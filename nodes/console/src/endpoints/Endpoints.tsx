@@ -159,7 +159,11 @@ function PlantEndpoints({ plant }: { plant: string }) {
                   </>
                 ),
                 Health: (endpoint) => <Health {...endpoint} />,
-                Waiting: ({ output, feed }) => (feed ? feedProgress(feed) : output && number(output.waiting)),
+                Waiting: ({ output, feed }) =>
+                  feed
+                    ? feedProgress(feed)
+                    : output &&
+                      number(output.waiting) + (output.accepted ? ` (${number(output.accepted)} accepted)` : ""),
                 Delivered: ({ output }) => output && number(output.acknowledged),
                 Received: ({ input }) => input && number(input.received),
                 Actions: (endpoint) => (

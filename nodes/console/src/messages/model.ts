@@ -9,6 +9,7 @@ export type MessageDetails = Get<"/v1/messages/{id}">;
 export const OUTCOMES: Record<Message["outcome"], [Tone, string]> = {
   acknowledged: ["good", "Acknowledged"],
   committed: ["good", "Committed"],
+  accepted: ["info", "Accepted, no result yet"],
   pending: ["info", "Not booked yet"],
   not_sent: ["plain", "Not sent"],
   duplicate: ["plain", "Duplicate"],

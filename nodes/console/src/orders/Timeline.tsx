@@ -11,6 +11,7 @@ type Hop = Get<"/v1/transactions/{correlation}">["hops"][number] &
   Partial<Get<"/v1/views/order-timeline">["hops"][number]>;
 
 const OUTCOMES: Record<string, [tone: string, text: string]> = {
+  accepted: ["info", "accepted, no result yet"],
   acknowledged: ["good", "acknowledged"],
   attempt: ["warn", "attempted"],
   dead: ["bad", "failed"],
@@ -46,7 +47,7 @@ function laneOf({ what, system, principal }: Hop) {
 
 /** The parameters that find a step's messages in the log. Only an order's timeline names the delivery. */
 function messagesOf({ what, system, actor, principal, correlation, delivery }: Hop, previous?: Hop) {
-  if (system && ["acknowledged", "attempt", "dead", "delivery"].includes(what))
+  if (system && ["accepted", "acknowledged", "attempt", "dead", "delivery"].includes(what))
     return delivery ? { delivery } : correlation && { q: correlation, system, actor };
   const startsRecord = principal?.startsWith("endpoint:") && correlation !== previous?.correlation;
   return startsRecord && correlation && { q: correlation, direction: "in" };
@@ -84,7 +85,7 @@ function Step({
   plant?: string;
   transaction?: string;
 }) {
-  const failed = hop.what in OUTCOMES && hop.what !== "acknowledged";
+  const failed = hop.what in OUTCOMES && !["accepted", "acknowledged"].includes(hop.what);
   const gap = Date.parse(hop.at ?? "") - Date.parse(previous?.at ?? "");
   const lane = laneOf(hop);
   const messages = messagesOf(hop, previous);
