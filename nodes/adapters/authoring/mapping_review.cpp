@@ -144,6 +144,7 @@ class delivery_reviewer {
     const auto what = template_directive(node);
     if (what == "$from") return from(at, node, views);
     if (what == "$each") return each(at, node, views);
+    if (what == "$encode") return body(at + "/$encode", *node.find("$encode"), views);
     if (what == "$text") return pattern(at + "/$text", node.text("$text"), views);
     if (!what.empty()) return;
     for (const auto& [key, value] : node.members()) body(at + '/' + key, value, views);

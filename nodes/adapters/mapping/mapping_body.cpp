@@ -239,6 +239,7 @@ class body_renderer {
     if (!out || !*out || is_blank_value(found) ||
         std::ranges::any_of(options, [&](const char* option) { return node.has(option); }))
       return out;
+    if (node.has("decode")) found = &**out;
     const bool is_typed = scope_.form.origin == record_origin::connector ||
                           tables::find_column(scope_.form.typed_columns, member_name(pointer));
     const bool may_show_unit = field.name() == "quantity" && scope_.form.is_from_workbook;

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cctype>
 
+#include "nodes/adapters/format/format.hpp"
 #include "nodes/adapters/mapping/mapping_requests.hpp"
 #include "schemas/model.hpp"
 #include "schemas/time_zone.hpp"
@@ -453,13 +454,17 @@ class mapping_checker {
 
   void from(const std::string& at, const json_value& node, bool in_each) {
     only(node, at,
-         {"$from", "or", "as", "table", "keep", "default", "optional", "format", "pad",
-          "max_length", "number"});
+         {"$from", "or", "decode", "at", "as", "table", "keep", "default", "optional", "format",
+          "pad", "max_length", "number"});
     one_of(
         node, at, "as",
         {"text", "unpadded", "boolean", "decimal", "decimal_comma", "date", "time", "end_of_day"});
     pointer(at + "/$from", *node.find("$from"), in_each);
     if (const auto* other = node.find("or")) pointer(at + "/or", *other, in_each);
+    if (const auto* content = node.find("decode"))
+      formats::check_content(at + "/decode", *content, findings_);
+    plain_pointers(node, at, {"at"});
+    if (node.has("at")) required(node, at, {"decode"});
     if (const auto* table = node.find("table")) named(at + "/table", "tables", *table);
   }
 
@@ -488,6 +493,13 @@ class mapping_checker {
       only(node, at, {"$text", "escape", "format", "pad", "max_length", "number"});
       one_of(node, at, "escape", {"slack"});
       return text(at + "/$text", node.text("$text"), in_each);
+    }
+    if (what == "$encode") {
+      only(node, at, {"$encode", "content", "namespace", "max_length"});
+      required(node, at, {"content"});
+      if (const auto* content = node.find("content"))
+        formats::check_content(at + "/content", formats::with_shorthand(*content, node), findings_);
+      return body(at + "/$encode", *node.find("$encode"), in_each);
     }
     if (what == "$each") {
       only(node, at, {"$each", "do"});

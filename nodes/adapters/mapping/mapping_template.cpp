@@ -4,7 +4,9 @@
 #include <algorithm>
 #include <cctype>
 
-#include "cluster/base/sha256.hpp"
+#include "cluster/api/short_reference.hpp"
+#include "nodes/adapters/format/embedded.hpp"
+#include "nodes/adapters/format/tree.hpp"
 #include "nodes/http/http_client.hpp"
 #include "nodes/tables/header.hpp"
 #include "schemas/time_zone.hpp"
@@ -12,19 +14,13 @@
 namespace millrace {
 namespace {
 
+using formats::similar_at;
+
 // A short reference is this prefix and 60 bits of a hash: 16 characters, as SAP's fields allow.
 constexpr std::string_view short_reference_prefix = "MLRC";
 constexpr std::size_t short_reference_digits = 12;
 constexpr std::string_view secrets_prefix = "/millrace/secrets/", login_prefix = "/login/";
 constexpr std::string_view base32_digits = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
-
-std::string hash_digits(std::string_view text, std::size_t count) {
-  const auto hash = sha256_hex(text);
-  std::string out;
-  for (std::size_t i = 0; i < count; ++i)
-    out += base32_digits[std::stoul(hash.substr(2 * i, 2), nullptr, 16) % base32_digits.size()];
-  return out;
-}
 
 /// `quoted`: the value stands between single quotes, where OData doubles a quote.
 std::string escaped_for_url(std::string_view text, bool quoted) {
@@ -75,30 +71,22 @@ result<json_value> read_as(std::string_view form, const json_value& value, std::
   return json_value(form == "date" ? local_date(*at, zone) : at->to_string());
 }
 
-/// The only member whose name matches like a column's. XML that has one element where it may have
-/// several gives no list, so that element is also its own item 0.
-const json_value* similar_member(const json_value& parent, const std::string& name) {
-  const json_value* found = nullptr;
-  for (const auto& [key, value] : parent.members())
-    if (tables::is_same_column(key, name) && std::exchange(found, &value) != nullptr)
-      return nullptr;
-  return found == nullptr && name == "0" && !parent.is_array() ? &parent : found;
-}
-
-const json_value* similar_at(const json_value& root, std::string_view pointer) {
-  const auto* here = &root;
-  while (!pointer.empty() && here != nullptr) {
-    const auto step = pointer.substr(0, pointer.find('/', 1));
-    pointer.remove_prefix(step.size());
-    const auto* exact = here->at(step);
-    here = exact != nullptr ? exact : similar_member(*here, member_name(step));
-  }
-  return here;
+/// The options "decode" and "at". Null if the document has nothing there.
+result<json_value> decoded_value(const json_value& field, const json_value& node) {
+  auto tree = formats::decode_embedded(field, *node.find("decode"));
+  if (!tree || !node.has("at")) return tree;
+  const auto* found = formats::similar_at(*tree, node.text("at"));
+  if (found != nullptr && found->has("#text")) found = found->find("#text");
+  return found == nullptr || *found == json_value("") ? json_value() : *found;
 }
 
 bool flagged(const json_value& node, std::string_view flag) {
   const auto* value = node.find(flag);
   return value != nullptr && value->truth();
+}
+
+std::int64_t characters_in(std::string_view text) {
+  return std::ranges::count_if(text, [](char c) { return (c & 0xC0) != 0x80; });
 }
 
 std::string padded(std::string text, std::size_t width) {
@@ -131,20 +119,9 @@ std::optional<std::vector<pattern_part>> pattern_parts(std::string_view pattern)
   return out;
 }
 
-std::string member_name(std::string_view pointer) {
-  std::string name;
-  for (auto at = pointer.rfind('/') + 1; at < pointer.size(); ++at) {
-    const bool is_escape = pointer[at] == '~' && at + 1 < pointer.size();
-    name += !is_escape ? pointer[at] : pointer[++at] == '1' ? '/' : '~';
-  }
-  return name;
-}
+std::string member_name(std::string_view pointer) { return formats::name_at(pointer); }
 
-std::string pointer_step(std::string_view name) {
-  std::string step = "/";
-  for (const char c : name) step += c == '~' ? "~0" : c == '/' ? "~1" : std::string(1, c);
-  return step;
-}
+std::string pointer_step(std::string_view name) { return formats::step_to(name); }
 
 std::string_view template_directive(const json_value& node) {
   for (const auto& [key, value] : node.members())
@@ -201,8 +178,7 @@ const json_value& template_renderer::context_values() {
   context_values_.set("plant", context_.plant);
   if (context_.reference.empty()) return context_values_;
   return context_values_.set("reference", context_.reference)
-      .set("short_reference", std::string(short_reference_prefix) +
-                                  hash_digits(context_.reference, short_reference_digits));
+      .set("short_reference", short_reference_of(context_.reference));
 }
 
 void template_renderer::add_context(std::string_view name, json_value value) {
@@ -319,6 +295,7 @@ template_renderer::rendered template_renderer::directive(std::string_view what,
     if (!out) return std::move(out).error();
     return shaped(node, *std::move(out), "$text");
   }
+  if (what == "$encode") return encoded(node, item);
   if (what == "$lua") return scripted(node, item);
   if (what == "$each") return each(node, item);
   return object(node, item);
@@ -326,9 +303,9 @@ template_renderer::rendered template_renderer::directive(std::string_view what,
 
 template_renderer::rendered template_renderer::from(const json_value& node,
                                                     const json_value* item) {
-  const auto pointer = node.text("$from");
+  auto pointer = node.text("$from");
   if (private_ == &private_values::hidden() && is_private(pointer))
-    return std::optional(json_value(hidden_value));
+    return std::optional(*find_private(pointer));
   const auto is_blank = [](const json_value* v) {
     return v == nullptr || v->is_null() || (v->is_string() && v->text().empty());
   };
@@ -338,6 +315,12 @@ template_renderer::rendered template_renderer::from(const json_value& node,
   const bool drops_blank = (sender_ != nullptr || node.has("as") || node.has("format")) &&
                            (table == nullptr || !table->has(""));
   json_value value = found == nullptr || (drops_blank && is_blank(found)) ? json_value() : *found;
+  if (!value.is_null() && node.has("decode")) {
+    auto inner = decoded_value(value, node);
+    if (!inner) return error{"mapping.bad_value", pointer + ": " + inner.error().detail};
+    value = *std::move(inner);
+    pointer += node.text("at");
+  }
   if (!value.is_null() && node.has("as")) {
     if (value.is_object() || value.is_array())
       return error{"mapping.bad_value", pointer + " is not a single value"};
@@ -365,6 +348,25 @@ template_renderer::rendered template_renderer::from(const json_value& node,
   return shaped(node, std::move(value), pointer);
 }
 
+template_renderer::rendered template_renderer::encoded(const json_value& node,
+                                                       const json_value* item) {
+  const auto reads_before = private_reads_;
+  auto tree = body(*node.find("$encode"), item);
+  if (!tree || !*tree) return tree;
+  const auto syntax = formats::format_of(formats::with_shorthand(*node.find("content"), node));
+  auto text = syntax ? (*syntax)->encode_field(**tree) : syntax.error();
+  // Base64 would make the placeholder unreadable, and a field of fixed width may not hold it.
+  if (private_ == &private_values::hidden() && private_reads_ != reads_before &&
+      (!text || text->find(hidden_value) == std::string::npos))
+    return std::optional(json_value(hidden_value));
+  if (!text) return error{"mapping.bad_value", "in \"$encode\", " + text.error().detail};
+  if (const auto* limit = node.find("max_length");
+      limit != nullptr && characters_in(*text) > limit->integer())
+    return error{"mapping.bad_value",
+                 "the result of \"$encode\" is longer than " + limit->text() + " characters"};
+  return std::optional(json_value(*std::move(text)));
+}
+
 template_renderer::rendered template_renderer::scripted(const json_value& node,
                                                         const json_value* item) {
   if (in_private_list_)
@@ -390,9 +392,7 @@ template_renderer::rendered template_renderer::shaped(const json_value& node, js
   if (const auto* pad = node.find("pad"))
     value = padded(value.text(), static_cast<std::size_t>(pad->integer()));
   if (const auto* limit = node.find("max_length");
-      limit != nullptr && std::ranges::count_if(value.text(), [](char c) {
-                            return (c & 0xC0) != 0x80;
-                          }) > limit->integer())
+      limit != nullptr && characters_in(value.text()) > limit->integer())
     return bad("mapping.bad_value", "is longer than " + limit->text() + " characters");
   if (flagged(node, "number")) {
     const auto exact = decimal::parse(value.text());

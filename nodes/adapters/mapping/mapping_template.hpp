@@ -73,6 +73,7 @@ class template_renderer {
   const json_value* find_private(std::string_view pointer);
   rendered directive(std::string_view what, const json_value& node, const json_value* item);
   rendered from(const json_value& node, const json_value* item);
+  rendered encoded(const json_value& node, const json_value* item);
   rendered scripted(const json_value& node, const json_value* item);
   rendered shaped(const json_value& node, json_value value, const std::string& origin) const;
   rendered each(const json_value& node, const json_value* item);
