@@ -28,7 +28,8 @@ logon_pause::logon_pause(const setting_values& given) {
   std::string all;
   for (const auto* name :
        {"host", "port", "brokers", "odbc", "username", "password", "url", "secret_url", "token",
-        "token_url", "client_secret", "secret_headers", "client_id", "scope", "client_auth"})
+        "token_url", "client_secret", "secret_headers", "client_id", "scope", "client_auth",
+        "private_key", "private_key_password"})
     all += given.text(name) + '\n';
   credentials_ = sha256_hex(all);
 }
