@@ -32,6 +32,25 @@ std::size_t supply(char* buffer, std::size_t size, std::size_t count, void* sour
   return copied;
 }
 
+/// As curl_easy_perform. That call of libcurl 7.88 sleeps for up to a second before it opens an FTP
+/// data connection, because it waits for a socket that does not exist yet.
+CURLcode run_to_end(CURLM* multi, CURL* easy) {
+  constexpr int pause_ms_max = 100;
+  auto state = curl_multi_add_handle(multi, easy);
+  for (int running = 1, pause_ms = 1; state == CURLM_OK;) {
+    state = curl_multi_perform(multi, &running);
+    if (state != CURLM_OK || running == 0) break;
+    int events = 0;
+    state = curl_multi_poll(multi, nullptr, 0, pause_ms, &events);
+    pause_ms = events > 0 ? 1 : std::min(2 * pause_ms, pause_ms_max);
+  }
+  int left = 0;
+  const auto* report = curl_multi_info_read(multi, &left);
+  const auto code = report != nullptr ? report->data.result : CURLE_FAILED_INIT;
+  curl_multi_remove_handle(multi, easy);
+  return code;
+}
+
 }  // namespace
 
 server_store::server_store(const connectors::endpoint_context& endpoint, address_guard guard,
@@ -69,6 +88,7 @@ result<server_store::transfer> server_store::perform(const std::string& path, co
     return error{"client.connection", "The server is too slow for `timeout_ms`."};
   curl_begin();
   if (!easy_) easy_.reset(curl_easy_init());
+  if (!connections_) connections_.reset(curl_multi_init());
   auto* easy = easy_.get();
   std::array<char, CURL_ERROR_SIZE> error_text{};
   curl_easy_setopt(easy, CURLOPT_URL, url_of(path).c_str());
@@ -88,10 +108,11 @@ result<server_store::transfer> server_store::perform(const std::string& path, co
   configure(easy);
   if (more) more(easy);
   is_too_large_ = is_address_refused_ = false;
-  transfer done{curl_easy_perform(easy), std::exchange(received_, {})};
+  transfer done{run_to_end(connections_.get(), easy), std::exchange(received_, {})};
   curl_easy_getinfo(easy, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &done.size);
   curl_easy_getinfo(easy, CURLINFO_FILETIME_T, &done.modified_s);
-  curl_easy_reset(easy);  // keeps the connection
+  curl_easy_reset(easy);  // keeps the TLS session
+  if (done.code == CURLE_SSL_CONNECT_ERROR && widen_tls()) return perform(path, more);
   return conclude(std::move(done), error_text.data());
 }
 
@@ -101,7 +122,7 @@ result<server_store::transfer> server_store::conclude(transfer done, const char*
     return done;
   }
   if (is_too_large_) {
-    easy_.reset();  // the rest of the file is still on its way
+    connections_.reset();  // the rest of the file is still on its way
     return transfer{.code = CURLE_FILESIZE_EXCEEDED, .reason = "it is larger than 64 MiB"};
   }
   done.reason = *error_text != '\0' ? error_text : curl_easy_strerror(done.code);
@@ -114,6 +135,7 @@ result<server_store::transfer> server_store::conclude(transfer done, const char*
         error{"config.invalid",
               "The address of " + host + " is not public. Add its network to the setting allowed."};
   if (!failure && is_refusal(done.code)) return done;
+  connections_.reset();
   easy_.reset();
   if (!failure)
     return error{"client.connection",
@@ -160,8 +182,9 @@ result<std::string> server_store::read(const std::string& path) {
 }
 
 result<void> server_store::write(const std::string& path, std::string_view content) {
-  auto rest = content;
+  std::string_view rest;
   const auto done = perform(path, [&](CURL* easy) {
+    rest = content;
     curl_easy_setopt(easy, CURLOPT_UPLOAD, 1L);
     curl_easy_setopt(easy, CURLOPT_INFILESIZE_LARGE, static_cast<curl_off_t>(content.size()));
     curl_easy_setopt(easy, CURLOPT_READFUNCTION, supply);

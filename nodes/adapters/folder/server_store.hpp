@@ -58,6 +58,8 @@ class server_store : public file_store {
   /// Nothing if the server has only refused this transfer. Otherwise an `is_unreachable` error.
   /// `reason` starts as libcurl's, and may be improved.
   [[nodiscard]] virtual std::optional<error> diagnose(CURLcode code, std::string& reason) = 0;
+  /// After a failed handshake: true if the next one will offer more.
+  [[nodiscard]] virtual bool widen_tls() { return false; }
 
  private:
   static std::size_t on_data(char* data, std::size_t size, std::size_t count, void* self);
@@ -72,6 +74,7 @@ class server_store : public file_store {
   std::optional<std::chrono::steady_clock::time_point> deadline_;
   std::string received_;
   bool is_too_large_ = false, is_address_refused_ = false;
+  curl_multi connections_;
   curl_easy easy_;
 };
 

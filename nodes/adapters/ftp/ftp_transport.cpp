@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <utility>
 
 #include "nodes/adapters/folder/file_names.hpp"
 #include "nodes/adapters/folder/server_transport.hpp"
@@ -120,6 +121,9 @@ class ftp_store final : public folder::server_store {
     if (!settings().boolean("tls")) return;
     curl_easy_setopt(easy, CURLOPT_USE_SSL, long{CURLUSESSL_ALL});
     curl_easy_setopt(easy, CURLOPT_FTPSSLAUTH, long{CURLFTPAUTH_TLS});
+    curl_easy_setopt(
+        easy, CURLOPT_SSLVERSION,
+        long{CURL_SSLVERSION_TLSv1_2} | (offers_tls_1_3_ ? 0L : long{CURL_SSLVERSION_MAX_TLSv1_2}));
     curl_easy_setopt(easy, CURLOPT_CAINFO, settings().text("ca_file").c_str());
     curl_easy_setopt(easy, CURLOPT_CAPATH, nullptr);  // trust only `ca_file`
     curl_easy_setopt(easy, CURLOPT_KEYPASSWD, "");    // or OpenSSL would prompt on the terminal
@@ -145,6 +149,12 @@ class ftp_store final : public folder::server_store {
     return std::nullopt;
   }
 
+  /// Servers demand that each data connection resumes the TLS session. TLS 1.3 allows that once for
+  /// each ticket, and libcurl reads no new ticket during an upload. So it is only the second
+  /// choice.
+  bool widen_tls() override { return !std::exchange(offers_tls_1_3_, true); }
+
+  bool offers_tls_1_3_ = false;
   std::string last_refusal_;  // the server's latest reply, if it was negative
 };
 
