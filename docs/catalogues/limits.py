@@ -6,6 +6,7 @@ A line that ends in a backslash continues on the next one.
 from .constants import Constants, ListLimits, Number
 
 SOURCES = {
+    "acceptances": "cluster/state/acceptances.hpp",
     "allowance": "nodes/adapters/mapping/script_allowance.cpp",
     "batch": "actors/inventory/batch.cpp",
     "batch_record": "nodes/gateway/domain/batch_record.cpp",
@@ -73,6 +74,7 @@ SOURCES = {
     "settings": "nodes/ingress/settings.hpp",
     "shipment": "actors/logistics/shipment.cpp",
     "sparkplug": "nodes/adapters/mqtt/sparkplug_payload.hpp",
+    "settle": "nodes/adapters/mapping/mapping_settle.cpp",
     "sql": "nodes/adapters/sql/database.hpp",
     "stops": "nodes/adapters/kit/stops.hpp",
     "supplier": "actors/masterdata/supplier_parts.hpp",
@@ -329,6 +331,8 @@ about {script.script_cpu_s_max} s of CPU time | `mapping.script` |
 {allowance.body_bytes_per_script_second:bytes} of its body; {allowance.script_time_after_leaving} s if the client has disconnected \
 | 413 `request.too_large`; the records committed so far stay |
 | Sample for a mapping preview | {preview.preview_sample_bytes_max:bytes} | 422; use `millrace mapping try` |
+| Ticket of an accepted delivery | {acceptances.ticket_bytes_max:bytes} | dead letter with an unknown outcome |
+| Reference, document or reason of a `settle` | {settle.result_text_bytes_max:bytes} | the record is rejected; a reason ends in `[cut]` |
 | Response to a delivery | {rest.answer_bytes_max:bytes} | the attempt fails |
 | Response to a `rest`, `sap`, `tryton` or `odoo` poll | {poll.response_bytes_max:bytes} | the poll fails |
 | SQL poll | `page_size` rows and {sql.result_bytes_max:bytes} | the next poll continues; a single larger row is rejected |
