@@ -131,6 +131,8 @@ add_test(NAME simulation_members COMMAND simulation --nodes 4 --seeds 20)
 add_test(NAME simulation_failover COMMAND simulation --failover --seeds 12)
 add_test(NAME simulation_slow_erp COMMAND simulation --slow-erp --nodes 3 --seeds 40)
 add_test(NAME simulation_slow_erp_mutants COMMAND simulation --slow-erp --mutants --nodes 3 --seeds 100)
+add_test(NAME simulation_late_erp COMMAND simulation --late-erp --seeds 6)
+add_test(NAME simulation_late_erp_cluster COMMAND simulation --late-erp --nodes 3 --seeds 3)
 add_test(NAME simulation_mutants COMMAND simulation --mutants --seeds 100)
 add_test(NAME simulation_cluster_mutants COMMAND simulation --mutants --nodes 3 --seeds 100)
 # A seed replays exactly, so where memory came from can be asked later: run it again without these.

@@ -32,6 +32,15 @@ void outer_systems::take(const attempt& a, std::function<void(attempt_result)> a
   };
   if (down_) return reply(verdict::retry, {}, "connection refused");
   if (faults_.booking_us_max > 0) return look_up_and_post(a, answer);
+  if (faults_.late_results) {
+    auto r = queue_or_tell(a);
+    if (!healed_ && world_.chance(faults_.endpoint_silent)) {
+      r = {};
+      r.unknown = true;
+    }
+    world_.after(static_cast<std::int64_t>(world_.below(20'000)), [answer, r] { answer(r); });
+    return;
+  }
   if (!healed_ && world_.chance(faults_.endpoint_poison)) poison_.insert(a.id);
   if (poison_.contains(a.id)) {
     overtaken_.insert(a.id);

@@ -36,6 +36,16 @@ class outer_systems {
   void look_up_and_post(const attempt& a, const std::function<void(attempt_result)>& answer);
   void post(const attempt& a, const std::function<void(attempt_result)>& answer);
 
+  // late_erp.cpp
+  struct queued {
+    enum class step : std::uint8_t { absent, waiting, booked, rejected } state = step::absent;
+    bool asked = false, told_rejected = false;
+  };
+  attempt_result queue_or_tell(const attempt& a);
+  attempt_result tell_result(const attempt& a);
+  void process(attempt a);
+
+  std::map<std::string, queued> queued_;  // by id
   world& world_;
   const swarm& faults_;
   findings& found_;

@@ -52,6 +52,7 @@ struct swarm {
   double late_proposal = 0;   // of a plant's thread that is not given the processor for up to 2 s
   bool one_away = false;      // a machine stays off for a while when everything else is well again
   bool region_fails = false;  // region_failover.hpp
+  bool late_results = false;  // late_erp.cpp
   // A slow ERP: see slow_erp.cpp.
   std::int64_t booking_us_max = 0;     // of a slow request; 0 = the ERP is quick and honours keys
   double booking_slow = 0;             // probability that a request is slow

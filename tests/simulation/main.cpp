@@ -36,9 +36,11 @@ struct options {
   unsigned nodes = 1;
   bool failover = false;
   bool slow_erp = false;
+  bool late_erp = false;
   bool quiet = false;  // says nothing: only the exit code counts
   [[nodiscard]] std::string mode() const {
     if (failover) return "--failover";
+    if (late_erp) return "--late-erp --nodes " + std::to_string(nodes);
     return (slow_erp ? "--slow-erp --nodes " : "--nodes ") + std::to_string(nodes);
   }
   [[nodiscard]] bool shows(const mutant_name& m) const {
@@ -96,7 +98,9 @@ findings run(std::uint64_t seed, const kind_registry& kinds, const options& o, t
     leave_out(drawn, o.off);
   }
   if (o.control) drawn.off = mutant::none;
+  if (o.late_erp) drawn.endpoints = drawn.late_results = true;
   auto faults = drawn.calm();
+  faults.late_results = o.late_erp;
   findings found;
   outer_systems outside(w, faults, found);
   fleet n(w, faults, found, outside, kinds);
@@ -256,6 +260,8 @@ int main(int argc, char** argv) {
   app.add_flag("--failover", o.failover, "lose a region while its standby installs a snapshot");
   app.add_flag("--slow-erp", o.slow_erp, "the ERP ignores keys, and books late; leaders hand over")
       ->excludes("--failover");
+  app.add_flag("--late-erp", o.late_erp, "the systems only accept a message, and report later")
+      ->excludes("--failover", "--slow-erp");
   app.add_flag("--trace", o.trace, "print what happens");
   std::vector<std::string> names;
   for (const auto& m : simulation::mutants) names.emplace_back(m.name);

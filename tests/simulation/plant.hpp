@@ -84,6 +84,9 @@ class sim_plant final : public supervised_port,
   void checkpointed(journal_index index) override;
   void write(std::shared_ptr<write_batch> slice) override;
   void attempt_delivery(attempt a) override;
+  [[nodiscard]] delivery_limits endpoint_settings(System) const override {
+    return {.asks_results = true};
+  }
   void send(message_frame frame) override;
   void send(watermark_frame frame) override;
   void applied(journal_index index) override;
