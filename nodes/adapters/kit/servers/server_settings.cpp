@@ -40,6 +40,16 @@ std::vector<setting> server_settings(const std::string& default_port) {
            .max = 600'000}};
 }
 
+result<void> validate_server_access(const endpoint_context& context) {
+  const auto& given = context.settings;
+  if (given.has("username") != given.has("password"))
+    return error{"config.invalid", "Set both username and password, or neither."};
+  if (given.has("client_cert_file") != given.has("client_key_file"))
+    return error{"config.invalid", "Set both client_cert_file and client_key_file, or neither."};
+  if (const auto guard = endpoint_guard(context); !guard) return guard.error();
+  return {};
+}
+
 result<std::vector<std::string>> permitted_addresses(const endpoint_context& context) {
   const auto guard = endpoint_guard(context);
   if (!guard) return guard.error();
