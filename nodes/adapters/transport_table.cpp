@@ -2,8 +2,10 @@
 // To add one, include its header and add one line to the table.
 #include "nodes/adapters/transport/transport_table.hpp"
 
+#include "nodes/adapters/amqp/amqp_transport.hpp"
 #include "nodes/adapters/folder/folder_transport.hpp"
 #include "nodes/adapters/ftp/ftp_transport.hpp"
+#include "nodes/adapters/kafka/kafka_transport.hpp"
 #include "nodes/adapters/sftp/sftp_transport.hpp"
 
 namespace millrace::transports {
@@ -14,6 +16,8 @@ std::span<const table_entry> all_transports() {
       {folder::transport(), "", "file_feed"},
       {sftp::transport(), "sftp", "sftp_feed"},
       {ftp::transport(), "ftp", "ftp_feed"},
+      {amqp::transport(), "amqp", "amqp_feed"},
+      {connectors::kafka::transport(), "kafka_topics", ""},
   };
   return table;
 }

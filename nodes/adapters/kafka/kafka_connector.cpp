@@ -2,15 +2,12 @@
 // Kafka binding (section 3.3). Their key names the actor, so its events share a partition.
 #include "nodes/adapters/kafka/kafka_connector.hpp"
 
-#include <algorithm>
 #include <chrono>
 
 #include "nodes/adapters/feed/feed_settings.hpp"
+#include "nodes/adapters/kafka/client.hpp"
 #include "nodes/adapters/kafka/producer.hpp"
-#include "nodes/adapters/kit/endpoint_guard.hpp"
 #include "nodes/adapters/kit/outcomes.hpp"
-#include "nodes/adapters/kit/servers/server_settings.hpp"
-#include "nodes/common/path.hpp"
 
 namespace millrace::connectors {
 namespace {
@@ -99,61 +96,21 @@ class kafka_sink final : public feed_sink {
 };
 
 std::vector<setting> kafka_settings() {
-  std::vector<setting> all{{.name = "brokers",
-                            .type = setting_type::list,
-                            .required = true,
-                            .help = "Bootstrap brokers, each as HOST:PORT"},
-                           {.name = "topic", .required = true, .help = "An existing topic"}};
-  for (auto& one : server_settings({}))
-    if (one.name != "host" && one.name != "port") all.push_back(std::move(one));
-  all.insert(all.end(),
-             {{.name = "sasl_mechanism",
-               .default_value = "SCRAM-SHA-512",
-               .help = "How username signs in",
-               .choices = {"SCRAM-SHA-512", "SCRAM-SHA-256", "PLAIN"}},
-              {.name = "compression",
-               .default_value = "lz4",
-               .help = "Compression of batches",
-               .choices = {"none", "gzip", "snappy", "lz4", "zstd"}},
-              {.name = "max_message_bytes",
-               .type = setting_type::integer,
-               .default_value = "1000000",
-               .help = "The topic's limit; a larger event is sent with a link to its data",
-               .min = 4096,
-               .max = 100'000'000}});
+  auto all = kafka::connection_settings();
+  all.insert(all.begin() + 1, {.name = "topic", .required = true, .help = "An existing topic"});
+  all.push_back(kafka::compression_setting());
+  all.push_back({.name = "max_message_bytes",
+                 .type = setting_type::integer,
+                 .default_value = "1000000",
+                 .help = "The topic's limit; a larger event is sent with a link to its data",
+                 .min = 4096,
+                 .max = 100'000'000});
   return with_feed_settings(std::move(all));
 }
 
-bool has_only(std::string_view text, std::string_view punctuation) {
-  return std::ranges::all_of(text, [&](char c) {
-    return std::isalnum(static_cast<unsigned char>(c)) != 0 ||
-           punctuation.find(c) != std::string_view::npos;
-  });
-}
-
-bool is_broker(std::string_view text) {
-  const auto colon = text.rfind(':');
-  if (colon == 0 || colon == std::string_view::npos) return false;
-  const auto host = text.substr(0, colon);
-  const bool is_bracketed = host.starts_with('[') && host.ends_with(']');
-  return gateway::parse_number(text.substr(colon + 1), 65535) > 0 &&
-         (is_bracketed ? has_only(host.substr(1, host.size() - 2), ":.") : has_only(host, "._-"));
-}
-
 result<void> validate_kafka(const endpoint_context& context) {
-  const auto& given = context.settings;
-  if (!std::ranges::all_of(given.list("brokers"), is_broker))
-    return error{"config.invalid",
-                 "Each value of brokers must be one HOST:PORT. Repeat the setting for several."};
-  if (const auto topic = given.text("topic");
-      topic.size() > 249 || topic == "." || topic == ".." || !has_only(topic, "._-"))
-    return error{"config.invalid", "topic must be 1-249 letters, digits, '.', '_' and '-'."};
-  if (given.has("username") != given.has("password"))
-    return error{"config.invalid", "Set both username and password, or neither."};
-  if (given.has("client_cert_file") != given.has("client_key_file"))
-    return error{"config.invalid", "Set both client_cert_file and client_key_file, or neither."};
-  if (const auto guard = endpoint_guard(context); !guard) return guard.error();
-  return {};
+  const auto valid = kafka::validate_connection(context);
+  return valid ? kafka::validate_topic("topic", context.settings.text("topic")) : valid;
 }
 
 std::vector<check_result> check_kafka(const endpoint_context& context) {

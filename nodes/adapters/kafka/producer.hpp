@@ -2,25 +2,32 @@
 // that brokers advertise.
 #pragma once
 
-#include <mutex>
+#include <optional>
 
 #include "nodes/adapters/address_guard.hpp"
 #include "nodes/adapters/kit/connector.hpp"
 
-struct rd_kafka_metadata;
-struct rd_kafka_s;
-
 namespace millrace::connectors::kafka {
+
+class client;
 
 /// Room in a batch for its header, and for the framing and header of each message.
 inline constexpr std::size_t batch_overhead_bytes = 1024, message_overhead_bytes = 128;
+inline constexpr std::size_t header_overhead_bytes = 10;  // two lengths
 
 struct message {
   std::string key, value;
   int outcome = -1;  // librdkafka's error code once it is known; 0 = acknowledged
+  /// Nothing = those of a structured CloudEvent.
+  std::optional<std::vector<std::pair<std::string, std::string>>> headers = {};
+  bool may_be_stored = false;  // set by `send`; false if no broker has it
 
   [[nodiscard]] std::size_t bytes() const {
-    return key.size() + value.size() + message_overhead_bytes;
+    auto sum = key.size() + value.size() + message_overhead_bytes;
+    if (headers)
+      for (const auto& [name, text] : *headers)
+        sum += name.size() + text.size() + header_overhead_bytes;
+    return sum;
   }
 };
 
@@ -40,24 +47,17 @@ class producer {
   [[nodiscard]] result<void> send(std::span<message> messages);
   /// Succeeds if a broker responds and has the topic. Blocks.
   [[nodiscard]] result<void> find_topic();
+  /// The same two for another topic than that of the settings.
+  [[nodiscard]] result<void> send(std::span<message> messages, const std::string& topic);
+  [[nodiscard]] result<void> find_topic(const std::string& topic);
   /// Takes the errors that librdkafka has queued meanwhile. Call it regularly.
   void poll();
   /// Empty if the brokers report none.
   [[nodiscard]] std::string cluster_id() const;
 
  private:
-  result<void> start(const setting_values& given);
-  int await_metadata(const struct rd_kafka_metadata*& found);
-  error failure(const std::string& what, int code);
-  void note_cause(std::string cause, bool is_refusal);
-
   std::string topic_;
-  int timeout_ms_;
-  address_guard guard_;
-  std::mutex mutex_;  // librdkafka's threads write the next two
-  std::string cause_, refusal_;
-  bool is_logon_refused_ = false;  // set by `poll`
-  rd_kafka_s* handle_ = nullptr;
+  std::unique_ptr<client> client_;
 };
 
 }  // namespace millrace::connectors::kafka
