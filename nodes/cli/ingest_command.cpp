@@ -164,8 +164,10 @@ class ingest_run {
   }
 
   result<json_value::array> post(const std::string& file, std::string body, bool is_split) {
-    api_call upload{
-        "POST", url_for(file), std::move(body), {{"Content-Type", "application/octet-stream"}}};
+    api_call upload{"POST",
+                    url_for(file),
+                    std::move(body),
+                    {{"Content-Type", "application/octet-stream"}, {"Millrace-Report", "true"}}};
     // A large file takes the node longer, and sending it again would only add to its work.
     upload.attempt_ms = std::max(ingest_attempt_ms, 1000L * options_.timeout_s) +
                         static_cast<long>(upload.body.size() / ingest_bytes_per_ms_min);

@@ -4,6 +4,7 @@
 
 #include "nodes/adapters/b2mml/b2mml_message.hpp"
 #include "nodes/adapters/b2mml/b2mml_output.hpp"
+#include "nodes/adapters/folder/folder_input.hpp"
 #include "nodes/adapters/kit/files/folders.hpp"
 
 namespace millrace::connectors {
@@ -11,7 +12,7 @@ namespace millrace::connectors {
 connector b2mml_connector() {
   namespace b2mml = documents::b2mml;
   connector out{"b2mml", "Exchanges B2MML (ISA-95) messages over HTTP or through folders.",
-                documents::xml_input_settings()};
+                transports::folder::with_input_settings(documents::xml_input_settings())};
   out.settings.push_back({.name = "speaks_for",
                           .type = setting_type::list,
                           .help = "Further systems whose commands this endpoint may send.",
@@ -23,7 +24,8 @@ connector b2mml_connector() {
                                 settings.has("reply_directory")};
   };
   out.open_input = [](const endpoint_context& endpoint) {
-    return documents::open_xml_input(endpoint, b2mml::format);
+    return transports::folder::open_input(endpoint,
+                                          documents::open_xml_reader(endpoint, b2mml::format));
   };
   out.open_output = b2mml::open_output;
   out.check = [](const endpoint_context& endpoint) {

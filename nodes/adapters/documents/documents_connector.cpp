@@ -4,6 +4,8 @@
 
 #include "nodes/adapters/b2mml/b2mml_message.hpp"
 #include "nodes/adapters/epcis/epcis_reader.hpp"
+#include "nodes/adapters/exchange/connector_over.hpp"
+#include "nodes/adapters/exchange/receiver_input.hpp"
 #include "nodes/adapters/idoc/idoc_reader.hpp"
 #include "nodes/adapters/kit/files/xml_input.hpp"
 #include "schemas/model.hpp"
@@ -54,6 +56,26 @@ bool is_known_document(std::string_view name, std::string_view parent) {
          documents::b2mml::format.is_document(name, parent);
 }
 
+document_readers standard_documents() {
+  document_readers out{{"idoc", "b2mml", "epcis"}, documents::xml_input_settings()};
+  std::erase_if(out.settings, [](const setting& one) {
+    return !documents::is_one_of(one.name, {"sites", "time_zone", "schema"});
+  });
+  for (const auto& more : {documents::idoc::reader_settings(), documents::b2mml::reader_settings(),
+                           documents::epcis::reader_settings()})
+    exchange::add_settings(out.settings, more);
+  out.settings.push_back({.name = "speaks_for",
+                          .type = setting_type::list,
+                          .help = "Further systems whose commands its documents may send.",
+                          .choices = {"erp", "mes", "qms"}});
+  out.open = [](std::string_view name, const endpoint_context& endpoint) {
+    return documents::open_xml_reader(endpoint, name == "idoc"    ? documents::idoc::format
+                                                : name == "b2mml" ? documents::b2mml::format
+                                                                  : documents::epcis::format);
+  };
+  return out;
+}
+
 connector documents_connector() {
   connector out{"documents", "Reads IDocs, B2MML and EPCIS over HTTP and detects the format."};
   for (auto& one : documents::xml_input_settings())
@@ -68,10 +90,12 @@ connector documents_connector() {
   out.settings.push_back({.name = "system",
                           .help = "The sending system. Default: the owner of each command.",
                           .choices = {"erp", "mes", "qms", "wms", "plm"}});
-  out.open_input = [](endpoint_context endpoint) {
+  out.open_input = [](endpoint_context endpoint) -> result<std::unique_ptr<input>> {
     if (const auto system = system_number(endpoint.settings.text("system")))
       endpoint.system = static_cast<System>(*system);
-    return documents::open_xml_input(endpoint, detected_format);
+    auto reader = documents::open_xml_reader(endpoint, detected_format);
+    if (!reader) return reader.error();
+    return exchange::input_over(nullptr, *std::move(reader));
   };
   return out;
 }

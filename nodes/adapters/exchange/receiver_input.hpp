@@ -8,10 +8,10 @@
 namespace millrace::exchange {
 
 /// Opens the transport's receiver if the settings turn it on. The input also takes pushed
-/// messages. Its cursor is the receiver's position. Error: config.invalid.
+/// messages. Its cursor is the receiver's position. Errors: config.invalid, and that of `reader`.
 [[nodiscard]] result<std::unique_ptr<connectors::input>> open_input(
     const transports::transport& over, const connectors::endpoint_context& endpoint,
-    std::unique_ptr<connectors::message_reader> reader);
+    result<std::unique_ptr<connectors::message_reader>> reader);
 
 /// The same with an open receiver. Null = the input only takes pushed messages.
 [[nodiscard]] std::unique_ptr<connectors::input> input_over(

@@ -2,6 +2,7 @@
 // Postings to SAP go through another endpoint of the same system.
 #include "nodes/adapters/idoc/idoc_connector.hpp"
 
+#include "nodes/adapters/folder/folder_input.hpp"
 #include "nodes/adapters/idoc/idoc_reader.hpp"
 #include "nodes/adapters/kit/files/folders.hpp"
 
@@ -9,7 +10,7 @@ namespace millrace::connectors {
 
 connector idoc_connector() {
   connector out{"idoc", "Reads SAP IDocs, as XML or flat files, over HTTP or from a folder.",
-                documents::xml_input_settings()};
+                transports::folder::with_input_settings(documents::xml_input_settings())};
   for (auto& one : documents::idoc::reader_settings()) out.settings.push_back(std::move(one));
   out.settings.push_back(
       {.name = "speaks_for",
@@ -17,7 +18,8 @@ connector idoc_connector() {
        .help = "With qms, a BATMAS releases the hold that an earlier one placed.",
        .choices = {"qms"}});
   out.open_input = [](const endpoint_context& endpoint) {
-    return documents::open_xml_input(endpoint, documents::idoc::format);
+    return transports::folder::open_input(
+        endpoint, documents::open_xml_reader(endpoint, documents::idoc::format));
   };
   out.check = documents::check_folders;
   return out;

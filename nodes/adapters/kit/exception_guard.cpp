@@ -82,6 +82,10 @@ class guarded_input final : public input {
   bool finds_surplus() const override {
     return or_else(false, [&] { return inner_->finds_surplus(); });
   }
+  std::optional<pushed_reply> reply(const pushed_message& message,
+                                    const result<json_value>& report) override {
+    return or_else(std::optional<pushed_reply>(), [&] { return inner_->reply(message, report); });
+  }
   disturbed_lots take_disturbed() override {
     return or_else(disturbed_lots{.all = true}, [&] { return inner_->take_disturbed(); });
   }

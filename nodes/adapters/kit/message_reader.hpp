@@ -8,21 +8,15 @@
 
 namespace millrace::connectors {
 
-/// Its texts outlive the call that gets it.
-struct incoming_message {
-  const std::string& body;
-  std::string source = {};  // a file name, topic or address
-  std::string id = {};      // the same in a redelivery; empty if the transport has none
-  std::vector<std::pair<std::string, std::string>> headers = {};
-};
+/// The format of a record that is a whole message which could not be split. A retry splits it.
+inline constexpr std::string_view whole_message_format = "message";
 
 /// One thread at a time.
 class message_reader {
  public:
   virtual ~message_reader() = default;
-  /// As `input::split`. After an error, the whole body becomes one record without a format.
-  [[nodiscard]] virtual result<std::vector<input_record>> split(
-      const incoming_message& message) = 0;
+  /// As `input::split`.
+  [[nodiscard]] virtual result<std::vector<input_record>> split(const pushed_message& message) = 0;
   /// As `input::map`. For a message that `split` has refused, it gives the reason.
   [[nodiscard]] virtual result<mapped_record> map(const input_record& record) = 0;
   [[nodiscard]] virtual bool maps_without_state() const { return false; }
@@ -31,6 +25,15 @@ class message_reader {
   /// For the last record of a file that looks cut off, but can be read. An error rejects the
   /// whole file.
   [[nodiscard]] virtual result<void> doubt(input_record& /*last*/) const { return {}; }
+  /// The `input_record::message` of the message's records.
+  [[nodiscard]] virtual std::string values_of(const pushed_message& /*message*/) const {
+    return {};
+  }
+  /// As `input::reply`.
+  [[nodiscard]] virtual std::optional<pushed_reply> reply(
+      const pushed_message& /*message*/, const result<json_value>& /*report*/) const {
+    return std::nullopt;
+  }
 };
 
 /// The readers of standard documents, among which a setting chooses.
@@ -42,6 +45,15 @@ struct document_readers {
                                                         const endpoint_context&)>
       open = {};
 };
+
+/// The record that keeps a message which `split` has refused.
+[[nodiscard]] input_record whole_record(const message_reader& reader, pushed_message message);
+/// The message that such a record keeps.
+[[nodiscard]] pushed_message message_kept_in(const input_record& whole);
+/// As `reader.split`, for `input::split`. That keeps only the body and the source of a refused
+/// message, so a message that a retry needs more of becomes a `whole_record`.
+[[nodiscard]] result<std::vector<input_record>> split_pushed(message_reader& reader,
+                                                             const pushed_message& message);
 
 /// A rejected record with that reason.
 [[nodiscard]] inline mapped_record rejected_because(std::string reason) {

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "nodes/adapters/format/embedded.hpp"
 #include "nodes/adapters/kit/envelopes.hpp"
 #include "nodes/adapters/kit/part_topics.hpp"
 #include "nodes/adapters/kit/record_list.hpp"
@@ -372,6 +373,7 @@ result<std::shared_ptr<const inbound_mapping>> inbound_mapping::load_for(
   auto out = std::make_shared<inbound_mapping>();
   out->file_ = {*whole, &(*whole)->file()};
   out->endpoint_ = std::make_shared<mapped_endpoint>(endpoint);
+  out->decode_ = out->file_->at("/inbound/decode");
   out->lua_code_ = lua_code_in(*out->file_);
   return std::shared_ptr<const inbound_mapping>(std::move(out));
 }
@@ -406,10 +408,15 @@ result<json_value> inbound_mapping::read(std::string_view text,
   return rest;
 }
 
-std::string inbound_mapping::key(const json_value& record) const {
+std::string inbound_mapping::key(const json_value& record) const { return key(record, {}); }
+
+std::string inbound_mapping::key(const json_value& record, const json_value& message) const {
   if (file_->at("/inbound/key") == nullptr) return {};
-  const record_form form;
-  record_scope scope(*file_, record, form, *endpoint_, {});
+  const record_form form{.message = message};
+  std::optional<json_value> decoded;  // `map` reports a field that cannot be decoded
+  if (decode_ != nullptr)
+    if (auto tree = formats::decode_fields(record, *decode_)) decoded = *std::move(tree);
+  record_scope scope(*file_, decoded ? *decoded : record, form, *endpoint_, {});
   if (!check_id_template(scope, "key", *file_->at("/inbound/key"), nullptr)) return {};
   auto key = record_mapper(*file_, scope).text(*file_->find("inbound"), "key");
   return key ? *std::move(key) : std::string();
@@ -431,6 +438,17 @@ result<connectors::mapped_record> inbound_mapping::map(const json_value& record,
 result<connectors::mapped_record> inbound_mapping::map_in(const json_value& record,
                                                           const record_form& form,
                                                           mapping_context context) const {
+  if (decode_ == nullptr) return map_tree(record, form, std::move(context));
+  const auto decoded = formats::decode_fields(record, *decode_);
+  if (decoded) return map_tree(*decoded, form, std::move(context));
+  auto faulty = form;  // the other fields may still stop a lot
+  if (faulty.fault.empty()) faulty.fault = decoded.error().code + ": " + decoded.error().detail;
+  return map_tree(record, faulty, std::move(context));
+}
+
+result<connectors::mapped_record> inbound_mapping::map_tree(const json_value& record,
+                                                            const record_form& form,
+                                                            mapping_context context) const {
   record_scope scope(*file_, record, form, *endpoint_, std::move(context));
   record_mapper mapper(*file_, scope);
   auto out = mapper.map();

@@ -32,6 +32,8 @@ struct record_form {
   bool lacks_key = false;                        // ask for `mapped_record::likeness`
   std::vector<std::string> merged_columns = {};  // whose number belongs to the row above as well
   bool is_from_workbook = false;
+  json_value message = {};         // its members are read at /millrace/NAME
+  bool omits_empty_lists = false;  // as XML does, so that `each` may find nothing
 };
 
 class mapped_endpoint;
@@ -56,6 +58,8 @@ class inbound_mapping {
                                         const json_record_handler& take) const;
   /// The record's deduplication key; empty if the mapping has no "key" or the record lacks it.
   [[nodiscard]] std::string key(const json_value& record) const;
+  /// The same with `record_form::message`.
+  [[nodiscard]] std::string key(const json_value& record, const json_value& message) const;
   /// A record that cannot be mapped is rejected with the reason. A CSV row is an object of strings.
   [[nodiscard]] connectors::mapped_record map(const json_value& record, std::string_view plant,
                                               std::string_view time_zone) const;
@@ -69,9 +73,14 @@ class inbound_mapping {
   [[nodiscard]] result<connectors::mapped_record> map_in(const json_value& record,
                                                          const record_form& form,
                                                          mapping_context context) const;
+  /// For a record whose fields are decoded.
+  [[nodiscard]] result<connectors::mapped_record> map_tree(const json_value& record,
+                                                           const record_form& form,
+                                                           mapping_context context) const;
 
   std::shared_ptr<const json_value> file_;
   std::shared_ptr<const mapped_endpoint> endpoint_;
+  const json_value* decode_ = nullptr;  // the file's "inbound.decode"
   std::string lua_code_;
 };
 

@@ -2,6 +2,7 @@
 #include "nodes/adapters/mapping/mapping_record.hpp"
 
 #include "nodes/adapters/kit/known_actors.hpp"
+#include "nodes/adapters/mapping/xml_lists.hpp"
 #include "nodes/adapters/mirror/plant_lot.hpp"
 #include "nodes/tables/header.hpp"
 #include "schemas/text.hpp"
@@ -46,7 +47,18 @@ record_scope::record_scope(const json_value& file, const json_value& values_of_r
       form(form_of_record),
       endpoint(served),
       values(served.settings(), form_of_record.separator),
-      render(file, values_of_record, std::move(context), &values) {}
+      render(file, values_of_record, std::move(context), &values),
+      file_(file) {
+  for (const auto& [name, value] : form.message.members()) render.add_context(name, value);
+}
+
+bool record_scope::has_xml_documents() const {
+  const auto* decode = file_.at("/inbound/decode");
+  return decode != nullptr && std::ranges::any_of(decode->members(), [](const auto& one) {
+           const auto name = one.value.is_object() ? one.value.text("format") : one.value.text();
+           return name == "xml" || name.starts_with("soap");
+         });
+}
 
 json_value record_scope::state(std::string_view kind, const std::string& id) {
   auto found = outage ? json_value() : endpoint.state(kind, id);
@@ -66,6 +78,19 @@ std::optional<std::span<const json_value>> record_scope::list_at(const std::stri
                                                                  const json_value* item) {
   const auto* list = render.find(pointer, item);
   if (list != nullptr && list->is_array()) return std::span(list->items());
+  if (form.omits_empty_lists || has_xml_documents()) {
+    const bool in_item = pointer.starts_with('@');
+    if (in_item && item == nullptr) return std::nullopt;
+    const auto& root = in_item ? *item : record;
+    auto elements = xml_list_at(root, std::string_view(pointer).substr(in_item ? 1 : 0));
+    // A whole document must have its root element.
+    if (!elements && list == nullptr && may_hold_empty_list(root) &&
+        (in_item || (form.omits_empty_lists && file_.at("/inbound/records") != nullptr)))
+      elements.emplace();
+    // If the record has a lot under another name, the pointer may be misspelt.
+    if (elements && list == nullptr) note_missing(pointer, "batch");
+    return elements;
+  }
   if (list == nullptr || form.origin != record_origin::xml) return std::nullopt;
   return std::span(list, 1);
 }
@@ -73,11 +98,13 @@ std::optional<std::span<const json_value>> record_scope::list_at(const std::stri
 std::optional<std::vector<const json_value*>> record_scope::items_at(const std::string& pointer,
                                                                      const json_value* item) {
   std::vector<const json_value*> out;
-  if (const auto list = list_at(pointer, item)) {
+  const auto star = pointer.find("/*/");
+  // As a list of XML elements, a pointer with a star would seem to be a missing one.
+  const bool may_be_list = star == std::string::npos || render.find(pointer, item) != nullptr;
+  if (const auto list = may_be_list ? list_at(pointer, item) : std::nullopt) {
     for (const auto& one : *list) out.push_back(&one);
     return out;
   }
-  const auto star = pointer.find("/*/");
   const auto outer =
       star == std::string::npos ? std::nullopt : items_at(pointer.substr(0, star), item);
   if (!outer) return std::nullopt;

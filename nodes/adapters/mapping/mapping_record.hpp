@@ -54,6 +54,9 @@ struct record_scope {
   /// Call it for a pointer that leads nowhere. `field` is the command's field that it would fill.
   void note_missing(const std::string& pointer, std::string_view field);
 
+  /// True if the mapping decodes documents in the record's fields.
+  [[nodiscard]] bool has_documents() const { return file_.at("/inbound/decode") != nullptr; }
+
   const json_value& record;
   const record_form& form;
   const mapped_endpoint& endpoint;
@@ -64,6 +67,12 @@ struct record_scope {
   std::set<const json_value*> unlisted;
   bool has_read_unit = false;  // a unit of a command comes from the record
   std::optional<error> outage;
+
+ private:
+  /// True if the pointer may lead into an XML document in a field.
+  [[nodiscard]] bool has_xml_documents() const;
+
+  const json_value& file_;
 };
 
 }  // namespace millrace

@@ -50,8 +50,15 @@ bool has_word(std::string_view code, const std::string& word) {
   return false;
 }
 
-std::string part_name(record_origin origin, const std::string& pointer) {
-  if (origin == record_origin::row) return "column " + member_name(pointer);
+/// For a part of a document in a row's cell.
+constexpr std::string_view inner_part = "part ";
+
+std::string part_name(const record_scope& scope, const std::string& pointer) {
+  const auto origin = scope.form.origin;
+  if (origin == record_origin::row)
+    return pointer.find('/', 1) != std::string::npos && scope.has_documents()
+               ? std::string(inner_part) + pointer
+               : "column " + member_name(pointer);
   return (origin == record_origin::xml ? "element " : "member ") + pointer;
 }
 
@@ -199,8 +206,7 @@ class unread_finder {
       if (is_harmless_member(scope_, path_, key)) continue;
       const auto size = path_.size();
       if (key != "#text") path_ += pointer_step(key);
-      // A row's cell is one value, even if it is described by an object.
-      if (scope_.form.origin != record_origin::row)
+      if (size != 0 || !is_cell(member))
         visit(member, key == "#text" ? name : key);
       else if (!scope_.render.was_read(member) && (member.is_object() || !member.text().empty()))
         examine(key, member.text());
@@ -212,6 +218,13 @@ class unread_finder {
   std::vector<connectors::unread_part> found;
 
  private:
+  /// A row's cell is one value, even if an object describes its bytes, unless it has been decoded.
+  [[nodiscard]] bool is_cell(const json_value& member) const {
+    if (scope_.form.origin != record_origin::row) return false;
+    const bool is_tree = member.is_array() || (member.is_object() && !member.has("hex"));
+    return !is_tree || !scope_.has_documents();
+  }
+
   /// Each value of a list is judged, although its name is reported once.
   void examine(const std::string& name, const std::string& value) {
     if (examined_.size() > examined_names_max || documents::is_null_marker(value)) return;
@@ -220,7 +233,7 @@ class unread_finder {
       return found.push_back({"further parts (more than 1000 names)"});
     if (is_new && (name.empty() || !has_word(lua_code_, name))) {
       known->second = found.size();
-      found.push_back({part_name(scope_.form.origin, path_)});
+      found.push_back({part_name(scope_, path_)});
     }
     if (known->second && !found[*known->second].essential)
       found[*known->second].essential = gaps_.is_filled_by(telling_name(path_, name), value);
@@ -233,8 +246,9 @@ class unread_finder {
   std::map<std::string, std::optional<std::size_t>> examined_;  // position in `found`, by path
 };
 
-bool may_be_renamed(const record_scope& scope, const std::string& field,
+bool may_be_renamed(const record_scope& scope, const std::string& name, const std::string& field,
                     std::vector<connectors::unread_part> unread) {
+  const bool is_column = !name.starts_with(inner_part);
   const auto* topic = std::ranges::find_if(essential_topics, [&](const auto& one) {
     return one.fields.find(' ' + field + ' ') != std::string_view::npos;
   });
@@ -243,7 +257,9 @@ bool may_be_renamed(const record_scope& scope, const std::string& field,
   suspects.unread = std::move(unread);
   connectors::report_unread(suspects, scope.endpoint.settings());  // removes the ignored ones
   return std::ranges::any_of(suspects.unread, [&](const auto& part) {
-    return scope.form.origin == record_origin::row || has_hint(part.name, topic->hints);
+    return (scope.form.origin == record_origin::row && is_column &&
+            !part.name.starts_with(inner_part)) ||
+           has_hint(part.name, topic->hints);
   });
 }
 
@@ -274,8 +290,8 @@ std::vector<connectors::unread_part> unread_parts_of(
   std::vector<connectors::unread_part> parts;
   parts.reserve(scope.missing.size() + finder.found.size());
   for (const auto& [pointer, field] : scope.missing)
-    parts.push_back({part_name(scope.form.origin, pointer) + " (missing)",
-                     may_be_renamed(scope, field, finder.found)});
+    parts.push_back({part_name(scope, pointer) + " (missing)",
+                     may_be_renamed(scope, part_name(scope, pointer), field, finder.found)});
   std::ranges::move(finder.found, std::back_inserter(parts));
   return parts;
 }
@@ -290,7 +306,7 @@ std::vector<stated_verdict> verdicts_in(const record_scope& scope) {
         (!is_unlisted && (!documents::states_stop(telling_name(at.path, at.name), value.text()) ||
                           documents::names_resource(at.path))))
       return;
-    auto part = part_name(scope.form.origin, at.path) + (is_unlisted ? " (unlisted value)" : "");
+    auto part = part_name(scope, at.path) + (is_unlisted ? " (unlisted value)" : "");
     if (!connectors::is_ignored_part(part, scope.endpoint.settings()))
       out.push_back({std::move(part), is_unlisted, at.owners});
   };

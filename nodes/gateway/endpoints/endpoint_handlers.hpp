@@ -31,7 +31,12 @@ endpoint_response show_endpoint(const endpoint_call& in);
 endpoint_response list_endpoint_versions(const endpoint_call& in);
 
 // endpoint_records.cpp
-endpoint_response push_records(const endpoint_call& in);
+struct push_response {
+  endpoint_response report;
+  std::optional<connectors::pushed_reply> reply = {};  // it replaces `report`
+  bool takes_basic = false;                            // a 401 must offer that scheme
+};
+push_response push_records(const endpoint_call& in);
 endpoint_response list_rejected(const endpoint_call& in);
 endpoint_response show_rejected(const endpoint_call& in);
 endpoint_response retry_rejected(const endpoint_call& in);

@@ -2,6 +2,7 @@
 // A push returns 200 only when every record in it is committed, counted or kept.
 #include <cctype>
 
+#include "nodes/adapters/kit/push_access.hpp"
 #include "nodes/adapters/kit/transcript.hpp"
 #include "nodes/adapters/webhook_signature.hpp"
 #include "nodes/audit/audit_file.hpp"
@@ -172,35 +173,60 @@ endpoint_response run_again(const endpoint_call& in, std::optional<std::string> 
   return reports_json((*processor)->retry(*kept, std::move(correction)));
 }
 
-}  // namespace
+/// For a message without a token.
+result<void> authenticate_push(endpoints::record_processor& processor,
+                               const connectors::pushed_message& message,
+                               std::string_view authorization) {
+  const auto& settings = processor.resolved().context.settings;
+  if (connectors::has_basic_credentials(settings, authorization)) return {};
+  const auto proven = processor.input().authenticate(message);
+  if (proven) return {};
+  const bool needs_password =
+      connectors::takes_basic_credentials(settings) && proven.error().code == "auth.missing";
+  return error{"auth.invalid", needs_password ? "The user name or password is missing or wrong."
+                                              : proven.error().detail};
+}
 
-endpoint_response push_records(const endpoint_call& in) {
-  const bool anonymous = in.c->who.who.name.empty();
-  const error unauthenticated{"auth.invalid",
-                              "The request has neither a valid token nor a valid signature."};
-  if (anonymous && in.name == endpoints::documents_endpoint) return unauthenticated;
-  const auto processor = open_for_push(in);
-  if (!processor)
-    return anonymous && http_status(processor.error().code) != 503 ? unauthenticated
-                                                                   : processor.error();
-  const auto message = message_in(*in.c);
-  if (anonymous)
-    if (const auto proven = (*processor)->input().authenticate(message); !proven)
-      return error{unauthenticated.code, proven.error().detail};
+endpoint_response take_push(const endpoint_call& in, endpoints::record_processor& processor,
+                            const connectors::pushed_message& message) {
+  if (in.c->who.who.name.empty())
+    if (auto proven = authenticate_push(processor, message, in.c->request().get("Authorization"));
+        !proven)
+      return proven.error();
   if (message.body.empty()) return error{"request.invalid", "The body is empty."};
   const endpoints::upload_budget::turn turn(in.inputs().uploads, message.body.size(),
                                             [&in] { return in.c->exchange->abandoned(); });
   if (!turn) return error{"node.not_ready", "Too many large messages are waiting. Retry later."};
   const connectors::transcript recording;
-  auto reports = (*processor)->take_pushed(message);
+  auto reports = processor.take_pushed(message);
   // A record is logged together with its envelope, but this message may have had none.
   if (reports && reports->empty() && in.inputs().log != nullptr &&
       in.c->target.get("dry_run") != "true") {
-    const auto& endpoint = (*processor)->resolved();
+    const auto& endpoint = processor.resolved();
     messages::log_envelopes(*in.inputs().log, endpoint.context,
                             std::make_shared<const std::vector<std::string>>(endpoint.secrets));
   }
   return reports_json(std::move(reports));
+}
+
+}  // namespace
+
+push_response push_records(const endpoint_call& in) {
+  const bool anonymous = in.c->who.who.name.empty();
+  const error unauthenticated{"auth.invalid",
+                              "The request has neither a valid token nor a valid signature."};
+  if (anonymous && in.name == endpoints::documents_endpoint) return {unauthenticated};
+  const auto processor = open_for_push(in);
+  if (!processor)
+    return {anonymous && http_status(processor.error().code) != 503 ? unauthenticated
+                                                                    : processor.error()};
+  const auto message = message_in(*in.c);
+  push_response out{take_push(in, **processor, message)};
+  out.takes_basic = connectors::takes_basic_credentials((*processor)->resolved().context.settings);
+  // A dry run is for a person, as is `millrace ingest`, which sends that header.
+  if (in.c->target.get("dry_run") != "true" && in.c->request().get("Millrace-Report") != "true")
+    out.reply = (*processor)->input().reply(message, out.report);
+  return out;
 }
 
 endpoint_response list_rejected(const endpoint_call& in) {

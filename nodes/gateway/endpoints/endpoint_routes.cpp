@@ -9,6 +9,7 @@
 #include "nodes/gateway/endpoints/hold_verification.hpp"
 #include "nodes/gateway/endpoints/server_routes.hpp"
 #include "nodes/gateway/routes/route_table.hpp"
+#include "nodes/http/problem.hpp"
 
 namespace millrace::gateway {
 namespace {
@@ -20,10 +21,6 @@ endpoint_response describe_connectors(const endpoint_call& in) {
   const auto* protocol = connectors::find_connector(in.name);
   if (protocol == nullptr) return error{"route.unknown", "There is no connector " + in.name + '.'};
   return connectors::connector_json(*protocol);
-}
-
-endpoint_response push_documents(const endpoint_call& in) {
-  return push_records({in.g, in.c, in.plant, endpoints::documents_endpoint, {}});
 }
 
 endpoint_response list_with_refusals(const endpoint_call& in) {
@@ -44,24 +41,49 @@ void respond_later(const endpoint_call& in, endpoint_response response) {
   in.c->later([in, problem] { in.c->fail(problem, title_of(in.g.model, problem.code)); });
 }
 
-void dispatch_endpoint_call(endpoint_handler handler, const endpoint_call& in) {
+void respond_to_push(const endpoint_call& in) {
+  auto [report, reply, takes_basic] = push_records(in);
+  const bool asks_for_password = takes_basic && !report && report.error().code == "auth.invalid";
+  if (!reply && !asks_for_password) return respond_later(in, std::move(report));
+  auto out = report ? http::response()
+                    : http::problem(report.error(), {in.c->target.path, in.c->correlation, {}});
+  if (reply) {
+    out.status = reply->status;
+    out.body = std::move(reply->body);
+    out.set("Content-Type", std::move(reply->media_type));
+  }
+  if (asks_for_password) out.set("WWW-Authenticate", R"(Basic realm="millrace", charset="UTF-8")");
+  in.c->later([c = in.c, code = report ? "" : report.error().code, out = std::move(out)]() mutable {
+    c->code = code;
+    c->answer(std::move(out));
+  });
+}
+
+/// Runs `respond` on a thread that may block.
+void run_endpoint_job(const endpoint_call& in, bool needs_runtime,
+                      std::function<void(const endpoint_call&)> respond) {
   const auto& c = in.c;
   const bool anonymous = c->who.who.name.empty();
   if (in.g.endpoint_runtime == nullptr)
     return c->fail({"route.unknown", "This node runs no connectors."});
   if (!in.name.empty() && !is_plant_name(in.name)) return c->fail(in.not_found());
-  if (handler != describe_connectors && !in.g.endpoint_runtime->enabled())
+  if (needs_runtime && !in.g.endpoint_runtime->enabled())
     return respond_later(in, error{"endpoint_set.upgrade_needed", bindings::upgrade_advice});
   using enum endpoints::job_class;
   const auto type = c->matched->needs != api::access::write ? operations
                     : anonymous                             ? anonymous_push
                                                             : push;
-  const auto started = in.g.endpoint_runtime->run(type, [in, handler] {
+  const auto started = in.g.endpoint_runtime->run(type, [in, job = std::move(respond)] {
     const script_allowance scripts(in.c->request().body.size(),
                                    [&in] { return in.c->exchange->abandoned(); });
-    respond_later(in, handler(in));
+    job(in);
   });
   if (!started) c->fail(started.error(), {}, 1);
+}
+
+void dispatch_endpoint_call(endpoint_handler handler, const endpoint_call& in) {
+  run_endpoint_job(in, handler != describe_connectors,
+                   [handler](const endpoint_call& same) { respond_later(same, handler(same)); });
 }
 
 }  // namespace
@@ -76,7 +98,10 @@ void bind_endpoint_routes(route_table& routes) {
   bind("GET /v1/connectors", describe_connectors);
   bind("GET /v1/connectors/{name}", describe_connectors);
   bind("GET /v1/cluster/endpoints", list_with_refusals);
-  bind("POST /v1/plants/{plant}/documents", push_documents);
+  routes.bind("POST /v1/plants/{plant}/documents", [](core& g, const call_ptr& c) {
+    run_endpoint_job({g, c, c->param("plant"), endpoints::documents_endpoint, {}}, true,
+                     respond_to_push);
+  });
   bind("GET /v1/plants/{plant}/endpoints", list_with_refusals);
   bind("POST /v1/plants/{plant}/endpoints", add_endpoint);
   bind("GET " + one, show_with_refusals);
@@ -88,7 +113,9 @@ void bind_endpoint_routes(route_table& routes) {
   bind("GET /v1/mappings/new", show_mapping_starter);
   bind("POST /v1/plants/{plant}/mappings/preview", preview_mapping);
   bind("POST " + one + "/replay", replay_mapping);
-  bind("POST " + one + "/records", push_records);
+  routes.bind("POST " + one + "/records", [](core& g, const call_ptr& c) {
+    run_endpoint_job({g, c, c->param("plant"), c->param("name"), {}}, true, respond_to_push);
+  });
   bind("GET " + one + "/rejected", list_rejected);
   bind("GET " + one + "/rejected/{id}", show_rejected);
   bind("POST " + one + "/rejected/{id}/retry", retry_rejected);

@@ -6,6 +6,7 @@
 
 #include <map>
 
+#include "nodes/adapters/format/format.hpp"
 #include "nodes/adapters/kit/transcript.hpp"
 #include "nodes/common/wall_clock.hpp"
 #include "nodes/gateway/endpoint_state/refusal_note.hpp"
@@ -48,6 +49,20 @@ std::optional<push_address> push_address_of(const http::request& r) {
 /// A sender repeats a push after 408, 429 and 5xx, so those lose nothing.
 bool is_final_refusal(int status) {
   return status >= 400 && status < 500 && status != 408 && status != 429;
+}
+
+/// Nothing for the report of a message that was taken. A SOAP fault's reason starts with the code.
+std::optional<error> refusal_in(const http::response& r) {
+  if (const auto problem = json_value::parse(r.body)) {
+    if (!problem->has("code")) return std::nullopt;
+    return error{problem->text("code"), problem->text("detail")};
+  }
+  const auto soap = *formats::format_of("soap");
+  const auto tree = soap->decode(r.body);
+  const auto fault = tree ? soap->fault_in(*tree) : std::nullopt;
+  const auto colon = fault ? fault->reason.find(": ") : std::string::npos;
+  if (!fault || colon == std::string::npos) return std::nullopt;
+  return error{fault->reason.substr(0, colon), fault->reason.substr(colon + 2)};
 }
 
 struct refused_push {
@@ -158,9 +173,7 @@ class push_watcher final : public http::handler,
 
     void answer(http::response r) override {
       if (const auto watcher = watcher_.lock(); watcher && is_final_refusal(r.status))
-        if (const auto problem = json_value::parse(r.body))
-          watcher->note(request(), r.status, {problem->text("code"), problem->text("detail")},
-                        false);
+        if (const auto why = refusal_in(r)) watcher->note(request(), r.status, *why, false);
       inner_->answer(std::move(r));
     }
     std::shared_ptr<http::stream> open(http::response head) override {

@@ -3,6 +3,7 @@
 #include "nodes/services/endpoints/record_processor.hpp"
 
 #include "nodes/adapters/kit/exception_guard.hpp"
+#include "nodes/adapters/kit/message_reader.hpp"
 #include "nodes/adapters/kit/stops.hpp"
 #include "nodes/adapters/kit/thread_progress.hpp"
 #include "nodes/adapters/kit/unread_parts.hpp"
@@ -294,14 +295,18 @@ result<record_reports> record_processor::retry(const rejected_record& kept,
   auto content = correction ? result<std::string>(std::move(*correction))
                             : ledger_.load(kept.record, *kept.current);
   if (!content) return content.error();
-  const input_record record{kept.key, std::move(*content), kept.source, kept.format};
+  const input_record record{kept.key, std::move(*content), kept.source, kept.format,
+                            {},       kept.message};
   auto runner = make_runner();
-  if (!kept.unsplit) return as_list(take_and_log({record, kept.record, arrival::retried}, runner));
-  const auto records = input_->split({record.content, {}, record.source});
+  if (!kept.unsplit && kept.format != connectors::whole_message_format)
+    return as_list(take_and_log({record, kept.record, arrival::retried}, runner));
+  const auto records = input_->split(connectors::message_kept_in(record));
   if (!records) {
     const mapped_record verdict{mapped_record::action::reject, {}, describe_error(records.error())};
     return as_list(take_and_log({record, kept.record, arrival::retried, verdict}, runner));
   }
+  if (records->size() == 1 && records->front().format == connectors::whole_message_format)
+    return as_list(take_and_log({record, kept.record, arrival::retried}, runner));
   auto reports = take_all(*records, arrival::pushed);
   if (!reports) return reports;
   const mapped_record verdict{mapped_record::action::filter, {}, "Replaced by its records."};
@@ -708,6 +713,7 @@ result<rejected_record> record_processor::rejection_for(const work& item) {
   row.key = item.report.key;
   row.source = item.report.source;
   row.format = display_text(item.record.format);
+  row.message = item.record.message;
   row.summary = item.report.summary;
   row.code = item.report.code;
   row.reason = item.report.reason;

@@ -54,10 +54,14 @@ std::vector<connectors::setting> drop_folder_settings() {
   return all;
 }
 
-result<void> validate_file_settings(const connectors::setting_values& settings) {
+result<void> validate_reading_settings(const connectors::setting_values& settings) {
   if (const auto encoding = settings.text("encoding");
       !encoding.empty() && !tables::is_encoding(encoding))
     return error{"config.invalid", "The encoding " + encoding + " is not known."};
+  return connectors::validate_value_settings(settings);
+}
+
+result<void> validate_file_settings(const connectors::setting_values& settings) {
   std::set<std::filesystem::path> used;
   for (const std::string name : folder_setting_names) {
     const std::filesystem::path folder = settings.text(name);
@@ -67,7 +71,7 @@ result<void> validate_file_settings(const connectors::setting_values& settings) 
     if (!used.insert((folder / "").lexically_normal()).second)
       return error{"config.invalid", '`' + name + "` must differ from the other folders."};
   }
-  return connectors::validate_value_settings(settings);
+  return validate_reading_settings(settings);
 }
 
 std::vector<connectors::check_result> check_folders(const connectors::endpoint_context& endpoint) {

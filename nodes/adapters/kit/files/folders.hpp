@@ -11,7 +11,9 @@ namespace millrace::documents {
 inline constexpr std::size_t file_bytes_max = 64U << 20U;
 
 [[nodiscard]] std::vector<connectors::setting> drop_folder_settings();
-/// Checks the encoding and the folder names without touching the disk. Error: config.invalid.
+/// Checks the encoding and the notation of values. Error: config.invalid.
+[[nodiscard]] result<void> validate_reading_settings(const connectors::setting_values& settings);
+/// Checks these and the folder names without touching the disk. Error: config.invalid.
 [[nodiscard]] result<void> validate_file_settings(const connectors::setting_values& settings);
 /// Whether this node can use each configured folder.
 [[nodiscard]] std::vector<connectors::check_result> check_folders(

@@ -5,8 +5,9 @@
 #include <algorithm>
 #include <charconv>
 
-#include "nodes/adapters/kit/files/drop_folder.hpp"
+#include "nodes/adapters/kit/files/folders.hpp"
 #include "nodes/adapters/kit/known_actors.hpp"
+#include "nodes/adapters/kit/message_reader.hpp"
 #include "nodes/adapters/kit/record_list.hpp"
 #include "nodes/adapters/kit/stops.hpp"
 #include "nodes/adapters/kit/unread_parts.hpp"
@@ -43,11 +44,11 @@ std::string with_escaped_ampersands(std::string_view text) {
   return out;
 }
 
-class xml_input final : public drop_folder_input {
+class document_reader final : public connectors::message_reader {
  public:
-  xml_input(const connectors::endpoint_context& served, const xml_format& format,
-            std::vector<notation> notations, std::optional<xml_schema> schema)
-      : drop_folder_input(served),
+  document_reader(const connectors::endpoint_context& served, const xml_format& format,
+                  std::vector<notation> notations, std::optional<xml_schema> schema)
+      : endpoint_(served),
         format_(format),
         notations_(std::move(notations)),
         schema_(std::move(schema)) {
@@ -96,7 +97,7 @@ class xml_input final : public drop_folder_input {
       return error{"document.invalid",
                    "This is " + std::string(other) +
                        ", not XML. Tables need a `file` endpoint with a mapping."};
-    const auto text = decode_text(content, endpoint().settings.text("encoding"));
+    const auto text = decode_text(content, endpoint_.settings.text("encoding"));
     if (!text) return text.error();
     if (const auto start = trim_blanks(*text).substr(0, 3);
         start == "ISA" || start == "UNA" || start == "UNB")
@@ -135,11 +136,12 @@ class xml_input final : public drop_folder_input {
     return !is_flat || last_break == std::string::npos || last_break + 1 == content.size();
   }
 
-  result<connectors::mapped_record> translate(const connectors::input_record& record) override {
+  result<connectors::mapped_record> map(const connectors::input_record& record) override {
     auto file = split_file(record.content);
-    if (!file) return rejection(file.error().detail);
+    if (!file) return connectors::rejected_because(file.error().detail);
     if (file->fragments.size() > 1)
-      return rejection("The record holds several documents. Send it again as a file.");
+      return connectors::rejected_because(
+          "The record holds several documents. Send it again as a file.");
     auto& fragment = file->fragments.front();
     if (const auto line = line_in(record.source); line != 0) fragment.line = line;
     auto tree = tree_of(fragment, file->written_in);
@@ -147,10 +149,10 @@ class xml_input final : public drop_folder_input {
     if (!tree) {
       fault = tree.error().detail;
       if (file->written_in != nullptr || fragment.text.find('&') == std::string::npos)
-        return rejection(fault);
+        return connectors::rejected_because(fault);
       fragment.text = with_escaped_ampersands(fragment.text);
       tree = tree_of(fragment, nullptr);
-      if (!tree) return rejection(fault);
+      if (!tree) return connectors::rejected_because(fault);
     } else if (schema_ && file->written_in == nullptr) {
       if (const auto valid = schema_->validate(*tree); !valid) fault = valid.error().detail;
     }
@@ -167,10 +169,10 @@ class xml_input final : public drop_folder_input {
       const connectors::input_record& record, element root) const {
     const auto document = root.find(format_.is_document);
     if (!document)
-      return rejection('<' + std::string(root.name()) + "> does not contain " +
-                       std::string(format_.expected) +
-                       ". Other XML needs a `file` endpoint with a mapping.");
-    translation t(endpoint(), record.key.empty() ? format_.key_of(document, 1) : record.key,
+      return connectors::rejected_because('<' + std::string(root.name()) + "> does not contain " +
+                                          std::string(format_.expected) +
+                                          ". Other XML needs a `file` endpoint with a mapping.");
+    translation t(endpoint_, record.key.empty() ? format_.key_of(document, 1) : record.key,
                   record.format);
     format_.translate(t, document);
     if (!t.stopped()) leave_attributes_unread(t, document);
@@ -180,6 +182,7 @@ class xml_input final : public drop_folder_input {
     return std::move(t).finish();
   }
 
+  connectors::endpoint_context endpoint_;
   xml_format format_;
   std::vector<notation> notations_;
   std::optional<xml_schema> schema_;
@@ -200,10 +203,10 @@ std::vector<connectors::setting> xml_input_settings() {
   return all;
 }
 
-result<std::unique_ptr<connectors::input>> open_xml_input(
+result<std::unique_ptr<connectors::message_reader>> open_xml_reader(
     const connectors::endpoint_context& endpoint, const xml_format& format) {
   const auto& settings = endpoint.settings;
-  if (const auto valid = validate_file_settings(settings); !valid) return valid.error();
+  if (const auto valid = validate_reading_settings(settings); !valid) return valid.error();
   if (settings.has("time_zone") && !is_time_zone(settings.text("time_zone")))
     return error{"config.invalid", "`time_zone` must be an IANA zone such as Europe/Berlin."};
   std::vector<notation> notations;
@@ -218,8 +221,8 @@ result<std::unique_ptr<connectors::input>> open_xml_input(
     if (!loaded) return loaded.error();
     schema = std::move(*loaded);
   }
-  return std::unique_ptr<connectors::input>(
-      std::make_unique<xml_input>(endpoint, format, std::move(notations), std::move(schema)));
+  return std::unique_ptr<connectors::message_reader>(
+      std::make_unique<document_reader>(endpoint, format, std::move(notations), std::move(schema)));
 }
 
 }  // namespace millrace::documents

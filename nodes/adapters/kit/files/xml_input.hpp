@@ -1,10 +1,14 @@
-// The input for XML formats: splits a file into documents and hands each to its format's reader.
+// The reader for XML formats: splits a file into documents and hands each to its format's reader.
 // The idoc, b2mml, epcis and documents connectors differ only in their format.
 #pragma once
 
 #include <functional>
 
 #include "nodes/adapters/kit/files/xml_unread.hpp"
+
+namespace millrace::connectors {
+class message_reader;
+}
 
 namespace millrace::documents {
 
@@ -39,6 +43,10 @@ struct xml_format {
 [[nodiscard]] std::vector<connectors::setting> xml_input_settings();
 
 /// Error: config.invalid.
+[[nodiscard]] result<std::unique_ptr<connectors::message_reader>> open_xml_reader(
+    const connectors::endpoint_context& endpoint, const xml_format& format);
+
+/// For released programs only. That reader over a drop folder.
 [[nodiscard]] result<std::unique_ptr<connectors::input>> open_xml_input(
     const connectors::endpoint_context& endpoint, const xml_format& format);
 

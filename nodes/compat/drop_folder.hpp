@@ -34,41 +34,10 @@ class drop_folder_input : public connectors::input {
   [[nodiscard]] const connectors::endpoint_context& endpoint() const { return endpoint_; }
 
  private:
-  using clock = std::chrono::steady_clock;
-  using path = std::filesystem::path;
-  struct file_version {
-    std::filesystem::file_time_type modified;
-    std::uintmax_t size = 0;
-    bool operator==(const file_version&) const = default;
-  };
-  struct sighting {
-    file_version version;
-    clock::time_point since;
-    clock::time_point absent_at = {};  // the scan before the first that found this version
-    bool cut_off = false;
-  };
-  struct claimed_file {
-    path location;
-    std::string name;
-    std::deque<connectors::input_record> records = {};  // those without a committed outcome
-    std::string rejections = {};
-  };
-
-  [[nodiscard]] static std::optional<file_version> version_of(const path& file);
-  [[nodiscard]] result<void> scan();
-  [[nodiscard]] bool is_finished(const path& file);
-  [[nodiscard]] result<void> claim(const path& file);
-  /// Per endpoint, since several may read one folder with different patterns.
-  [[nodiscard]] path claims() const;
-  void load(const path& location);
-  [[nodiscard]] result<void> retire_finished();
+  class format_reader;
 
   connectors::endpoint_context endpoint_;
-  path directory_;
-  std::map<path, sighting> seen_;
-  clock::time_point scanned_at_;
-  std::deque<path> candidates_;
-  std::deque<claimed_file> claimed_;
+  result<std::unique_ptr<connectors::input>> files_;
 };
 
 /// A rejected record with that reason.

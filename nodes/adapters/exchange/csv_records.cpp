@@ -1,6 +1,6 @@
 // The table reader finds the rows; their line numbers then locate the original bytes.
 // A record's format is "csv" followed by the file's separator.
-#include "nodes/adapters/file/csv_records.hpp"
+#include "nodes/adapters/exchange/csv_records.hpp"
 
 #include <algorithm>
 #include <set>
