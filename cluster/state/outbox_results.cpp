@@ -89,9 +89,11 @@ void outbox::accept(const engine::AcceptanceT& what, timestamp at_time, journal_
   make_ready(
       e, number, i,
       i.next_attempt > i.last_attempt && i.last_attempt.given() ? i.next_attempt : first_question);
-  for (auto next = i.behind; next != 0; next = e.items.at(next).behind)
-    e.items.at(next).sent_ahead = false;
-  if (i.behind != 0) holds_behind_.insert(number);
+  if (i.behind != 0 && !e.holds.empty()) {
+    for (auto next = i.behind; next != 0; next = e.items.at(next).behind)
+      e.items.at(next).sent_ahead = false;
+    holds_behind_.insert(number);
+  }
   wake_yielding();
 }
 
