@@ -5,6 +5,9 @@
 #include <array>
 #include <cctype>
 
+#include "cluster/base/sha256.hpp"
+#include "schemas/text.hpp"
+
 namespace millrace::connectors::sql {
 
 std::unique_ptr<database> open_database(const endpoint_context& context) {
@@ -43,6 +46,36 @@ bool is_identifier(std::string_view name) {
 std::string parameter_text(const json_value& value) {
   if (value.is_bool()) return value.truth() ? "1" : "0";
   return value.is_object() || value.is_array() ? value.dump() : value.text();
+}
+
+const json_value* binary_value(const statement& s, const json_value& parameter) {
+  return s.has_bytes && parameter.members().size() == 1 ? parameter.find("binary") : nullptr;
+}
+
+std::vector<std::size_t> placeholder_positions(std::string_view text) {
+  constexpr std::pair<std::string_view, std::string_view> enclosures[] = {
+      {"'", "'"}, {"\"", "\""}, {"--", "\n"}, {"/*", "*/"}};
+  std::vector<std::size_t> out;
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    if (text[at] == '?') out.push_back(at);
+    for (const auto& [open, close] : enclosures) {
+      if (!text.substr(at).starts_with(open)) continue;
+      const auto end = text.find(close, at + open.size());
+      if (end == std::string_view::npos) return out;
+      at = end + close.size() - 1;
+      break;
+    }
+  }
+  return out;
+}
+
+json_value with_valid_text(json_value::object columns) {
+  for (auto& column : columns) {
+    const auto raw = column.value.text();
+    if (is_utf8(raw)) continue;
+    column.value = json_value::make_object({{"hex", to_hex(bytes(raw.begin(), raw.end()))}});
+  }
+  return columns;
 }
 
 std::string placeholders(std::size_t count) {

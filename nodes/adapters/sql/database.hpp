@@ -15,6 +15,11 @@ struct statement {
   std::string text;                   // with ? for each parameter
   json_value::array parameters = {};  // null is NULL; objects and arrays are sent as JSON text
   std::size_t rows_max = 0;           // 0 = all
+  /// Binary columns are read as their bytes, and a parameter {"binary": TEXT} is bound as bytes.
+  bool has_bytes = false;
+  /// Anything but `none` replaces the text. After a failure, roll back before the next statement,
+  /// which might otherwise commit by itself on a new connection.
+  enum class control : std::uint8_t { none, begin, commit, roll_back } transaction = control::none;
 };
 
 struct query_result {
@@ -40,8 +45,8 @@ struct query_result {
   }
 };
 
-/// Each statement commits by itself. Connects on first use and after a failure. One thread at a
-/// time.
+/// Outside a transaction, each statement commits by itself. Connects on first use and after a
+/// failure. One thread at a time.
 class database {
  public:
   virtual ~database() = default;
@@ -62,6 +67,12 @@ using database_opener = std::function<std::unique_ptr<database>()>;
 /// nothing else may enter a statement's text.
 [[nodiscard]] bool is_identifier(std::string_view name);
 [[nodiscard]] std::string parameter_text(const json_value& value);
+/// The value in a parameter {"binary": VALUE} of that statement, else null.
+[[nodiscard]] const json_value* binary_value(const statement& s, const json_value& parameter);
+/// Where a statement has a ? outside quotes and comments.
+[[nodiscard]] std::vector<std::size_t> placeholder_positions(std::string_view text);
+/// Bytes that are not UTF-8 become {"hex": "…"}, so that the row is valid JSON.
+[[nodiscard]] json_value with_valid_text(json_value::object columns);
 /// "?, ?, ?"
 [[nodiscard]] std::string placeholders(std::size_t count);
 /// A SQL timestamp in the form of RFC 3339. A time without a zone stays without one.

@@ -25,7 +25,11 @@ class odbc_handle {
   odbc_handle(const odbc_handle&) = delete;
   odbc_handle& operator=(const odbc_handle&) = delete;
   ~odbc_handle() {
-    if (type_ == SQL_HANDLE_DBC) SQLDisconnect(handle_);
+    if (type_ == SQL_HANDLE_DBC) {
+      // On an open transaction, one driver refuses to disconnect, and another commits.
+      SQLEndTran(type_, handle_, SQL_ROLLBACK);
+      SQLDisconnect(handle_);
+    }
     SQLFreeHandle(type_, handle_);
   }
   [[nodiscard]] SQLHANDLE get() const { return handle_; }
@@ -119,11 +123,15 @@ class odbc_database final : public database {
   }
 
   query_result run(const statement& s) override {
+    using control = statement::control;
+    if (!connection_ && s.transaction == control::roll_back) return {};
+    if (!connection_ && s.transaction == control::commit)
+      return {.sqlstate = "25000", .message = "the transaction ended before its commit"};
     auto out = connection_ ? query_result() : connect();
-    if (out.ok()) out = execute(s);
+    if (out.ok()) out = s.transaction == control::none ? execute(s) : change(s.transaction);
     out.is_in_utc = is_in_utc_;
     // Drivers disagree on how to report a lost connection.
-    if (!out.ok() && !out.is_row_fault()) connection_.reset();
+    if (!out.ok() && (!out.is_row_fault() || s.transaction != control::none)) connection_.reset();
     return out;
   }
 
@@ -162,6 +170,21 @@ class odbc_database final : public database {
     return is_in_utc_ ? execute({command}) : query_result();
   }
 
+  query_result change(statement::control what) {
+    const auto set_autocommit = [this](std::uintptr_t mode) {
+      return SQLSetConnectAttr(connection_->get(), SQL_ATTR_AUTOCOMMIT, odbc_number(mode), 0);
+    };
+    const auto code =
+        what == statement::control::begin
+            ? set_autocommit(SQL_AUTOCOMMIT_OFF)
+            : SQLEndTran(SQL_HANDLE_DBC, connection_->get(),
+                         what == statement::control::commit ? SQL_COMMIT : SQL_ROLLBACK);
+    if (!SQL_SUCCEEDED(code)) return connection_->diagnosis();
+    if (what != statement::control::begin && !SQL_SUCCEEDED(set_autocommit(SQL_AUTOCOMMIT_ON)))
+      connection_.reset();
+    return {};
+  }
+
   query_result execute(const statement& s) {
     const odbc_handle query(SQL_HANDLE_STMT, connection_->get());
     SQLSetStmtAttr(query.get(), SQL_ATTR_QUERY_TIMEOUT, timeout_s_, 0);
@@ -169,11 +192,17 @@ class odbc_database final : public database {
     std::vector<std::pair<std::string, SQLLEN>> bound(s.parameters.size());
     for (std::size_t i = 0; i < bound.size(); ++i) {
       auto& [value, length] = bound[i];
-      value = parameter_text(s.parameters[i]);
-      length = s.parameters[i].is_null() ? SQL_NULL_DATA : std::ssize(value);
-      SQLBindParameter(query.get(), static_cast<SQLUSMALLINT>(i + 1), SQL_PARAM_INPUT, SQL_C_CHAR,
-                       value.size() < 4000 ? SQL_VARCHAR : SQL_LONGVARCHAR, value.size() + 1, 0,
-                       value.data(), std::ssize(value), &length);
+      const auto* binary = binary_value(s, s.parameters[i]);
+      const auto& parameter = binary != nullptr ? *binary : s.parameters[i];
+      value = parameter_text(parameter);
+      length = parameter.is_null() ? SQL_NULL_DATA : std::ssize(value);
+      const bool is_short = value.size() < 4000;
+      const int text_type = is_short ? SQL_VARCHAR : SQL_LONGVARCHAR;
+      const int binary_type = is_short ? SQL_VARBINARY : SQL_LONGVARBINARY;
+      SQLBindParameter(query.get(), static_cast<SQLUSMALLINT>(i + 1), SQL_PARAM_INPUT,
+                       binary != nullptr ? SQL_C_BINARY : SQL_C_CHAR,
+                       static_cast<SQLSMALLINT>(binary != nullptr ? binary_type : text_type),
+                       value.size() + 1, 0, value.data(), std::ssize(value), &length);
     }
     auto text = s.text;
     const auto code = SQLExecDirect(query.get(), odbc_text(text), SQL_NTS);

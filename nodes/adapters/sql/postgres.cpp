@@ -11,20 +11,39 @@
 namespace millrace::connectors::sql {
 namespace {
 
-constexpr Oid boolean_oid = 16, padded_text_oid = 1042, timestamp_oid = 1114,
+constexpr Oid boolean_oid = 16, bytes_oid = 17, padded_text_oid = 1042, timestamp_oid = 1114,
               timestamptz_oid = 1184;
 
-json_value postgres_value(const PGresult* table, int line, int column) {
+std::string unescaped_bytes(const std::string& text) {
+  std::size_t size = 0;
+  const std::unique_ptr<unsigned char, decltype(&PQfreemem)> raw(
+      PQunescapeBytea(reinterpret_cast<const unsigned char*>(text.c_str()), &size), PQfreemem);
+  return raw ? std::string(reinterpret_cast<const char*>(raw.get()), size) : text;
+}
+
+std::string numbered_text(const statement& s) {
+  std::string text;
+  std::size_t from = 0, number = 0;
+  for (const auto at : placeholder_positions(s.text)) {
+    text.append(s.text, from, at - from).append('$' + std::to_string(++number));
+    from = at + 1;
+  }
+  text.append(s.text, from);
+  return s.rows_max > 0 ? text + " LIMIT " + std::to_string(s.rows_max) : text;
+}
+
+json_value postgres_value(const PGresult* table, int line, int column, bool has_bytes) {
   if (PQgetisnull(table, line, column) != 0) return {};
   std::string text = PQgetvalue(table, line, column);
   const auto type = PQftype(table, column);
   if (type == boolean_oid) return text == "t" ? "true" : "false";
+  if (type == bytes_oid && has_bytes) return unescaped_bytes(text);
   if (type == padded_text_oid) text.erase(text.find_last_not_of(' ') + 1);
   return type == timestamp_oid || type == timestamptz_oid ? iso_timestamp(text) : text;
 }
 
 /// The rows arrive one by one, and then an empty table or an error.
-void add_postgres_result(PGresult* table, query_result& out) {
+void add_postgres_result(PGresult* table, bool has_bytes, query_result& out) {
   const auto status = PQresultStatus(table);
   if (status != PGRES_SINGLE_TUPLE && status != PGRES_TUPLES_OK && status != PGRES_COMMAND_OK) {
     const char* code = PQresultErrorField(table, PG_DIAG_SQLSTATE);
@@ -39,7 +58,7 @@ void add_postgres_result(PGresult* table, query_result& out) {
     json_value::object columns;
     columns.reserve(static_cast<std::size_t>(PQnfields(table)));
     for (int column = 0; column < PQnfields(table); ++column)
-      columns.push_back({PQfname(table, column), postgres_value(table, line, column)});
+      columns.push_back({PQfname(table, column), postgres_value(table, line, column, has_bytes)});
     out.add_row(std::move(columns));
   }
 }
@@ -49,22 +68,28 @@ class postgres_database final : public database {
   explicit postgres_database(endpoint_context context) : context_(std::move(context)) {}
 
   query_result run(const statement& s) override {
+    if (s.transaction != statement::control::none) return control(s.transaction);
     if (!connection_)
       if (auto connected = connect(); !connected.ok()) return connected;
-    std::string text;
-    int number = 0;
-    for (const char c : s.text) text += c == '?' ? '$' + std::to_string(++number) : std::string{c};
-    if (s.rows_max > 0) text += " LIMIT " + std::to_string(s.rows_max);
     std::vector<std::string> texts;
     std::vector<const char*> values;
+    std::vector<int> lengths, formats;
+    std::vector<Oid> types;
     texts.reserve(s.parameters.size());
-    for (const auto& parameter : s.parameters) {
-      if (texts.emplace_back(parameter_text(parameter)).find('\0') != std::string::npos)
+    for (const auto& given : s.parameters) {
+      const auto* binary = binary_value(s, given);
+      const auto& parameter = binary != nullptr ? *binary : given;
+      const auto& text = texts.emplace_back(parameter_text(parameter));
+      if (binary == nullptr && text.find('\0') != std::string::npos)
         return {.sqlstate = "22021", .message = "PostgreSQL cannot store a NUL character"};
-      values.push_back(parameter.is_null() ? nullptr : texts.back().c_str());
+      values.push_back(parameter.is_null() ? nullptr : text.c_str());
+      lengths.push_back(static_cast<int>(text.size()));
+      formats.push_back(binary != nullptr ? 1 : 0);
+      types.push_back(binary != nullptr ? bytes_oid : 0);
     }
-    if (PQsendQueryParams(connection_.get(), text.c_str(), static_cast<int>(values.size()), nullptr,
-                          values.data(), nullptr, nullptr, 0) == 0)
+    if (PQsendQueryParams(connection_.get(), numbered_text(s).c_str(),
+                          static_cast<int>(values.size()), types.data(), values.data(),
+                          lengths.data(), formats.data(), 0) == 0)
       return disconnect();
     PQsetSingleRowMode(connection_.get());
     query_result out;
@@ -72,12 +97,24 @@ class postgres_database final : public database {
       const std::unique_ptr<PGresult, decltype(&PQclear)> table(PQgetResult(connection_.get()),
                                                                 PQclear);
       if (!table) return out;
-      add_postgres_result(table.get(), out);
+      add_postgres_result(table.get(), s.has_bytes, out);
     }
     return disconnect();
   }
 
  private:
+  query_result control(statement::control what) {
+    if (what == statement::control::begin) return run({"BEGIN"});
+    const auto state = connection_ ? PQtransactionStatus(connection_.get()) : PQTRANS_UNKNOWN;
+    if (what == statement::control::roll_back)
+      return state == PQTRANS_INTRANS || state == PQTRANS_INERROR ? run({"ROLLBACK"})
+                                                                  : query_result();
+    // The server would report success for a transaction that has failed or ended.
+    if (state != PQTRANS_INTRANS)
+      return {.sqlstate = "25000", .message = "the transaction ended before its commit"};
+    return run({"COMMIT"});
+  }
+
   query_result connect() {
     const logon_pause logons(context_.settings);
     if (const auto allowed = logons.check(); !allowed)

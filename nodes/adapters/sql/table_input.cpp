@@ -12,16 +12,6 @@ namespace {
 
 constexpr std::size_t rows_without_id_max = 500;
 
-/// Bytes that are not UTF-8 become {"hex": "…"}, so that the record is valid JSON.
-json_value with_valid_text(json_value::object columns) {
-  for (auto& column : columns) {
-    const auto raw = column.value.text();
-    if (is_utf8(raw)) continue;
-    column.value = json_value::make_object({{"hex", to_hex(bytes(raw.begin(), raw.end()))}});
-  }
-  return columns;
-}
-
 /// The name as a result set gives it.
 std::string bare_name(std::string name) {
   std::erase_if(name, [](char c) { return c == '"' || c == '[' || c == ']'; });
@@ -36,7 +26,8 @@ table_input::table_input(const endpoint_context& context, std::shared_ptr<endpoi
       from_(settings_.has("input_query") ? '(' + settings_.text("input_query") + "\n)" : table_),
       id_(settings_.text("id_column")),
       database_(open_database(context)),
-      rules_(std::move(rules)) {
+      rules_(std::move(rules)),
+      has_bytes_(inbound().has("decode") || inbound().at("/poll/sql") != nullptr) {
   for (const auto* name :
        {"id_column", "status_column", "message_column", "transaction_column", "watermark_column"})
     if (settings_.has(name)) form_.harmless.push_back(bare_name(settings_.text(name)));
@@ -66,7 +57,9 @@ result<void> table_input::acknowledge(const input_page&, std::span<const record_
 }
 
 query_result table_input::run(const statement& s) {
-  auto out = database_->run(s);
+  auto given = s;
+  given.has_bytes = has_bytes_;
+  auto out = database_->run(given);
   note_thread_progress();
   return out;
 }

@@ -27,17 +27,20 @@ class table_input : public input {
   result<void> add_rows_without_id(const std::string& condition, json_value::array parameters,
                                    input_page& page);
 
+  /// `line` starts with `skipped` columns of the order.
+  [[nodiscard]] input_record record_of(const json_value& line, std::size_t skipped,
+                                       std::string source) const;
+  [[nodiscard]] const json_value& mapping_file() const { return rules_->inbound()->file(); }
+  [[nodiscard]] const json_value& inbound() const { return *mapping_file().find("inbound"); }
+
   const setting_values settings_;
   const std::string table_, from_, id_;  // `from_` is the table or query in a statement
   std::vector<json_value::array> positions_;
 
  private:
-  /// `line` starts with the columns of the order.
-  [[nodiscard]] input_record record_of(const json_value& line, std::size_t skipped,
-                                       std::string source) const;
-
   const std::unique_ptr<database> database_;
   const std::shared_ptr<endpoint_mapping> rules_;
+  const bool has_bytes_;  // older mappings get PostgreSQL's bytea as "\x…"
   record_form form_{record_origin::row};
   std::map<std::string, std::size_t> offered_, reported_;  // rows without an id, by their hash
 };
@@ -45,5 +48,9 @@ class table_input : public input {
 /// With the setting input_query.
 [[nodiscard]] std::unique_ptr<input> make_query_input(const endpoint_context& context,
                                                       std::shared_ptr<endpoint_mapping> rules);
+
+/// With a statement in the mapping's "poll".
+[[nodiscard]] result<std::unique_ptr<input>> make_statement_input(
+    const endpoint_context& context, std::shared_ptr<endpoint_mapping> rules);
 
 }  // namespace millrace::connectors::sql
