@@ -26,6 +26,7 @@ SOURCES = {
     "epcis_history": "actors/logistics/epcis_history.cpp",
     "expiry": "actors/inventory/effects/expiry.cpp",
     "export": "nodes/gateway/export.cpp",
+    "file_names": "nodes/adapters/folder/file_names.hpp",
     "folders": "nodes/adapters/kit/files/folders.hpp",
     "grants": "actors/inventory/batch_grants.cpp",
     "handling_unit": "actors/logistics/handling_unit.cpp",
@@ -341,7 +342,10 @@ about {script.script_cpu_s_max} s of CPU time | `mapping.script` |
 | Compressed Sparkplug payload | {sparkplug.inflated_bytes_max:bytes} unpacked | rejected |
 | A plant's [imported history](../guides/import-history.md) | {history.movements_max} movements in {history.imports_max} imports; \
 {all_uploads:bytes} in one upload | `request.too_large`, `history_import.too_many` |
-| Document file in a folder or for `millrace ingest` | {folders.file_bytes_max:bytes} | rejected |
+| Document file in a folder, on a file server or for `millrace ingest` | {folders.file_bytes_max:bytes} | rejected |
+| Listing of a folder on an SFTP or FTP server | {folders.file_bytes_max:bytes} | the poll fails |
+| Name of an [outbound file](../connectors/sftp.md#writing-files), with its subfolders | {file_names.file_name_bytes_max} bytes \
+| a dead letter |
 | [XML through a mapping](../connectors/file.md) | {json.json_values_max} elements and attributes in a record; \
 {xml_stream.nesting_max} levels | the file is rejected |
 | Flat-file IDoc | {idoc.flat_segments_max} segments in {idoc_flat.segment_levels_max} levels; \
