@@ -165,7 +165,7 @@ class FileServer:
         os.rename(file.name, self.home / path)
 
     def names(self, folder: str) -> list[str]:
-        """The files of a folder, sorted. None if the folder is missing."""
+        """The files of a folder, sorted. A missing folder has none."""
         return sorted(path.name for path in (self.home / folder).glob("*") if path.is_file())
 
     def read(self, path: str) -> bytes:
@@ -196,6 +196,23 @@ class FileServer:
         self.relay.cuts = lambda: False
 
 
+class LocalFolders(FileServer):
+    """No server: the same view of folders that the connector `file` uses directly."""
+
+    connector = "file"
+
+    def settings(self) -> dict[str, str]:
+        return {}
+
+    def secrets(self) -> dict[str, str]:
+        return {}
+
+    def start(self) -> Self:
+        self.make_folder("in")
+        self.make_folder("out")
+        return self
+
+
 class SftpServer(FileServer):
     """The user `millrace` may log on with a password or an Ed25519 key; `secrets` has the key unless `by_password`."""
 
@@ -220,8 +237,9 @@ class SftpServer(FileServer):
     def prepare(self) -> list[object]:
         denied = ",".join({"mkdir": "mkdir", "rename": "rename,posix-rename", "delete": "remove"}[name] for name in self.refuses)
         lines = [f"ListenAddress 127.0.0.1:{self.server_port}", f"HostKey {self.directory}/host_key", "PidFile none", "StrictModes no",
-                 f"AuthorizedKeysFile {self.directory}/user_key.pub", "UsePAM no", "KbdInteractiveAuthentication no", "DisableForwarding yes",
-                 "Subsystem sftp internal-sftp", "ForceCommand internal-sftp" + (f" -P {denied}" if denied else "")]
+                 f"AuthorizedKeysFile {self.directory}/user_key.pub", "UsePAM no", "KbdInteractiveAuthentication no",
+                 "DisableForwarding yes", "Subsystem sftp internal-sftp",
+                 "ForceCommand internal-sftp" + (f" -P {denied}" if denied else "")]
         for option, helper in (("SshdSessionPath", "sshd-session"), ("SshdAuthPath", "sshd-auth")):  # since OpenSSH 9.8 and 10.0
             lines += [f"{option} {path}" for path in self.programs.glob(f"usr/lib/openssh/{helper}")]
         if list(self.programs.glob("usr/lib/openssh/sshd-session")):
@@ -231,7 +249,8 @@ class SftpServer(FileServer):
         (self.directory / "passwd").write_text(f"millrace:{hashed}:{self.uid}:{self.gid}::{self.home}:/bin/sh\n")
         (self.directory / "group").write_text(f"millrace:x:{self.gid}:\n")
         return ["env", "LD_PRELOAD=libnss_wrapper.so", f"NSS_WRAPPER_PASSWD={self.directory}/passwd",
-                f"NSS_WRAPPER_GROUP={self.directory}/group", self.programs / "usr/sbin/sshd", "-D", "-e", "-f", self.directory / "sshd_config"]
+                f"NSS_WRAPPER_GROUP={self.directory}/group",
+                self.programs / "usr/sbin/sshd", "-D", "-e", "-f", self.directory / "sshd_config"]
 
 
 class FtpServer(FileServer):
@@ -265,7 +284,3 @@ class FtpServer(FileServer):
                         "implicit_ssl": "YES" if self.tls == "implicit" else "NO"}
         (self.directory / "vsftpd.conf").write_text("".join(f"{name}={value}\n" for name, value in options.items()))
         return [self.programs / "usr/sbin/vsftpd", self.directory / "vsftpd.conf"]
-
-
-if __name__ == "__main__":
-    unpacked()

@@ -30,7 +30,7 @@ std::string readable_name(std::string_view target) {
                            [&](std::size_t at, std::size_t size, std::string_view meaning) {
                              const bool is_unsafe =
                                  has_control_character(meaning) ||
-                                 meaning.find_first_of("/\\%:*?\"<>|") != std::string_view::npos;
+                                 meaning.find_first_of("/\\:*?\"<>|") != std::string_view::npos;
                              name += is_unsafe ? target.substr(at, size) : meaning;
                            });
   return name;

@@ -145,11 +145,13 @@ class file_receiver final : public receiver {
       if (!version) continue;
       const auto before = seen_.find(name);
       const bool unchanged = before != seen_.end() && before->second.version == *version;
-      // Asking a server about many files takes time, in which this one may have changed.
-      const auto since = store_->is_remote() ? clock::now() : now;
-      present.emplace(name, unchanged ? before->second : sighting{*version, since, scanned_at_});
+      present.emplace(name, unchanged ? before->second : sighting{*version, now, scanned_at_});
       by_age.emplace_back(version->modified, name);
     }
+    // Asking a server about many files takes time, in which the last of them may have changed.
+    const auto finished = store_->is_remote() ? clock::now() : now;
+    for (auto& [name, seen] : present)
+      if (seen.since == now) seen.since = finished;
     seen_ = std::move(present);
     scanned_at_ = now;
     std::ranges::sort(by_age);
