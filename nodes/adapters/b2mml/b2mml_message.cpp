@@ -86,6 +86,11 @@ void translate_noun(translation& t, element noun) {
   if (message.sender == own_sender) return t.filter("Millrace sent this message.");
   if (is_reply_verb(message.verb.name())) {
     const auto answer = reply_of(message.verb);
+    // Only the connector of a transport has this setting. `b2mml` has `reply_directory`.
+    if (t.settings().has("documents") && !answer.original.empty()) {
+      noun.skip();
+      return t.settle({answer.original, answer.accepted, {}, answer.reason});
+    }
     if (answer.accepted) return t.filter("A reply confirms a delivery only in `reply_directory`.");
     return t.reject("The receiver did not accept " + answer.original + ". " + answer.reason);
   }

@@ -80,6 +80,11 @@ class translation {
   /// Makes the last command, a stop, the fallback of the one before it. It is then sent only if
   /// the record is kept.
   void reserve_last_stop();
+  /// Reports the result of a delivery. A success that names no delivery is filtered.
+  void settle(late_result outcome) {
+    out_.skips_unknown_results = outcome.booked;
+    out_.results.push_back(std::move(outcome));
+  }
   void summarize(std::string summary) { out_.summary = std::move(summary); }
   /// Marks the document as a snapshot of `subject`; see `mapped_record::version`.
   void snapshot_of(std::string subject, std::string version);
