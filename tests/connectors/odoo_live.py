@@ -18,6 +18,7 @@ from millrace_cluster import eventually
 from odoo_company import Company, children
 from odoo_erp import MARK, OdooErp
 from odoo_history import History, HistoryStart  # noqa: F401
+from odoo_mes import MesMapping  # noqa: F401
 from odoo_plans import Plans  # noqa: F401
 from odoo_plant import SECRETS, SETTINGS, connected_plant, endpoint_test, set_up, writes
 from odoo_server import Refused, Server
