@@ -8,6 +8,8 @@ from .constants import Constants, ListLimits, Number
 SOURCES = {
     "acceptances": "cluster/state/acceptances.hpp",
     "allowance": "nodes/adapters/mapping/script_allowance.cpp",
+    "amqp_codec": "nodes/adapters/amqp/message_codec.hpp",
+    "amqp_input": "nodes/adapters/amqp/amqp_receiver.cpp",
     "batch": "actors/inventory/batch.cpp",
     "batch_record": "nodes/gateway/domain/batch_record.cpp",
     "bodies": "nodes/http/body_budget.cpp",
@@ -27,7 +29,10 @@ SOURCES = {
     "expiry": "actors/inventory/effects/expiry.cpp",
     "export": "nodes/gateway/export.cpp",
     "file_names": "nodes/adapters/folder/file_names.hpp",
+    "fixed": "nodes/adapters/format/fixed_format.cpp",
+    "fixed_field": "nodes/adapters/format/fixed_field.cpp",
     "folders": "nodes/adapters/kit/files/folders.hpp",
+    "format": "nodes/adapters/format/format.hpp",
     "grants": "actors/inventory/batch_grants.cpp",
     "handling_unit": "actors/logistics/handling_unit.cpp",
     "held_units": "actors/inventory/batch_held_units.cpp",
@@ -39,6 +44,7 @@ SOURCES = {
     "inspection": "actors/quality/inspection_parts.hpp",
     "json": "nodes/common/json_input.hpp",
     "json_reader": "nodes/common/json_input.cpp",
+    "kafka_position": "nodes/adapters/kafka/read_position.hpp",
     "kind": "cluster/kind.hpp",
     "lanes": "cluster/host/lanes.hpp",
     "ledger": "nodes/services/engine/input_ledger.cpp",
@@ -339,6 +345,10 @@ about {script.script_cpu_s_max} s of CPU time | `mapping.script` |
 | SQL poll | `page_size` rows and {sql.result_bytes_max:bytes} | the next poll continues; a single larger row is rejected |
 | Cursor of an [OPC UA](../connectors/opcua.md) endpoint | {ledger.cursor_bytes_max:bytes}, about 400 nodes \
 | the input fails; divide the nodes among several endpoints |
+| Message from an [AMQP](../connectors/amqp.md) queue | {amqp_input.message_bytes_max:bytes}; a map or list as its body has \
+{amqp_codec.value_depth_max} levels and 65,535 values | the message is rejected at the broker, and a rejected record names it |
+| Partitions that one [Kafka](../connectors/kafka.md) input reads | {kafka_position.partitions_max} \
+| the input fails; divide the topics among several endpoints |
 | Compressed Sparkplug payload | {sparkplug.inflated_bytes_max:bytes} unpacked | rejected |
 | A plant's [imported history](../guides/import-history.md) | {history.movements_max} movements in {history.imports_max} imports; \
 {all_uploads:bytes} in one upload | `request.too_large`, `history_import.too_many` |
@@ -348,6 +358,12 @@ about {script.script_cpu_s_max} s of CPU time | `mapping.script` |
 | a dead letter |
 | [XML through a mapping](../connectors/file.md) | {json.json_values_max} elements and attributes in a record; \
 {xml_stream.nesting_max} levels | the file is rejected |
+| Message in a [format](formats.md) | {format.message_bytes_max:bytes}, unless its transport allows less; \
+{xml.xml_depth_max} levels of XML; {table_reader.row_bytes_max:bytes} in a received CSV row | rejected, or a dead letter |
+| Received tree of a format: a response, a record or a document in a field | {json.json_values_max} values; \
+{json_reader.input_depth_max} levels of JSON | rejected |
+| Fixed-width layout | {fixed.line_types_max} types of line with {fixed.line_fields_max} fields each; \
+{fixed_field.field_width_max} characters and {fixed_field.implied_decimals_max} decimals in a field | the mapping is invalid |
 | Flat-file IDoc | {idoc.flat_segments_max} segments in {idoc_flat.segment_levels_max} levels; \
 {idoc_flat.data_width} characters in a data record | the IDoc is rejected |
 | [EPCIS](../connectors/epcis.md) event | {epcis_event.lots_per_event_max} lots in one list; {epcis_links} links from \
