@@ -10,7 +10,7 @@ set(LONG_TESTS  # the slowest first, because CTest starts them in this order
   lost_time_test lost_holds_test total_loss_test lost_majority_test returning_node_test slow_links_test request_budgets_test ways_in_test tryton_restore_test posting_keys_test practice_test
   cluster_failover_test early_warnings_test procedures_test cluster_edge_test request_cost_test backup_schedule_test
   subscriptions_test ten_systems_test opcua_controller_test sql_query_test
-  kafka_feed_test sql_faults_test sap_connector_test tryton_contract_test sql_connector_test config_files_test
+  amqp_connector_test kafka_topics_test kafka_feed_test sql_faults_test sap_connector_test tryton_contract_test sql_connector_test config_files_test
   tryton_demo_test certificates_test cluster_upgrade_test membership_test operator_mistakes_test erp_catch_up_test
   documents_contract_test whole_hold_test cli_failover_test opcua_contract_test replicated_endpoints_test
   cluster_members_test mqtt_connector_test sparkplug_connector_test cluster_disks_test cluster_secrets_test
@@ -24,7 +24,7 @@ set(LONG_TESTS  # the slowest first, because CTest starts them in this order
   history_sheets_test missing_sources_test history_slips_test corrected_stops_test time_set_back_test waiting_holds_test released_cli_test
   wrong_clock_test scope_names_test scope_making_test scope_contents_test scope_equipment_test scope_holds_test scope_cli_test
   scope_corrections_test scope_limits_test scope_import_test scope_released_data_test scope_unaccounted_work_test
-  subscription_sender_test mapping_requests_test shipping_stop_test bakery_model_test)
+  subscription_sender_test vendors_test mapping_requests_test shipping_stop_test bakery_model_test)
 get_directory_property(scenario_tests TESTS)
 list(FILTER scenario_tests INCLUDE REGEX "^scenario_")
 list(APPEND LONG_TESTS ${scenario_tests})

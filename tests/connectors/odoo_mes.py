@@ -73,7 +73,7 @@ class MesMapping(unittest.TestCase):
         found, = self.operator.search("mrp.production", [["id", "=", production]], "product_uom_qty date_start date_deadline state")
         self.assertEqual(found, {"id": production, "product_uom_qty": 5, "date_start": "2099-01-05 06:00:00",
                                  "date_deadline": "2099-01-07 14:00:00", "state": "confirmed"})
-        self.assertEqual(self.operator.search("stock.move", [["raw_material_production_id", "=", production]], "product_qty")[0]["product_qty"], 2.5)
+        self.assertEqual([one["product_uom_qty"] for one in self.company.planned(production)], [2.5])
 
     def test_an_order_that_odoo_would_change_is_a_dead_letter(self):
         for name, quantity, unit, reason in ("PIECES", "20", "EA", "product"), ("FINE", "0.125", "GRM", "has rounded"):

@@ -3,6 +3,7 @@
 #include <cstdio>
 #include <filesystem>
 #include <fstream>
+#include <sstream>
 
 #include "nodes/adapters/authoring/mapping_review.hpp"
 #include "nodes/adapters/authoring/mapping_starter.hpp"
@@ -59,7 +60,8 @@ result<int> write_starter(const authoring_options& o) {
   } else if (const auto written = write_new_file(o.path, starter->text); !written) {
     return written.error();
   } else if (const auto file = json_value::parse(starter->text); file && !o.template_name.empty()) {
-    terminal::note(file->text("description"));
+    std::istringstream description(file->text("description"));
+    for (std::string line; std::getline(description, line);) terminal::note(line);
   }
   return exit_fine;
 }
