@@ -62,6 +62,7 @@ class soap_format final : public format {
     const auto document = read_xml_tree(text, lists_);
     if (!document) return document.error();
     const auto* body = document->at(body_path);
+    if (body != nullptr && body->items().size() == 1) body = body->at("/0");  // named in "lists"
     if (body == nullptr || body->is_array() || !body->text().empty())
       return error{"document.invalid", "The XML document <" + document->members().front().key +
                                            "> is not a SOAP envelope with one Body of elements."};
