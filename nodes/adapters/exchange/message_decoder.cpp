@@ -10,6 +10,7 @@
 #include "nodes/adapters/kit/part_topics.hpp"
 #include "nodes/adapters/kit/xml/xml_text.hpp"
 #include "nodes/adapters/mapping/mapping_template.hpp"
+#include "nodes/adapters/mapping/xml_lists.hpp"
 #include "nodes/tables/workbook.hpp"
 #include "schemas/text.hpp"
 
@@ -135,16 +136,11 @@ json_value inbound_content(const json_value& file, usual_format usual) {
   if (content == nullptr && usual == usual_format::json_records && defaults != nullptr) {
     // A system that takes XML over HTTP sends XML too.
     const auto* sent = defaults->find("content");
-    const auto name = sent != nullptr ? name_in(*sent) : std::string();
-    if (name == "xml" || name.starts_with("soap")) content = sent;
+    if (sent != nullptr && is_xml_content(*sent)) content = sent;
   }
   if (content == nullptr) return {};
   return formats::with_shorthand(
       defaults != nullptr ? formats::with_shorthand(*content, *defaults) : *content, inbound);
-}
-
-bool is_xml_format(const formats::format& format) {
-  return format.name() == "xml" || format.name().starts_with("soap");
 }
 
 result<message_decoder> message_decoder::open(std::shared_ptr<const inbound_mapping> rules,
@@ -266,10 +262,10 @@ result<message_decoder::path_list> message_decoder::split_strict_json(
 
 result<message_decoder::path_list> message_decoder::split_formatted(const std::string& body,
                                                                     const row_handler& take) const {
-  const bool is_xml = is_xml_format(*format_), is_envelope = has_whole_envelopes();
+  const bool is_xml = is_xml_content(format_->name()), is_envelope = has_whole_envelopes();
   std::size_t position = 0;
   return format_->read_records(body, records_pointer(), [&](json_value tree, std::size_t line) {
-    if (!tree.is_object()) tree = json_value().set(is_xml ? "#text" : "text", std::move(tree));
+    if (!tree.is_object()) tree = json_value().set("#text", std::move(tree));
     if (is_envelope) tree = without_security(std::move(tree));
     ++position;
     return take({{},

@@ -20,9 +20,6 @@ inline constexpr std::string_view xml_record_format = "xml";
 /// The "content" of a mapping's inbound messages, with its options; null if it names none.
 [[nodiscard]] json_value inbound_content(const json_value& file, usual_format usual);
 
-/// True for XML and SOAP, whose trees do not tell a list with one item from a single element.
-[[nodiscard]] bool is_xml_format(const formats::format& format);
-
 /// Strings trimmed and in NFC, like the cells of a table.
 [[nodiscard]] json_value with_clean_text(const json_value& value);
 

@@ -4,6 +4,7 @@
 
 #include "nodes/adapters/format/format.hpp"
 #include "nodes/adapters/mapping/mapping_rules.hpp"
+#include "nodes/adapters/mapping/xml_lists.hpp"
 #include "schemas/errors.hpp"
 
 namespace millrace::exchange {
@@ -35,9 +36,7 @@ result<formats::format_ptr> format_of_reply(const json_value& file, const json_v
     return formats::format_of(formats::with_shorthand(
         defaults != nullptr ? formats::with_shorthand(*own, *defaults) : *own, inbound));
   }
-  auto same = formats::format_of(content.is_null() ? json_value("json") : content);
-  if (!same || (*same)->name() == "xml" || (*same)->name().starts_with("soap")) return same;
-  return formats::format_of("json");
+  return formats::format_of(is_xml_content(content) ? content : json_value("json"));
 }
 
 class reply_writer {

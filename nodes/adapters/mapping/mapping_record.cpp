@@ -54,10 +54,8 @@ record_scope::record_scope(const json_value& file, const json_value& values_of_r
 
 bool record_scope::has_xml_documents() const {
   const auto* decode = file_.at("/inbound/decode");
-  return decode != nullptr && std::ranges::any_of(decode->members(), [](const auto& one) {
-           const auto name = one.value.is_object() ? one.value.text("format") : one.value.text();
-           return name == "xml" || name.starts_with("soap");
-         });
+  return decode != nullptr &&
+         std::ranges::any_of(decode->members(), is_xml_content, &json_value::member::value);
 }
 
 json_value record_scope::state(std::string_view kind, const std::string& id) {

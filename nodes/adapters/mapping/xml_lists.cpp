@@ -7,6 +7,11 @@
 
 namespace millrace {
 
+bool is_xml_content(const json_value& content) {
+  const auto name = content.is_object() ? content.text("format") : content.text();
+  return name == "xml" || name == "soap" || name == "soap12";
+}
+
 bool may_hold_empty_list(const json_value& parent) {
   const auto is_structured = [](const json_value::member& child) {
     return child.value.is_array() || (child.value.is_object() && !child.value.has("#text"));

@@ -8,6 +8,9 @@
 
 namespace millrace {
 
+/// True if a mapping's "content" is XML or SOAP.
+[[nodiscard]] bool is_xml_content(const json_value& content);
+
 /// Whether a missing element in `parent` stands for an empty list. It does not if `parent` has
 /// elements with children, because these may be the list under another name.
 [[nodiscard]] bool may_hold_empty_list(const json_value& parent);
