@@ -21,8 +21,8 @@ NIL = "{http://www.w3.org/2001/XMLSchema-instance}nil"
 
 
 def judge(*calls):
-    script = pathlib.Path(__file__).with_name("xml_judges.py")
-    return json.loads(subprocess.check_output(["/usr/bin/python3", "-B", script], input=json.dumps(calls).encode()))  # Debian's has the modules
+    command = ["/usr/bin/python3", "-B", pathlib.Path(__file__).with_name("xml_judges.py")]  # Debian's, which has the modules
+    return json.loads(subprocess.check_output(command, input=json.dumps(calls).encode()))
 
 
 def as_base64(data):
@@ -37,8 +37,13 @@ class Formats(unittest.TestCase):
         self.result = run("mapping", "try", folder / "mapping", folder / "sample")
         return [json.loads(line) for line in self.result.stdout.splitlines()]
 
+    def outcome(self, rule, data):
+        outcomes = self.attempt({"deliveries": {"*": {"path": ""} | rule}}, {"type": "t", "data": data})
+        self.assertEqual(len(outcomes), 1, self.result.stderr)
+        return outcomes[0]
+
     def deliver(self, rule, data):
-        (outcome,) = self.attempt({"deliveries": {"*": {"path": ""} | rule}}, {"type": "t", "data": data}) or [self.fail(self.result.stderr)]
+        outcome = self.outcome(rule, data)
         self.assertIn("body", outcome)
         return outcome["body"]
 
@@ -72,13 +77,14 @@ class Formats(unittest.TestCase):
         file = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())) / "private"
         file.write_text("private text")
         document = f'<!DOCTYPE a [<!ENTITY e SYSTEM "{file.as_uri()}">]><a>&e;</a>'
-        (outcome,) = self.attempt({"deliveries": {"*": {"path": "", "body": {"$from": "/data", "decode": "xml"}}}}, {"type": "t", "data": document})
+        outcome = self.outcome({"body": {"$from": "/data", "decode": "xml"}}, document)
         self.assertEqual(outcome["reason"], "mapping.bad_value: /data: Line 1: a DOCTYPE is not allowed; remove it.")
 
     def test_spyne_validates_both_versions_of_soap(self):
         token = {"wsse:UsernameToken": {"wsse:Username": "millrace", "wsse:Password": "p<&>w"}}
         parts = [{"@unit": "KG", "quantity": 1.5, "note": value} for value in HOSTILE] + [{"@unit": "EA", "quantity": "2", "note": None}]
-        for version, path in (("soap", ("faultcode",)), ("soap12", ("Code", "Value"))):
+        for version, path, wanted_codes in (("soap", ["faultcode"], ["Client.Lot", "Server.Lot", "Client.SchemaValidationError"]),
+                                            ("soap12", ["Code", "Value"], ["Sender", "Receiver"])):
             content = {"format": version, "namespace": "urn:lims", "namespaces": {"wsse": WSSE}}
             requests = [self.message(content, {"HoldLot": {"lot": lot, "part": parts}, "Header": {"wsse:Security": token}})
                         for lot in ("L&1", "Client", "Server")]
@@ -94,7 +100,7 @@ class Formats(unittest.TestCase):
                 for step in path:
                     code = code[step]
                 codes.append(code.partition(":")[2])
-            self.assertEqual(codes, ["Client.Lot", "Server.Lot", "Client.SchemaValidationError"] if version == "soap" else ["Sender", "Receiver"])
+            self.assertEqual(codes, wanted_codes)
 
     def test_csv(self):
         rows = [{"lot": value, "note; \"long\"": value[::-1]} for value in HOSTILE]
@@ -113,7 +119,8 @@ class Formats(unittest.TestCase):
         rows = [{"lot": "Größe €", "kg": 12.5}, {"lot": "007", "kg": -0.001}]
         self.assertEqual(list(struct.iter_unpack("8s2x9s2x", self.encode(content, rows))),
                          [(row["lot"].ljust(8).encode("cp1252"), b"%09d" % round(row["kg"] * 1000)) for row in rows])
-        self.assertEqual(self.decode(content, "".join(f"{row['lot']:10}{round(row['kg'] * 1000):09}\n" for row in rows).encode("cp1252")), rows)
+        theirs = "".join(f"{row['lot']:10}{round(row['kg'] * 1000):09}\n" for row in rows)
+        self.assertEqual(self.decode(content, theirs.encode("cp1252")), rows)
 
     def test_form(self):
         fields = {"lot": HOSTILE} | {value: [value, ""] for value in HOSTILE}
@@ -122,12 +129,14 @@ class Formats(unittest.TestCase):
 
     def test_a_decoded_value_is_converted_for_its_field(self):
         body = {name: {"$from": "/xml", "decode": "xml", "at": f"/R/{name}"} for name in ("material", "quantity", "unit")}
-        mapping = {"inbound": {"key": "{/id}", "rules": [{"commands": [{"kind": "batch", "id": "{/id}", "command": "receive", "body": body}]}]}}
+        command = {"kind": "batch", "id": "{/id}", "command": "receive", "body": body}
+        mapping = {"inbound": {"key": "{/id}", "rules": [{"commands": [command]}]}}
         (outcome,) = self.attempt(mapping, {"id": "L1", "xml": "<R><material>M</material><quantity>2.50</quantity><unit>kg</unit></R>"})
         self.assertEqual(outcome["commands"][0]["body"], {"material": "M", "quantity": "2.5", "unit": "KGM"})
 
     def test_a_wrong_option_is_named_when_the_mapping_is_loaded(self):
-        body = {"a": {"$encode": {"$from": "nowhere"}, "content": {"format": "csv", "seperator": ";"}}, "b": {"$from": "/a", "decode": "yaml"}}
+        body = {"a": {"$encode": {"$from": "nowhere"}, "content": {"format": "csv", "seperator": ";"}},
+                "b": {"$from": "/a", "decode": "yaml"}}
         self.assertEqual(self.attempt({"deliveries": {"*": {"path": "", "body": body}}}, {}), [])
         for place in ("a/content/seperator is not an option of csv", "a/$encode/$from must be", "b/decode must be one of json, xml"):
             self.assertIn("/deliveries/*/body/" + place, self.result.stderr)
