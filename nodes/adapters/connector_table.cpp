@@ -5,6 +5,7 @@
 #include "nodes/adapters/b2mml/b2mml_connector.hpp"
 #include "nodes/adapters/documents/documents_connector.hpp"
 #include "nodes/adapters/epcis/epcis_connector.hpp"
+#include "nodes/adapters/exchange/connector_over.hpp"
 #include "nodes/adapters/file/file_connector.hpp"
 #include "nodes/adapters/idoc/idoc_connector.hpp"
 #include "nodes/adapters/kafka/kafka_connector.hpp"
@@ -20,10 +21,23 @@
 #include "nodes/adapters/sql/sql_connector.hpp"
 #include "nodes/adapters/sql_feed/sql_feed_connector.hpp"
 #include "nodes/adapters/subscriptions/subscription.hpp"
+#include "nodes/adapters/subscriptions/transport_feed.hpp"
+#include "nodes/adapters/transport/transport_table.hpp"
 #include "nodes/adapters/tryton/tryton_connector.hpp"
 
 namespace millrace::connectors {
 namespace {
+
+std::vector<connector> with_transports(std::vector<connector> table) {
+  for (const auto& one : transports::all_transports()) {
+    if (!one.connector.empty()) {
+      table.push_back(exchange::connector_over(one.over, standard_documents()));
+      table.back().name = one.connector;
+    }
+    if (!one.feed.empty()) table.push_back(subscriptions::describe_over(one.over, one.feed));
+  }
+  return table;
+}
 
 /// A custom connector replaces a built-in one of its name, which a later release may have added.
 std::vector<connector> with_custom_connectors(std::vector<connector> table) {
@@ -39,7 +53,7 @@ std::vector<connector> with_custom_connectors(std::vector<connector> table) {
 [[gnu::weak]] std::vector<connector> custom_connectors() { return {}; }
 
 std::span<const connector> all_connectors() {
-  static const auto table = with_custom_connectors({
+  static const auto table = with_custom_connectors(with_transports({
       tryton_connector(),
       idoc_connector(),
       b2mml_connector(),
@@ -57,7 +71,7 @@ std::span<const connector> all_connectors() {
       webhook_connector(),
       mqtt_feed_connector(),
       email_connector(),
-  });
+  }));
   return table;
 }
 
@@ -74,6 +88,8 @@ const feed_connector* find_feed(std::string_view connector_name) {
                                                      {"webhook", webhook_feed()},
                                                      {"mqtt_feed", mqtt_topic_feed()},
                                                      {"email", email_feed()}};
+    for (const auto& one : transports::all_transports())
+      if (!one.feed.empty()) feeds.emplace(one.feed, subscriptions::feed_over_transport(one.over));
     for (const auto& custom : custom_connectors()) feeds.erase(custom.name);
     return feeds;
   }();

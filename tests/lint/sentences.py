@@ -15,8 +15,8 @@ SEARCH = re.compile(r'\.(?:starts_with|ends_with|r?find|contains|startsWith|ends
 WORDS = re.compile(r"[A-Za-z]{2,} +\(?[A-Za-z]{2,}")
 PARSERS = {
     "nodes/client/api_session.cpp": "libcurl's messages",
-    "nodes/adapters/rest/rest_message.cpp": "other systems' error texts",
-    "nodes/adapters/rest/web_page.hpp": "the start of an HTML page",
+    "nodes/adapters/exchange/verdicts.cpp": "other systems' error texts",
+    "nodes/adapters/exchange/web_page.hpp": "the start of an HTML page",
     "nodes/adapters/sql/database.hpp": "libpq's messages",
     "nodes/adapters/tryton/session.cpp": "Tryton's message for a deleted record",
     "nodes/gateway/domain/read_group.cpp": "the errors of released nodes",

@@ -10,6 +10,7 @@
 #include "nodes/adapters/kit/named_secrets.hpp"
 #include "nodes/adapters/mapping/delivery_rules.hpp"
 #include "nodes/adapters/mapping/mapping_rules.hpp"
+#include "nodes/adapters/mapping/request_members.hpp"
 #include "schemas/model.hpp"
 
 namespace millrace::authoring {
@@ -33,8 +34,8 @@ struct pointer_end {
 };
 
 pointer_end follow_pointer(const example_view& view, std::string_view pointer) {
-  static const auto context =
-      *json_value::parse(R"({"millrace": {"plant": "", "reference": "", "short_reference": ""}})");
+  static const auto context = *json_value::parse(
+      R"({"millrace": {"plant": "", "reference": "", "short_reference": "", "ticket": ""}})");
   const bool in_item = pointer.starts_with('@');
   pointer_end end{in_item                             ? view.item
                   : pointer.starts_with("/millrace/") ? &context
@@ -62,13 +63,20 @@ bool is_often_absent(const example_view& view, const std::string& pointer) {
 
 class delivery_reviewer {
  public:
-  explicit delivery_reviewer(std::vector<finding>& findings) : findings_(findings) {}
+  delivery_reviewer(const json_value& file, std::vector<finding>& findings)
+      : findings_(findings), has_login_(file.has("login")) {}
 
   void rule(const std::string& at, const json_value& node, const example_views& views) {
     if (node.has("each")) return;  // the form of its items is unknown
     pattern(at + "/path", node.text("path"), views);
     if (const auto* content = node.find("body")) body(at + "/body", *content, views);
-    if (const auto* lookup = node.find("lookup")) rule(at + "/lookup", *lookup, views);
+    if (const auto* list = node.find("parameters")) body(at + "/parameters", *list, views);
+    for (const std::string name : {"lookup", "result"})
+      if (const auto* request = node.find(name)) rule(at + '/' + name, *request, views);
+    if (const auto* ticket = node.find("ticket")) text(at + "/ticket", *ticket, views);
+    if (const auto* headers = node.find("headers"))
+      for (const auto& [name, value] : headers->members())
+        text(at + "/headers/" + name, value, views);
     if (const auto* when = node.find("when"); when != nullptr && !when->has("$lua"))
       for (const auto& one : when->members()) pointer(at + "/when", one.key, views, true);
     const auto* list = node.find("requests");
@@ -80,6 +88,10 @@ class delivery_reviewer {
   }
 
  private:
+  void text(const std::string& at, const json_value& node, const example_views& views) {
+    node.is_string() ? pattern(at, node.text(), views) : body(at, node, views);
+  }
+
   void missing(const std::string& at, const example_view& view, const std::string& pointer) {
     const auto end = follow_pointer(view, pointer);
     std::string names;
@@ -97,6 +109,7 @@ class delivery_reviewer {
     // Loading has checked the request's name, and the form of its response is unknown.
     if (has_responses_ && (text.starts_with("/responses/") || text.starts_with("/documents/")))
       return;
+    if (text.starts_with(secrets_pointer) || (has_login_ && text.starts_with("/login/"))) return;
     const auto lacks = [&](const example_view& view) { return !follow_pointer(view, text).exists; };
     const auto first = std::ranges::find_if(views, lacks);
     if (first != views.end() && (!may_be_absent || std::ranges::all_of(views, lacks)))
@@ -153,6 +166,7 @@ class delivery_reviewer {
   }
 
   std::vector<finding>& findings_;
+  bool has_login_;
   bool has_responses_ = false;
 };
 
@@ -199,13 +213,14 @@ void review_lifts(const json_value& file, std::vector<finding>& findings) {
 }
 
 /// The rules read the lots that Millrace asks for, so their form is known.
-void review_block_reading(const json_value& rule, std::vector<finding>& findings) {
+void review_block_reading(const json_value& file, const json_value& rule,
+                          std::vector<finding>& findings) {
   const auto lot = json_value::make_object({{"batch", ""}, {"erp_batch", ""}, {"material", ""}});
   const delivery_type type{
       "read_blocks",
       {},
       rule.has("match") ? json_value::make_object({{"lots", json_value::make_array({lot})}}) : lot};
-  delivery_reviewer(findings).rule("/read_blocks", rule, {{&type}});
+  delivery_reviewer(file, findings).rule("/read_blocks", rule, {{&type}});
 }
 
 void review_deliveries(const json_value& file, System receiver, std::vector<finding>& findings) {
@@ -213,7 +228,7 @@ void review_deliveries(const json_value& file, System receiver, std::vector<find
   example_views others, inheriting;
   for (const auto& type : delivery_types())
     if (type.is_sent_to(receiver) && !rules.has(type.name)) others.push_back({&type});
-  delivery_reviewer reviewer(findings);
+  delivery_reviewer reviewer(file, findings);
   for (const auto& [name, entry] : rules.members()) {
     const auto* type = find_delivery_type(name);
     if (type == nullptr && name != "*")
@@ -243,7 +258,8 @@ void review_deliveries(const json_value& file, System receiver, std::vector<find
                             R"(. Map each, or give it the rule {"ignore": "REASON"}.)"});
   review_reversals(file, receiver, findings);
   review_lifts(file, findings);
-  if (const auto* reading = file.find("read_blocks")) review_block_reading(*reading, findings);
+  if (const auto* reading = file.find("read_blocks"))
+    review_block_reading(file, *reading, findings);
 }
 
 void review_fields(const std::string& at, const json_value& node, const reflection::Object& table,
@@ -296,8 +312,8 @@ std::vector<finding> review_mapping(const mapping& map, System receiver) {
   if (map.file().has("deliveries")) review_deliveries(map.file(), receiver, findings);
   if (const auto* query = map.file().at("/inbound/poll/body")) {
     const delivery_type first_page{"The first page", {}, json_value::make_object({{"cursor", ""}})};
-    delivery_reviewer(findings).rule("/inbound/poll", json_value::make_object({{"body", *query}}),
-                                     {{&first_page}});
+    delivery_reviewer(map.file(), findings)
+        .rule("/inbound/poll", json_value::make_object({{"body", *query}}), {{&first_page}});
   }
   if (map.file().has("events"))
     findings.push_back({"/events",
@@ -312,7 +328,8 @@ std::vector<finding> review_mapping(const mapping& map, System receiver) {
         {at, map.file().at(at)->text().find(connectors::hidden_secret) != std::string::npos
                  ? "An export has left out this credential, so [secret] would be used in its place."
                  : "This looks like a credential. A mapping is journaled, and every client of the "
-                   "plant can read it. Use a secret setting, such as password or secret_headers."});
+                   "plant can read it. Use $secret, or a secret setting such as password or "
+                   "secret_headers."});
   return findings;
 }
 

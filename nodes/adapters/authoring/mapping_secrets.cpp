@@ -103,14 +103,18 @@ json_value with_masked_lua(const json_value& node, secret_list& values) {
 
 json_value masked_leaf(const leaf_place& at, const json_value& leaf, secret_list& values) {
   static const std::set<std::string> template_options{
-      "$from", "$const", "$each", "or", "as", "table", "format", "pad", "escape", "max_length"};
+      "$from", "$const", "$each",      "$secret", "or",        "as",     "table", "format",
+      "pad",   "escape", "max_length", "content", "namespace", "decode", "at"};
   const auto text = leaf.text();
   if (text.empty() || leaf.is_bool() || template_options.contains(at.key)) return leaf;
+  if (at.pointer == "/login/token") return leaf;  // a pointer into the response
   const bool is_lua = holds_lua(at.key);
+  const bool is_pattern =
+      at.key == "$text" || at.pointer.ends_with("/headers" + pointer_step(at.key));
   const bool is_literal = is_lua ? text.find_first_of("\"'") != std::string::npos ||
                                        text.find("[[") != std::string::npos ||
                                        text.find("[=") != std::string::npos
-                                 : at.key != "$text" || text.find('{') == std::string::npos;
+                                 : !is_pattern || text.find('{') == std::string::npos;
   if (at.is_secret && is_literal) {
     values.push_back(text);
     return hidden_secret;

@@ -6,6 +6,7 @@
 #include "nodes/adapters/kit/unread_parts.hpp"
 #include "nodes/adapters/mapping/delivery_rules.hpp"
 #include "nodes/adapters/mapping/mapping_requests.hpp"
+#include "nodes/adapters/mapping/request_details.hpp"
 #include "nodes/adapters/mapping/script_allowance.hpp"
 #include "nodes/adapters/rest/rest_blocks.hpp"
 #include "nodes/adapters/rest/rest_input.hpp"
@@ -21,9 +22,24 @@ bool is_delivery_envelope(const json_value& value) {
 
 json_value shown_request(const auto& request) {
   auto out = json_value::make_object({{"method", request.method}, {"path", request.path}});
+  if (auto headers = shown_headers(request.details.get()); !headers.is_null())
+    out.set("headers", std::move(headers));
   if (request.body.empty()) return out;
+  const bool is_json =
+      !request.details || !request.details->format || request.details->format->name() == "json";
   const auto body = json_value::parse('[' + request.body + ']', 128);
-  return out.set("body", body ? body->items().front() : json_value(request.body));
+  return out.set("body", is_json && body ? body->items().front() : json_value(request.body));
+}
+
+/// The request for a late result, with the sample's "ticket". Null if the rule has none.
+json_value shown_result(const json_value& file, const json_value& envelope,
+                        const mapping_context& context) {
+  const auto request = render_result(file, envelope, context,
+                                     envelope.has("ticket") ? envelope.text("ticket") : "TICKET");
+  if (request) return shown_request(*request);
+  if (request.error().code == "mapping.no_delivery") return {};
+  return json_value::make_object(
+      {{"reason", request.error().code + ": " + request.error().detail}});
 }
 
 json_value shown_outcome(const result<mapped_request>& request) {
@@ -33,6 +49,8 @@ json_value shown_outcome(const result<mapped_request>& request) {
     return json_value::make_object(
         {{"status", "rejected"}, {"reason", request.error().code + ": " + request.error().detail}});
   auto out = shown_request(*request).set("status", "mapped");
+  if (const auto& ticket = details_of(*request).late.ticket; !ticket.empty())
+    out.set("ticket", ticket);
   return request->lookup.method.empty() ? out : out.set("lookup", shown_request(request->lookup));
 }
 
@@ -172,6 +190,14 @@ result<std::unique_ptr<connectors::input>> open_trial_input(const mapping& map, 
   return files->open_input(context);
 }
 
+/// Null unless `value` is an XML document.
+json_value xml_tree_of(const json_value* value) {
+  if (value == nullptr || !value->text().starts_with('<')) return {};
+  const auto xml = formats::format_of("xml");
+  const auto tree = xml ? (*xml)->decode_field(value->text()) : xml.error();
+  return tree ? *tree : json_value();
+}
+
 void compare_values(const std::string& at, const json_value* before, const json_value* after,
                     json_value::array& out) {
   const bool has_both = before != nullptr && after != nullptr;
@@ -186,6 +212,12 @@ void compare_values(const std::string& at, const json_value* before, const json_
       compare_values(at + step, before->at(step), after->at(step), out);
     }
   } else if (!has_both || *before != *after) {
+    // A tree lacks namespaces and the order of elements, so only the whole texts show such a
+    // change.
+    const auto old_tree = xml_tree_of(before), new_tree = xml_tree_of(after);
+    const auto count = out.size();
+    if (!old_tree.is_null() && !new_tree.is_null()) compare_values(at, &old_tree, &new_tree, out);
+    if (out.size() > count) return;
     out.push_back(json_value::make_object({{"pointer", at}}));
     if (before != nullptr) out.back().set("before", *before);
     if (after != nullptr) out.back().set("after", *after);
@@ -202,6 +234,13 @@ json_value try_delivery(const mapping& map, const json_value& envelope,
   auto out = rule->node->has("requests")
                  ? shown_requests(map.file(), *rule->node, envelope, context)
                  : shown_outcome(render_request(map.file(), *rule->node, envelope, render));
+  if (const auto asked = out.text("status") == "mapped"
+                             ? shown_result(map.file(), envelope, context)
+                             : json_value();
+      asked.has("reason"))
+    out.set("status", "rejected").set("reason", "result: " + asked.text("reason"));
+  else if (!asked.is_null())
+    out.set("result", asked);
   if (!map.file().has("read_blocks") || envelope.text("type") != hold_place_type ||
       !envelope.has("data") || out.text("status") != "mapped")
     return out;

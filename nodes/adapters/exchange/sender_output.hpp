@@ -23,6 +23,10 @@ struct output_preset {
       judge = {};
 };
 
+/// Error: config.invalid if the mapping's `file` needs what the transport cannot do.
+[[nodiscard]] result<void> check_transport_fits(const transports::transport& over,
+                                                const json_value& file);
+
 /// The settings that the output reads besides `mapping`, `mapping_secrets` and `timeout_ms`.
 [[nodiscard]] std::vector<connectors::setting> output_settings(const transports::transport& over);
 

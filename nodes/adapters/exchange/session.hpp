@@ -25,13 +25,17 @@ class logon;
 /// of their sessions.
 class session {
  public:
-  /// Contacts nobody. The logon gets a sender of its own from `open`. Error: config.invalid if the
+  /// Contacts nobody. The logout gets a sender of its own from `open`. Error: config.invalid if the
   /// mapping reads a secret that the endpoint does not list.
   [[nodiscard]] static result<std::shared_ptr<session>> open(
       const connectors::endpoint_context& endpoint, std::shared_ptr<const mapping> map,
       const sender_opener& open);
   /// For a mapping that has neither secrets nor a logon.
   explicit session(std::shared_ptr<const mapping> map);
+  /// The last session of a logon sends its "logout", which blocks for at most two seconds.
+  ~session();
+  session(const session&) = delete;
+  session& operator=(const session&) = delete;
 
   [[nodiscard]] const mapping& map() const { return *map_; }
 
@@ -58,13 +62,20 @@ class session {
             const credentials_ptr& used);
 
  private:
+  /// The error is auth.invalid if the system has refused the logon.
+  [[nodiscard]] result<credentials_ptr> log_on(transports::sender& through, long timeout_ms) const;
+  /// Returns what has gone wrong.
+  std::string log_off(const credentials_ptr& used, long timeout_ms) const;
+
   std::shared_ptr<const mapping> map_;
   credentials_ptr secrets_;
-  std::shared_ptr<logon> logon_;  // null without a "login"
+  std::shared_ptr<logon> logon_;  // null without a "login", as is the sender
+  std::unique_ptr<transports::sender> own_sender_;
+  std::string plant_;
 };
 
 /// Adds a request and its response to the thread's transcript.
-void note_exchange(const mapped_request& request, const transports::response& response,
+void note_exchange(mapped_request request, transports::response response,
                    bool sends_envelope = false);
 
 /// Declares `mapping_secrets`.

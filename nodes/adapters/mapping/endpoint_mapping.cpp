@@ -4,6 +4,7 @@
 #include "nodes/adapters/mapping/lift_guard.hpp"
 #include "nodes/adapters/mapping/mapped_attempt.hpp"
 #include "nodes/adapters/mapping/mapping_rules.hpp"
+#include "nodes/adapters/mapping/request_members.hpp"
 
 namespace millrace::connectors {
 
@@ -66,7 +67,10 @@ result<mapped_request> endpoint_mapping::preview(const attempt& a) {
   std::unique_lock lock(mutex_);
   auto name = zone_;
   lock.unlock();
-  return request_of(schema_model::built_in(), a, *outbound_, std::move(name));
+  auto out = request_of(schema_model::built_in(), a, *outbound_, std::move(name));
+  if (!out || !out->details) return out;
+  return error{"mapping.no_delivery", "this connector sends plain JSON, and cannot use " +
+                                          member_of_level_7(outbound_->file())};
 }
 
 }  // namespace millrace::connectors

@@ -8,6 +8,9 @@
 
 #include "nodes/adapters/format/format.hpp"
 #include "nodes/adapters/mapping/mapping_requests.hpp"
+#include "nodes/adapters/mapping/mapping_settle.hpp"
+#include "nodes/adapters/mapping/request_check.hpp"
+#include "nodes/adapters/mapping/request_members.hpp"
 #include "schemas/model.hpp"
 #include "schemas/time_zone.hpp"
 
@@ -22,14 +25,14 @@ std::string public_commands_of(const kind_model& kind) {
 }
 
 /// Collects everything that is wrong with a mapping document.
-class mapping_checker {
+class mapping_checker final : public template_checker {
  public:
   explicit mapping_checker(const json_value& document) : document_(document) {}
 
   mapping_report run() {
     only(document_, "",
          {"mapping", "version", "description", "constants", "tables", "script", "time_zone",
-          "defaults", "deliveries", "read_blocks", "inbound", "events"});
+          "login", "defaults", "deliveries", "read_blocks", "inbound", "events"});
     if (document_.text("mapping").empty()) found("/mapping", "the mapping needs a name");
     const auto* version = document_.find("version");
     if (version == nullptr || !version->is_number() || version->integer() < 1)
@@ -39,10 +42,14 @@ class mapping_checker {
     if (const auto* code = document_.find("script")) script("/script", *code);
     if (document_.has("time_zone") && !is_time_zone(document_.text("time_zone")))
       found("/time_zone", "must be an IANA time zone");
+    if (const auto* login = document_.find("login")) requests_.login("/login", *login);
     if (const auto* defaults = document_.find("defaults")) {
       only(*defaults, "/defaults",
            {"document", "document_optional", "error", "on_202", "on_html", "retry_on", "lookup",
-            "not_found"});
+            "not_found"},
+           {format_members, outcome_members, late_members});
+      requests_.formats("/defaults", *defaults);
+      requests_.late_result("/defaults", *defaults);
       if (const auto* absence = defaults->find("not_found");
           absence != nullptr && absence->members().empty())
         found("/defaults/not_found", "must be a condition that a response without a result meets");
@@ -57,6 +64,7 @@ class mapping_checker {
       found("/deliveries", "must be an object with at least one delivery type");
     if (deliveries != nullptr)
       for (const auto& [type, one] : deliveries->members()) rules("/deliveries/" + type, one);
+    requests_.enter_rule(nullptr);
     blocks_can_end();
     const bool for_deliveries = uses_time_zone_;
     if (const auto* section = document_.find("read_blocks")) read_blocks("/read_blocks", *section);
@@ -92,10 +100,19 @@ class mapping_checker {
     }
   }
 
+  void only(const json_value& node, const std::string& at, word_list allowed,
+            name_groups groups) override {
+    for (const auto& one : node.members()) {
+      const auto has_it = [&](const auto& names) {
+        return std::ranges::find(names, one.key) != names.end();
+      };
+      if (!has_it(allowed) && std::ranges::none_of(groups, has_it))
+        found(at + '/' + one.key, "unknown member");
+    }
+  }
+
   void only(const json_value& node, const std::string& at, word_list allowed) {
-    for (const auto& [key, value] : node.members())
-      if (std::find(allowed.begin(), allowed.end(), key) == allowed.end())
-        found(at + '/' + key, "unknown member");
+    only(node, at, allowed, {});
   }
 
   void one_of(const json_value& node, const std::string& at, const char* name, word_list choices) {
@@ -132,7 +149,9 @@ class mapping_checker {
         found(at + '/' + std::string(name), "must be a list of strings");
   }
 
-  void path(const std::string& at, const json_value* node, bool in_each = false) {
+  void path(const std::string& at, const json_value* node) { path(at, node, false); }
+
+  void path(const std::string& at, const json_value* node, bool in_each) override {
     if (node == nullptr || !node->is_string()) return found(at, "must be a string");
     const auto value = node->text();
     if (!value.empty() && value[0] != '/' && value[0] != '?')
@@ -140,7 +159,25 @@ class mapping_checker {
     if (!std::ranges::all_of(value,
                              [](unsigned char c) { return c > 0x20 && c < 0x7f && c != '#'; }))
       found(at, "must be ASCII without '#' or control characters; write a blank as %20");
-    text(at, value, in_each);
+    pattern_or_template(at, *node, in_each, true);
+  }
+
+  void sent_body(const std::string& at, const json_value& node, bool in_each) override {
+    is_sent_ = true;
+    body(at, node, in_each);
+    is_sent_ = false;
+  }
+
+  void pattern_or_template(const std::string& at, const json_value& node, bool in_each,
+                           bool is_sent) override {
+    is_sent_ = is_sent;
+    node.is_string() ? text(at, node.text(), in_each) : body(at, node, in_each);
+    is_sent_ = false;
+  }
+
+  void secret(const std::string& at) {
+    if (!is_sent_)
+      found(at, "reads a secret, which only a request's path, headers, body and parameters may do");
   }
 
   void response(const std::string& at, const json_value& node) {
@@ -148,13 +185,15 @@ class mapping_checker {
     one_of(node, at, "document_optional", {"true", "false"});
     one_of(node, at, "on_202", {"booked", "wait"});
     string_lists(node, at, {"retry_on"});
+    requests_.outcomes(at, node);
     const auto* lookup = node.find("lookup");
     if (lookup == nullptr || lookup->is_null()) return;
-    only(*lookup, at + "/lookup", {"path", "body", "document"});
-    path(at + "/lookup/path", lookup->find("path"));
+    only(*lookup, at + "/lookup", {"path", "body", "document", "booked", "rejected", "reason"},
+         {format_members, statement_members});
+    requests_.target(at + "/lookup", *lookup);
+    requests_.outcomes(at + "/lookup", *lookup);
     if (!lookup->text("document").starts_with('/'))
       found(at + "/lookup/document", "must be a JSON pointer");
-    if (const auto* query = lookup->find("body")) body(at + "/lookup/body", *query, false);
   }
 
   void rules(const std::string& at, const json_value& node) {
@@ -181,26 +220,28 @@ class mapping_checker {
         found(at + "/ignore", "must be a reason, in a rule without a request");
       return;
     }
+    requests_.enter_rule(&node);
+    requests_.late_result(at, node);
     if (const auto* list = node.find("requests")) {
-      only(node, at, {"description", "when", "requests"});
+      only(node, at, {"description", "when", "requests", "lookup"},
+           {format_members, outcome_members, late_members});
+      requests_.formats(at, node);
+      requests_.transaction(at, node);
+      response(at, node);
       return requests(at + "/requests", *list);
     }
     only(node, at,
          {"when", "method", "path", "body", "description", "document", "document_optional", "error",
-          "on_202", "retry_on", "lookup"});
+          "on_202", "retry_on", "lookup"},
+         {format_members, outcome_members, late_members, statement_members});
     one_of(node, at, "method", {"POST", "PUT", "PATCH", "DELETE"});
     request(at, node);
   }
 
   void request(const std::string& at, const json_value& node) {
-    path(at + "/path", node.find("path"), node.has("each"));
+    requests_.target(at, node);
     response(at, node);
-    if (node.text("method") == "GET") {
-      if (node.has("body")) found(at + "/body", "is not allowed in a GET");
-      return;
-    }
-    if (!node.has("body")) return found(at + "/body", "is missing");
-    body(at + "/body", *node.find("body"), node.has("each"));
+    if (node.text("method") != "GET" && !node.has("sql")) required(node, at, {"body"});
   }
 
   void requests(const std::string& at, const json_value& list) {
@@ -210,7 +251,8 @@ class mapping_checker {
     std::size_t count = 0;
     for (const auto& [here, one] : entries(at, &list)) {
       listed_request(here, *one);
-      if (++count < list.items().size() && may_book_twice(document_, *one))
+      // Statements are one transaction, so a failure leaves none of them done.
+      if (++count < list.items().size() && !one->has("sql") && may_book_twice(document_, *one))
         found(here,
               "would be sent again if a later request fails. Give it a \"lookup\" or a \"when\" "
               "that reads an earlier response, or set \"repeatable\" if a repeat does no harm");
@@ -235,16 +277,18 @@ class mapping_checker {
     if (is_search(node)) {
       only(node, at,
            {"name", "description", "when", "search", "method", "path", "body", "document", "error",
-            "retry_on", "on_empty"});
+            "retry_on", "on_empty", "rejected", "reason"},
+           {format_members, statement_members});
       one_of(node, at, "on_empty", {"reject", "wait", "continue"});
       if (node.text("document").empty()) found(at + "/document", "must point to what is searched");
     } else {
       only(node, at,
            {"name", "description", "when", "search", "method", "path", "body", "document",
-            "document_optional", "error", "on_202", "retry_on", "lookup", "repeatable", "each"});
+            "document_optional", "error", "on_202", "retry_on", "lookup", "repeatable", "each"},
+           {format_members, outcome_members, statement_members});
       if (const auto* list = node.find("each")) {
         pointer(at + "/each", *list, false);
-        if (node.text("repeatable") != "true" || node.has("lookup"))
+        if (!node.has("sql") && (node.text("repeatable") != "true" || node.has("lookup")))
           found(at + "/each", "needs a request that is \"repeatable\", and has no \"lookup\"");
       }
       one_of(node, at, "repeatable", {"true", "false"});
@@ -267,7 +311,7 @@ class mapping_checker {
     const auto name = text.substr(start, text.find('/', start) - start);
     const auto* source = earlier_request(name);
     if (source == nullptr) return found(at, "\"" + name + "\" is not an earlier request");
-    if (is_response && source->at("/lookup/path") != nullptr)
+    if (is_response && has_lookup(*source))
       found(at, "\"" + name +
                     "\" has no response if its lookup finds the booking; read /documents/" + name);
     if (!is_response && source->text("document").empty())
@@ -276,11 +320,11 @@ class mapping_checker {
 
   void read_blocks(const std::string& at, const json_value& node) {
     only(node, at,
-         {"description", "path", "body", "error", "records", "match", "blocked", "on_missing"});
+         {"description", "path", "body", "error", "records", "match", "blocked", "on_missing"},
+         {format_members});
     if (!sends_type(document_, hold_place_type))
       found(at, "needs a rule that sends " + std::string(hold_place_type));
-    path(at + "/path", node.find("path"));
-    if (const auto* query = node.find("body")) body(at + "/body", *query, false);
+    requests_.target(at, node);
     plain_pointers(node, at, {"error", "records"});
     one_of(node, at, "on_missing", {"lapse", "intact"});
     const auto* blocked = node.find("blocked");
@@ -317,10 +361,13 @@ class mapping_checker {
 
   void events(const std::string& at, const json_value* list) {
     for (const auto& [here, one] : entries(at, list)) {
-      only(
-          *one, here,
-          {"description", "types", "snapshot", "when", "latest", "once", "resets", "method", "path",
-           "body", "document", "document_optional", "error", "on_202", "retry_on", "lookup"});
+      only(*one, here,
+           {"description", "types", "snapshot", "when", "latest", "once", "resets", "method",
+            "path", "body", "document", "document_optional", "error", "on_202", "retry_on",
+            "lookup", "booked", "rejected", "reason"},
+           {format_members});
+      requests_.enter_rule(one);
+      requests_.formats(here, *one);
       response(here, *one);
       texts(*one, here, {"once", "resets"}, false);
       if (!one->has("snapshot")) required(*one, here, {"types"});
@@ -332,36 +379,56 @@ class mapping_checker {
       one_of(*one, here, "method", {"POST", "PUT", "PATCH", "DELETE"});
       condition(here + "/when", one->find("when"), false);
       if (one->has("path")) path(here + "/path", one->find("path"));
-      if (const auto* content = one->find("body")) body(here + "/body", *content, false);
+      if (const auto* content = one->find("body")) sent_body(here + "/body", *content, false);
     }
   }
 
   void inbound(const std::string& at, const json_value& node) {
-    only(node, at, {"records", "key", "own_reference", "poll", "rules"});
+    only(node, at,
+         {"records", "key", "own_reference", "poll", "rules", "content", "namespace", "action",
+          "decode", "response"});
+    requests_.formats(at, node);
+    if (const auto* reply = node.find("response")) body(at + "/response", *reply, false);
     plain_pointers(node, at, {"records", "own_reference"});
     texts(node, at, {"key"}, false);
     if (const auto* polling = node.find("poll")) poll(at + "/poll", *polling);
     for (const auto& [here, one] : entries(at + "/rules", node.find("rules"))) {
-      only(*one, here, {"description", "when", "ignore", "subject", "version", "commands"});
+      only(*one, here,
+           {"description", "when", "ignore", "subject", "version", "commands", "settle"});
+      const auto* settle = one->find("settle");
+      if (settle != nullptr) {
+        check_settle(here + "/settle", *settle, findings_);
+        texts(*settle, here + "/settle", {"reference", "outcome", "document", "reason"},
+              settle->has("each"));
+      }
       condition(here + "/when", one->find("when"), false);
       texts(*one, here, {"subject", "version"}, false);
       if (one->has("subject") || one->has("version")) required(*one, here, {"subject", "version"});
-      if (!one->has("ignore"))
-        commands(here + "/commands", one->find("commands"), false);
-      else if (!one->find("ignore")->is_string() || one->has("commands"))
+      if (!one->has("ignore")) {
+        if (settle == nullptr || one->has("commands"))
+          commands(here + "/commands", one->find("commands"), false);
+      } else if (!one->find("ignore")->is_string() || one->has("commands") || settle != nullptr) {
         found(here + "/ignore", "must be a reason, in a rule without commands");
+      }
     }
   }
 
   void poll(const std::string& at, const json_value& node) {
     only(node, at,
          {"path", "start", "cursor", "response_cursor", "overlap", "next_link", "next_path",
-          "page_size", "body", "next_body", "error"});
-    path(at + "/path", node.find("path"));
+          "page_size", "body", "next_body", "error", "acknowledge"},
+         {format_members, statement_members});
+    requests_.enter_rule(document_.find("inbound"));
+    requests_.target(at, node);
+    if (const auto* statement = node.find("acknowledge")) {
+      required(node, at, {"sql"});
+      only(*statement, at + "/acknowledge", {}, {statement_members});
+      required(*statement, at + "/acknowledge", {"sql"});
+      if (statement->has("sql")) requests_.target(at + "/acknowledge", *statement);
+    }
     if (node.has("next_path")) path(at + "/next_path", node.find("next_path"));
     plain_pointers(node, at, {"cursor", "response_cursor", "next_link", "error"});
-    for (const std::string name : {"body", "next_body"})
-      if (const auto* content = node.find(name)) body(at + '/' + name, *content, false);
+    if (const auto* content = node.find("next_body")) sent_body(at + "/next_body", *content, false);
     if (node.has("next_body")) required(node, at, {"body"});
     if (const auto* position = node.find("cursor"); position != nullptr && position->is_object())
       body(at + "/cursor", *position, false);
@@ -398,7 +465,7 @@ class mapping_checker {
     }
   }
 
-  void condition(const std::string& at, const json_value* node, bool in_each) {
+  void condition(const std::string& at, const json_value* node, bool in_each) override {
     if (node == nullptr) return;
     if (!node->is_object()) return found(at, "must be an object");
     if (node->has("$lua")) return body(at, *node, in_each);
@@ -427,7 +494,7 @@ class mapping_checker {
       found(at, std::move(problem));
   }
 
-  void found(std::string at, std::string what) {
+  void found(std::string at, std::string what) override {
     findings_.push_back({std::move(at), std::move(what)});
   }
 
@@ -436,6 +503,7 @@ class mapping_checker {
       return found(at, "must be a JSON pointer");
     if (!in_each && value.text().starts_with('@'))
       found(at, "'@' has a meaning inside \"$each\" only");
+    if (value.text().starts_with(secrets_pointer)) secret(at);
     response_pointer(at, value.text());
   }
 
@@ -485,6 +553,12 @@ class mapping_checker {
       return script(at + "/$lua", *node.find("$lua"));
     }
     if (what == "$from") return from(at, node, in_each);
+    if (what == "$secret") {
+      only(node, at, {"$secret"});
+      if (!node.find("$secret")->is_string() || node.text("$secret").empty())
+        found(at + "/$secret", "must be the name of a secret");
+      return secret(at + "/$secret");
+    }
     if (what == "$const") {
       only(node, at, {"$const"});
       return named(at + "/$const", "constants", *node.find("$const"));
@@ -516,7 +590,9 @@ class mapping_checker {
   const json_value& document_;
   std::vector<finding> findings_;
   std::optional<std::span<const json_value>> earlier_requests_;  // while in a list of requests
+  request_checker requests_{document_, *this};
   bool uses_time_zone_ = false;
+  bool is_sent_ = false;  // the current template is a part of a request
 };
 
 }  // namespace

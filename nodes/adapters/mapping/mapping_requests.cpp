@@ -49,6 +49,10 @@ bool is_search(const json_value& request) {
   return request.text("search") == "true" || request.text("method") == "GET";
 }
 
+bool has_lookup(const json_value& request) {
+  return request.has("lookup") && !request.find("lookup")->is_null();
+}
+
 bool depends_on_responses(const json_value& file, const json_value& request) {
   const auto* when = request.find("when");
   if (when == nullptr) return false;
@@ -58,13 +62,14 @@ bool depends_on_responses(const json_value& file, const json_value& request) {
 }
 
 bool may_book_twice(const json_value& file, const json_value& request) {
-  return !is_search(request) && request.at("/lookup/path") == nullptr &&
-         request.text("repeatable") != "true" && !depends_on_responses(file, request);
+  return !is_search(request) && !has_lookup(request) && request.text("repeatable") != "true" &&
+         !depends_on_responses(file, request);
 }
 
 request_list::request_list(const json_value& file, const json_value& rule, json_value envelope,
                            const mapping_context& context)
     : file_(file),
+      rule_(rule),
       requests_(rule.find("requests")->items()),
       context_(context_for(envelope, context)),
       message_(std::move(envelope)) {
@@ -89,7 +94,7 @@ result<std::vector<mapped_request>> request_list::render(const json_value& reque
     for (const auto& item : list->items()) items.push_back(&item);
   }
   for (const auto* item : items) {
-    auto one = render_request(file_, request, message_, renderer, item);
+    auto one = render_request(file_, request, message_, renderer, item, &rule_);
     if (!one) return named(one.error());
     out.push_back(*std::move(one));
   }
@@ -107,7 +112,8 @@ std::size_t request_list::ambiguous_results(const json_value& search) const {
   const auto list = list_found_by(search, message_);
   const auto uses_first = [&](const json_value& request) {
     auto sent = json_value::make_object({{"path", request.text("path")}});
-    if (const auto* body = request.find("body")) sent.set("body", *body);
+    for (const auto* name : {"body", "headers", "parameters"})
+      if (const auto* part = request.find(name)) sent.set(name, *part);
     return reads_pointer(file_, sent, "/documents/" + search.text("name"));
   };
   if (!list || list->records.size() < 2) return 0;

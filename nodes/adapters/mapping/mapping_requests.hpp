@@ -13,6 +13,7 @@ inline constexpr int listed_requests_max = 8;
 
 /// Whether an entry of "requests" changes nothing in the system.
 [[nodiscard]] bool is_search(const json_value& request);
+[[nodiscard]] bool has_lookup(const json_value& request);
 /// Whether its condition reads an earlier response.
 [[nodiscard]] bool depends_on_responses(const json_value& file, const json_value& request);
 /// Whether a further attempt would send this write again, although that may do harm.
@@ -52,6 +53,7 @@ class request_list {
   void keep(std::string_view group, const json_value& request, json_value value);
 
   const json_value& file_;
+  const json_value& rule_;
   std::span<const json_value> requests_;
   mapping_context context_;
   json_value message_;  // the envelope, with "responses" and "documents"

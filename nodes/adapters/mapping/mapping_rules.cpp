@@ -13,10 +13,6 @@
 namespace millrace {
 namespace {
 
-// A request is too large if it exceeds both this size and this multiple of its message's size.
-constexpr std::size_t rendered_bytes_max = 1 << 20;
-constexpr std::size_t rendered_growth_max = 8;
-
 std::string lua_text_of(const json_value& code) {
   auto out = code.text();
   for (const auto& line : code.items()) out += line.text() + '\n';
@@ -94,7 +90,13 @@ class pointer_search {
   [[nodiscard]] bool in_rule(const json_value& rule) const {
     const auto *when = rule.find("when"), *body = rule.find("body"), *list = rule.find("requests");
     const auto in_request = [this](const json_value& one) { return in_rule(one); };
-    return in_pattern(rule.text("path")) || (rule.has("each") && overlaps(rule.text("each"))) ||
+    const auto *parameters = rule.find("parameters"), *headers = rule.find("headers");
+    const auto in_header = [this](const json_value::member& one) {
+      return one.value.is_string() ? in_pattern(one.value.text()) : in_template(one.value);
+    };
+    return in_pattern(rule.text("path")) || (parameters != nullptr && in_template(*parameters)) ||
+           (headers != nullptr && std::ranges::any_of(headers->members(), in_header)) ||
+           (rule.has("each") && overlaps(rule.text("each"))) ||
            (when != nullptr && in_condition(*when)) || (body != nullptr && in_template(*body)) ||
            (list != nullptr && std::ranges::any_of(list->items(), in_request));
   }
@@ -159,16 +161,6 @@ bool names_part(const json_value& file, const json_value& rule, const json_value
         part != nullptr && (part->is_array() ? !part->items().empty() : !part->text().empty());
     return is_given && reads_pointer(file, rule, at);
   });
-}
-
-/// A request's own member, else that of "defaults". Null switches a default off.
-const json_value& member_or_default(const json_value& file, const json_value& node,
-                                    std::string_view name, bool inherits = true) {
-  static const json_value none;
-  const auto* defaults = inherits ? file.find("defaults") : nullptr;
-  const auto* found = node.find(name);
-  if (found == nullptr && defaults != nullptr) found = defaults->find(name);
-  return found != nullptr ? *found : none;
 }
 
 bool has_delivery_entry(const json_value& file, auto is_wanted) {
@@ -256,55 +248,6 @@ result<chosen_rule> choose_rule(const json_value& file, const json_value& envelo
     return chosen_rule{&rule, chosen_rule::extent::lot};
   }
   return lacks("whose \"when\" fits this ");
-}
-
-result<lookup_request> render_lookup(template_renderer& render, const json_value& lookup) {
-  if (lookup.is_null()) return lookup_request{};
-  auto path = render.text(lookup.text("path"), nullptr, template_renderer::escaping::url);
-  if (!path) return std::move(path).error();
-  lookup_request out{"GET", *std::move(path), {}, lookup.text("document")};
-  if (const auto* query = lookup.find("body")) {
-    const auto body = render.body(*query, nullptr);
-    if (!body) return body.error();
-    out.method = "POST";
-    if (*body) out.body = (**body).dump();
-  }
-  return out;
-}
-
-result<mapped_request> render_request(const json_value& file, const json_value& node,
-                                      const json_value& message, template_renderer& render,
-                                      const json_value* item) {
-  // The requests of a list book different things, so they share no document and no lookup.
-  const bool is_alone = !node.has("name");
-  auto path = render.text(node.text("path"), item, template_renderer::escaping::url);
-  if (!path) return std::move(path).error();
-  mapped_request out{node.has("method") ? node.text("method") : "POST",
-                     *std::move(path),
-                     {},
-                     member_or_default(file, node, "document", is_alone).text()};
-  if (const auto* content = node.find("body")) {
-    const auto body = render.body(*content, item);
-    if (!body) return body.error();
-    if (*body) (**body).dump_to(out.body);
-  }
-  auto lookup = render_lookup(render, member_or_default(file, node, "lookup", is_alone));
-  if (!lookup) return std::move(lookup).error();
-  out.lookup = *std::move(lookup);
-  out.response.needs_document =
-      !out.document_pointer.empty() &&
-      member_or_default(file, node, "document_optional", is_alone).text() != "true";
-  out.response.waits_after_202 = member_or_default(file, node, "on_202").text() == "wait";
-  const bool names_error = node.find("error") != nullptr || file.at("/defaults/error") != nullptr;
-  out.response.error_pointer =
-      names_error ? member_or_default(file, node, "error").text() : std::string(success_flag);
-  for (const auto& text : member_or_default(file, node, "retry_on").items())
-    out.response.retry_on.push_back(text.text());
-  if (out.body.size() > rendered_bytes_max &&
-      out.body.size() > rendered_growth_max * message.dump().size())
-    return error{"mapping.too_large",
-                 "the rendered message exceeds both 1 MiB and 8 times its source"};
-  return out;
 }
 
 bool has_request_lists(const json_value& file) {

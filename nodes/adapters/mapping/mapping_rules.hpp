@@ -44,11 +44,13 @@ struct chosen_rule {
 /// A GET, or a POST if `lookup` has a "body". Its method is empty if `lookup` is null.
 [[nodiscard]] result<lookup_request> render_lookup(template_renderer& render,
                                                    const json_value& lookup);
-/// `node` is a rule with one request, or an entry of a rule's "requests". `render` reads `message`.
+/// `node` is a rule with one request, or an entry of the "requests" of `rule`. `render` reads
+/// `message`. Secrets and tokens are hidden in the result, as request_details.hpp describes.
 [[nodiscard]] result<mapped_request> render_request(const json_value& file, const json_value& node,
                                                     const json_value& message,
                                                     template_renderer& render,
-                                                    const json_value* item = nullptr);
+                                                    const json_value* item = nullptr,
+                                                    const json_value* rule = nullptr);
 
 /// True if a rule has "requests".
 [[nodiscard]] bool has_request_lists(const json_value& file);

@@ -66,6 +66,11 @@ class template_renderer {
   [[nodiscard]] const json_value* find(std::string_view pointer, const json_value* item);
   [[nodiscard]] bool was_read(const json_value& value) const { return read_.contains(&value); }
   [[nodiscard]] const std::string& time_zone() const { return context_.time_zone; }
+  [[nodiscard]] const json_value& file() const { return file_; }
+  [[nodiscard]] const json_value& message() const { return message_; }
+  [[nodiscard]] const mapping_context& context() const { return context_; }
+  /// How often templates have read a secret or a value of the logon.
+  [[nodiscard]] std::size_t private_reads() const { return private_reads_; }
 
  private:
   const json_value& context_values();

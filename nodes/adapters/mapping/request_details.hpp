@@ -23,6 +23,7 @@ struct late_rules {
 /// Like the request itself, this has `hidden_value` in place of each secret and token. So both can
 /// be shown and logged.
 struct request_details {
+  bool has_links = false;       // its response may link to further pages
   std::string media_type = {};  // of the body; empty = JSON
   std::vector<std::pair<std::string, std::string>> headers = {};
   json_value::array parameters = {};  // of a statement
@@ -38,6 +39,9 @@ struct request_details {
 
 /// Those of plain JSON if the request has none.
 [[nodiscard]] const request_details& details_of(const mapped_request& request);
+
+/// Its Content-Type and headers as an object, for previews. Null if it has none of its own.
+[[nodiscard]] json_value shown_headers(const request_details* details);
 
 /// The request to send, with its secrets and tokens. Keeps what a caller has put before the path,
 /// and a path or body that it has replaced. Errors: mapping.*, which quote no value.

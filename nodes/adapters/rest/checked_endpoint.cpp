@@ -5,7 +5,9 @@
 #include <string_view>
 #include <utility>
 
+#include "nodes/adapters/exchange/session.hpp"
 #include "nodes/adapters/mapping/mapping_rules.hpp"
+#include "nodes/adapters/mapping/request_members.hpp"
 
 namespace millrace {
 namespace {
@@ -36,9 +38,20 @@ result<checked_endpoint> checked(rest_endpoint settings, bool allow_loopback) {
   const bool has_lists = has_request_lists(map->file());
   if (has_lists && settings.batch > 1)
     return error{"config.invalid", where + "batch must be 1, because the mapping has \"requests\""};
-  return checked_endpoint{std::move(settings), map,      *std::move(secrets),
-                          (*client)->guard(),  0,        *client,
-                          has_lookups(*map),   has_lists};
+  if (const auto at = member_against_batches(map->file()); !at.empty() && settings.batch > 1)
+    return error{"config.invalid", where + "batch must be 1, because the mapping has " + at};
+  if (const auto at = find_request_member(map->file(), {"sql"}); !at.empty())
+    return error{"config.invalid", where + "only the sql connector can run " + at};
+  return checked_endpoint{std::move(settings),
+                          map,
+                          *std::move(secrets),
+                          (*client)->guard(),
+                          0,
+                          *client,
+                          has_lookups(*map),
+                          has_lists,
+                          nullptr,
+                          std::make_shared<exchange::session>(map)};
 }
 
 }  // namespace

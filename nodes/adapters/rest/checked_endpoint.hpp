@@ -15,6 +15,9 @@ namespace millrace {
 namespace connectors {
 class plant_reader;
 }  // namespace connectors
+namespace exchange {
+class session;
+}  // namespace exchange
 
 struct checked_endpoint {
   rest_endpoint settings;
@@ -28,6 +31,8 @@ struct checked_endpoint {
   /// Of the endpoint's plant, to see whether a lot is held again before a lift frees it. May be
   /// null.
   std::shared_ptr<connectors::plant_reader> reader = {};
+  /// Has no secrets and no logon, unless the caller of `check_endpoints` replaces it.
+  std::shared_ptr<exchange::session> session = {};
 };
 
 /// Errors: config.invalid (URL, secret, network, header, endpoint given twice).

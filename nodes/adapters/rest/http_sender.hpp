@@ -22,8 +22,6 @@ class http_sender final : public transports::sender {
               std::optional<webhook_form> form = {});
 
   [[nodiscard]] transports::response send(const transports::request& message) override;
-  /// What `send` passes to its client.
-  [[nodiscard]] http_request request_of(transports::request message) const;
 
  private:
   std::shared_ptr<guarded_client> client_;
@@ -31,7 +29,18 @@ class http_sender final : public transports::sender {
   std::optional<webhook_form> form_;
 };
 
+// The steps of `http_sender::send`, for a caller that must not block. `form` may be null.
+[[nodiscard]] http_headers own_headers(const transports::request& message,
+                                       const webhook_form* form);
+[[nodiscard]] http_request http_request_of(std::string_view url, transports::request message,
+                                           http_headers own);
 [[nodiscard]] transports::response response_of(http_outcome outcome);
+
+/// Those of Standard Webhooks.
+[[nodiscard]] http_headers signature_headers(const webhook_secrets& secrets, const std::string& id,
+                                             std::int64_t now_s, std::string_view body);
+/// Opens copies of `made`.
+[[nodiscard]] exchange::sender_opener opener_of(http_sender made);
 
 /// The requests of an endpoint's input, with the mapping's secrets and logon. Thread-safe.
 class http_queries {

@@ -11,9 +11,9 @@
 #include <unordered_map>
 
 #include "cluster/state/endpoint_gate.hpp"
+#include "nodes/adapters/exchange/delivery_run.hpp"
 #include "nodes/adapters/kit/outcomes.hpp"
-#include "nodes/adapters/mapping/lift_guard.hpp"
-#include "nodes/adapters/mapping/mapping_requests.hpp"
+#include "nodes/adapters/mapping/request_members.hpp"
 #include "nodes/adapters/rest/rest_transfer.hpp"
 #include "nodes/http/curl_loop.hpp"
 #include "schemas/time_zone.hpp"
@@ -88,6 +88,7 @@ class curl_rest_adapter final : public rest_adapter {
     const auto* at = find(plant, system);
     if (at == nullptr) return {};
     auto out = at->settings.limits;
+    out.asks_results = true;
     // Otherwise one plant could never fill a batch.
     if (out.concurrency == 0 && at->settings.batch > endpoint_limits().under_way_max)
       out.concurrency = static_cast<std::uint32_t>(at->settings.batch);
@@ -238,8 +239,8 @@ class curl_rest_adapter final : public rest_adapter {
   }
 
   [[nodiscard]] bool joins_batch_after_lookup(const outgoing& m) const {
-    return m.what.after_restore && m.at->has_lookups && m.what.attempt <= 1 && !m.what.may_repeat &&
-           !m.freed && together_.at(m.at).at(clock::now()) > 1;
+    return !m.what.accepted && m.what.after_restore && m.at->has_lookups && m.what.attempt <= 1 &&
+           !m.what.may_repeat && !m.freed && together_.at(m.at).at(clock::now()) > 1;
   }
 
   /// How long the unbooked messages still wait for others. Zero only if there are some.
@@ -285,7 +286,7 @@ class curl_rest_adapter final : public rest_adapter {
 
   /// What has failed in company does, and a hold waits for nobody.
   [[nodiscard]] static bool goes_alone(const outgoing& m) {
-    return m.what.attempt > 1 || m.what.lane == Lane::hold ||
+    return m.what.attempt > 1 || m.what.lane == Lane::hold || m.what.accepted ||
            ((m.what.may_repeat || m.what.after_restore) && m.at->has_lookups && !m.needs_no_lookup);
   }
 
@@ -328,22 +329,12 @@ class curl_rest_adapter final : public rest_adapter {
 
   /// The first request. If the message's rule has several, the message gets their list.
   result<mapped_request> map_message(outgoing& m) const {
-    const auto& map = *m.at->map;
-    const mapping_context context{m.what.plant, time_zone_of(m.what.plant), m.what.reference};
-    if (m.at->reader)
-      if (auto freed = connectors::stock_freed_by(map, m.what, context.time_zone))
-        m.freed = std::make_shared<connectors::freed_stock>(*std::move(freed));
-    if (!m.at->has_request_lists) return request_of(model_, m.what, map, context.time_zone);
-    const auto text = envelope_of(model_, m.what);
-    const auto envelope = text ? json_value::parse(*text) : text.error();
-    if (!envelope) return envelope.error();
-    template_renderer render(map.file(), *envelope, context_for(*envelope, context));
-    const auto rule = choose_rule(map.file(), *envelope, render);
-    if (!rule) return rule.error();
-    if (!rule->node->has("requests"))
-      return render_request(map.file(), *rule->node, *envelope, render);
-    m.list = std::make_shared<request_list>(map.file(), *rule->node, *envelope, context);
-    return m.list->first();
+    auto plan = exchange::plan_delivery(model_, *m.at->map, m.what, time_zone_of(m.what.plant),
+                                        m.at->has_request_lists, m.at->reader != nullptr);
+    if (!plan) return std::move(plan).error();
+    m.list = std::move(plan->list);
+    m.freed = std::move(plan->freed);
+    return std::move(plan->request);
   }
 
   /// False: it has its verdict already.
@@ -361,6 +352,8 @@ class curl_rest_adapter final : public rest_adapter {
       const bool retried_by_operator = m.what.repeat_age_ms == UINT32_MAX;
       if (!m.what.may_repeat || retried_by_operator || !m.stops_when_unknown()) return true;
       stopped.detail = "it may have been sent before, and on_unknown is stop";
+    } else if (m.what.accepted) {
+      stopped = exchange::unasked_result(request.error());
     } else if (request.error().code == "mapping.ignored") {
       stopped = connectors::attempt_unmapped(request.error(), m.what);
     } else {
@@ -478,6 +471,11 @@ result<std::unique_ptr<rest_adapter>> rest_adapter::start(const schema_model& mo
   curl_begin();
   auto checked = check_endpoints(std::move(endpoints), options.allow_loopback);
   if (!checked) return std::move(checked).error();
+  for (const auto& one : *checked)
+    if (one.map->file().has("login") || !secrets_read_by(one.map->file()).empty())
+      return error{"config.invalid",
+                   "A mapping with \"login\" or \"$secret\" needs the setting mapping_secrets. Add "
+                   "its endpoint with `millrace endpoint add`."};
   return start_rest_adapter(model, *std::move(checked), std::move(options));
 }
 

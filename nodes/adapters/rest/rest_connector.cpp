@@ -1,10 +1,12 @@
 // Turns an endpoint's settings into the rest adapter, the rest input and read-only checks.
 #include "nodes/adapters/rest/rest_connector.hpp"
 
+#include "nodes/adapters/exchange/response_judge.hpp"
 #include "nodes/adapters/kit/contract_checks.hpp"
 #include "nodes/adapters/kit/redaction.hpp"
 #include "nodes/adapters/mapping/mapping_inbound.hpp"
 #include "nodes/adapters/mirror/erp_commands.hpp"
+#include "nodes/adapters/rest/http_sender.hpp"
 #include "nodes/adapters/rest/rest_input.hpp"
 #include "nodes/adapters/rest/rest_settings.hpp"
 #include "nodes/adapters/rest/rest_transfer.hpp"
@@ -27,6 +29,7 @@ std::vector<setting> all_rest_settings() {
       {.name = "mapping",
        .type = file,
        .help = "Mapping file; without one, envelopes are posted to /inbox"},
+      exchange::mapping_secrets_setting(),
       {.name = "headers", .type = list, .help = "Headers for every request, each as Name: value"},
       {.name = "secret_headers",
        .type = list,
@@ -111,6 +114,20 @@ result<checked_endpoint> rest_endpoint_of(const endpoint_context& context) {
   return std::move(checked->front());
 }
 
+/// The logout needs a client of its own, because the output cancels the first when it closes.
+result<checked_endpoint> endpoint_with_session(const endpoint_context& context) {
+  auto out = rest_endpoint_of(context);
+  if (!out) return out;
+  const auto open = [](const endpoint_context& endpoint) {
+    const auto again = rest_endpoint_of(endpoint);
+    return again ? opener_of({again->client, again->settings.url})(endpoint) : again.error();
+  };
+  auto with = exchange::session::open(context, out->map, open);
+  if (!with) return with.error();
+  out->session = *std::move(with);
+  return out;
+}
+
 class rest_output final : public output {
  public:
   explicit rest_output(std::unique_ptr<rest_adapter> adapter) : adapter_(std::move(adapter)) {}
@@ -127,7 +144,7 @@ class rest_output final : public output {
 };
 
 result<std::unique_ptr<output>> start_rest_output(const endpoint_context& context) {
-  auto endpoint = rest_endpoint_of(context);
+  auto endpoint = endpoint_with_session(context);
   if (!endpoint) return endpoint.error();
   endpoint->reader = context.reader;
   rest_options options;
@@ -157,11 +174,16 @@ check_result check_rest_lookup(const endpoint_context& context, const checked_en
             "The mapping has none. The system must honour Idempotency-Key, or a lost response "
             "books twice."};
   const auto request = request_of(schema_model::built_in(), test_hold(context, {}), *at.map);
-  if (!request || request->lookup.method != "GET")
-    return {"lookup", skipped, "The mapping has no GET lookup for holds."};
-  const auto response = at.client->send(
-      lookup_http_request(at.settings.url, request->lookup, at.settings.limits.timeout_ms));
-  const auto found = verdict_of_lookup(rest_answer_of(response), *request, at.map->file());
+  // A SOAP service takes every request by POST.
+  const bool is_readable = request && !request->lookup.method.empty() &&
+                           (request->lookup.method == "GET" || request->lookup.details);
+  if (!is_readable) return {"lookup", skipped, "The mapping has no GET lookup for holds."};
+  http_sender through(at.client, at.settings.url);
+  const auto asked = exchange::lookup_of(*request);
+  const auto response = at.session->send(
+      through, asked, {.timeout_ms = at.settings.limits.timeout_ms, .is_query = true});
+  const auto found =
+      exchange::judge_presence(exchange::read_response(response, asked), at.map->file(), asked);
   if (!found) return {"lookup", passed, "An unused reference is not found."};
   if (found->what != attempt_result::verdict::acknowledged)
     return {"lookup", failed, found->detail};
@@ -193,25 +215,39 @@ check_result check_rest_blocks(const endpoint_context& context) {
   return {"reading blocks", passed};
 }
 
-std::vector<check_result> check_rest_endpoint(const endpoint_context& context) {
+/// One result if the system cannot be reached, or refuses the logon.
+std::vector<check_result> check_rest_access(const endpoint_context& context,
+                                            const checked_endpoint& at) {
   using enum check_result::verdict;
-  if (rest_url_of(context.settings).empty())
-    return {{"connection", skipped, "The endpoint only receives webhooks."}};
-  const auto at = rest_endpoint_of(context);
-  if (!at) return {{"connection", failed, at.error().detail}};
+  const long timeout_ms = at.settings.limits.timeout_ms;
+  if (auto logon = at.session->check_logon(timeout_ms)) {
+    if (logon->what == failed) return {*std::move(logon)};
+    return {{"connection", passed}, *std::move(logon)};
+  }
   const auto path = context.settings.text("check_path");
-  const auto response = at->client->send(
-      {"GET", join_url(at->settings.url, path), {}, {}, at->settings.limits.timeout_ms});
+  auto request = render_query(at.map->file(), json_value::make_object(), json_value::make_object(),
+                              {context.plant, {}, {}});
+  if (!request) request = mapped_request{"GET", {}, {}, {}};  // its headers need a message
+  request->path =
+      path.empty() || path.starts_with('/') || path.starts_with('?') ? path : '/' + path;
+  http_sender through(at.client, at.settings.url);
+  const auto response = at.session->send(
+      through, *request,
+      {.headers = {{"Accept", "*/*"}}, .timeout_ms = timeout_ms, .is_query = true});
   if (response.status == 0)
-    return {{response.login_failed ? "credentials" : "connection", failed, response.failure}};
+    return {{response.concerns_all ? "credentials" : "connection", failed, response.failure}};
   const auto status = "GET returned HTTP " + std::to_string(response.status) + '.';
-  std::vector<check_result> out{
-      {"connection", response.status >= 500 && response.status != 501 ? failed : passed, status}};
-  if (response.ok() && is_unexpected_page(*at->map, response.header("content-type"), response.body))
+  const bool is_fine = response.status >= 200 && response.status < 300;
+  const auto seen = exchange::read_response(response, *request);
+  // A SOAP service answers a GET with a fault.
+  const bool is_down = response.status >= 500 && response.status != 501 &&
+                       (response.status != 500 || !details_of(*request).response_format);
+  std::vector<check_result> out{{"connection", is_down ? failed : passed, status}};
+  if (is_fine && is_unexpected_page(*at.map, seen.content_type, response.body))
     out.push_back({"credentials", skipped,
                    "GET returned an HTML page, which may be a logon page. Set check_path to a path "
                    "that returns JSON."});
-  else if (response.ok())
+  else if (is_fine)
     out.push_back({"credentials", passed});
   else if (!path.empty() || response.status == 401 || response.status == 403 ||
            response.status == 407)
@@ -219,6 +255,17 @@ std::vector<check_result> check_rest_endpoint(const endpoint_context& context) {
         {"credentials", failed, status + " Check the endpoint's secrets and check_path."});
   else
     out.push_back({"credentials", skipped, "Set check_path to a path that can be read."});
+  return out;
+}
+
+std::vector<check_result> check_rest_endpoint(const endpoint_context& context) {
+  using enum check_result::verdict;
+  if (rest_url_of(context.settings).empty())
+    return {{"connection", skipped, "The endpoint only receives webhooks."}};
+  const auto at = endpoint_with_session(context);
+  if (!at) return {{"connection", failed, at.error().detail}};
+  auto out = check_rest_access(context, *at);
+  if (out.size() == 1) return out;  // no further request can work
   if (rest_directions(context.settings).out) out.push_back(check_rest_lookup(context, *at));
   if (at->map->file().has("read_blocks")) out.push_back(check_rest_blocks(context));
   if (at->map->file().at("/inbound/poll") != nullptr) out.push_back(check_rest_polling(context));
@@ -229,7 +276,9 @@ std::vector<check_result> check_rest_endpoint(const endpoint_context& context) {
 
 connector rest_connector() {
   return {.name = "rest",
-          .summary = "JSON over HTTP: mapped deliveries out; signed webhooks and paged polling in.",
+          .summary =
+              "JSON, XML, SOAP and more over HTTP: mapped deliveries out; signed webhooks and "
+              "paged polling in.",
           .settings = all_rest_settings(),
           .enabled = rest_directions,
           .open_output = start_rest_output,

@@ -1,16 +1,14 @@
 // A single request runs on the event loop. Tokens, lookups and batch links take several, and block.
+// A single message that blocks is sent by the code that all transports share.
 #include "nodes/adapters/rest/rest_transfer.hpp"
 
 #include <algorithm>
 #include <set>
 #include <thread>
 
-#include "cluster/api/repeat_rule.hpp"
-#include "nodes/adapters/kit/outcomes.hpp"
-#include "nodes/adapters/mapping/lift_guard.hpp"
-#include "nodes/adapters/mapping/mapping_requests.hpp"
-#include "nodes/adapters/rest/rest_request_list.hpp"
-#include "nodes/adapters/rest/web_page.hpp"
+#include "nodes/adapters/exchange/delivery_run.hpp"
+#include "nodes/adapters/exchange/response_judge.hpp"
+#include "nodes/adapters/rest/http_sender.hpp"
 
 namespace millrace {
 namespace {
@@ -21,23 +19,25 @@ std::string idempotency_key_of(const outgoing& m) {
   return m.at->settings.quote_idempotency_key ? json_value(m.what.id).dump() : m.what.id;
 }
 
-/// Standard Webhooks separates the signed parts with full stops, so the id must have none.
-std::string webhook_id_of(std::string id) {
-  for (auto at = id.find('.'); at != std::string::npos; at = id.find('.')) id.replace(at, 1, "%2E");
-  return id;
-}
-
 std::string status_text_of(const rest_answer& response) {
   return response.status == 0 ? response.failure : std::to_string(response.status);
 }
 
-attempt_result checked_verdict(const rest_answer& response, const http_headers& headers,
-                               const outgoing& m) {
-  std::string_view content_type;
-  for (const auto& [name, value] : headers)
-    if (name == "content-type") content_type = value;
-  return judge_response(response, content_type, *m.at->map, m.request, m.what,
-                        m.at->map != mapping::canonical());
+attempt_result verdict_on(const exchange::reading& response, const outgoing& m) {
+  return exchange::judge(response, *m.at->map, m.request, m.what,
+                         m.at->map != mapping::canonical());
+}
+
+webhook_form form_of(const checked_endpoint& at, std::function<std::int64_t()> unix_seconds) {
+  return {at.secrets, at.settings.quote_idempotency_key, std::move(unix_seconds)};
+}
+
+exchange::route route_to(const checked_endpoint& at, http_sender& through) {
+  return {*at.session, through, at.reader.get(), at.settings.settle_ms};
+}
+
+batch_end end_after(const attempt_result& verdict) {
+  return verdict.what == attempt_result::verdict::retry ? batch_end::failed : batch_end::heard;
 }
 
 mapped_request batch_of(const std::vector<outgoing>& messages) {
@@ -62,37 +62,13 @@ http_request lookup_http_request(std::string_view url, const lookup_request& loo
   return {lookup.method, join_url(url, lookup.path), std::move(headers), lookup.body, timeout_ms};
 }
 
-attempt_result postponed_attempt(std::string why) {
-  attempt_result out;
-  out.detail = std::move(why);
-  out.tried = false;
-  return out;
-}
+long outgoing::remaining_ms() const { return exchange::remaining_ms(what, since); }
 
-attempt_result late_attempt() {
-  return postponed_attempt("too little time was left for the request; consider raising timeout_ms");
-}
-
-attempt_result unsettled_attempt() {
-  return postponed_attempt(
-      "not booked so far; waiting in case the earlier request is still running");
-}
-
-long outgoing::remaining_ms() const {
-  return what.timeout_ms * 19L / 10 -
-         (std::chrono::steady_clock::now() - since) / std::chrono::milliseconds(1);
-}
-
-bool outgoing::is_settling() const {
-  const auto stated_ms = at->settings.settle_ms;
-  return may_still_be_booking(what, stated_ms > 0 ? stated_ms : default_settle_ms(what));
-}
+bool outgoing::is_settling() const { return exchange::is_settling(what, at->settings.settle_ms); }
 
 bool outgoing::stops_when_unknown() const {
-  if (at->settings.resend_unknown || what.sets_state || is_listed) return false;
-  // Only the last request of a list can lack a guard against repeats.
-  return list ? may_book_twice(at->map->file(), list->requests().back())
-              : request.lookup.method.empty();
+  if (at->settings.resend_unknown || what.sets_state || what.accepted || is_listed) return false;
+  return exchange::lacks_repeat_guard(at->map->file(), request, list.get());
 }
 
 void outgoing::end(attempt_result r) const {
@@ -101,36 +77,40 @@ void outgoing::end(attempt_result r) const {
 }
 
 rest_transfer::rest_transfer(std::vector<outgoing> messages)
-    : messages_(std::move(messages)), credentials_(at().client->credentials()) {}
+    : messages_(std::move(messages)),
+      credentials_(at().client->credentials()),
+      logon_(at().session->current()) {
+  // The blocking path reports a secret that does not fit its place.
+  const auto& first = messages_.front().request;
+  if (logon_ && details_of(first).reveal && !at().session->on_wire(first, {}, *logon_))
+    logon_.reset();
+}
 
-http_request rest_transfer::request(std::int64_t now_s) {
-  const auto& first = messages_.front();
-  const bool batch = messages_.size() > 1;
-  auto sent = batch ? batch_of(messages_) : first.request;
+http_request rest_transfer::batch_request(std::int64_t now_s) const {
+  auto sent = batch_of(messages_);
   // The same batch again has the same id, another one another.
-  const auto id = batch ? "batch_" + short_hash(sent.body, 16) : webhook_id_of(first.what.id);
-  http_headers headers{{"Content-Type", "application/json"},
-                       {"webhook-id", id},
-                       {"webhook-timestamp", std::to_string(now_s)}};
-  if (!at().secrets.empty())
-    headers.emplace_back("webhook-signature", at().secrets.sign(id, now_s, sent.body));
-  if (batch) {
-    headers.emplace_back("Prefer", "continue-on-error");
-  } else {
-    headers.emplace_back("Idempotency-Key", idempotency_key_of(first));
-    if (!first.what.correlation.empty())
-      headers.emplace_back("Correlation-Id", first.what.correlation);
-    headers.emplace_back("traceparent", traceparent_of(first.what));
-    if (const auto vendors = tracestate_of(first.what); !vendors.empty())
-      headers.emplace_back("tracestate", vendors);
-    request_headers_ = headers;
-  }
+  auto headers =
+      signature_headers(at().secrets, "batch_" + short_hash(sent.body, 16), now_s, sent.body);
+  headers.emplace(headers.begin(), "Content-Type", "application/json");
+  headers.emplace_back("Prefer", "continue-on-error");
   return {sent.method, join_url(at().settings.url, sent.path), std::move(headers),
-          std::move(sent.body), first.what.timeout_ms};
+          std::move(sent.body), messages_.front().what.timeout_ms};
 }
 
 void rest_transfer::prepare(CURL* easy, const rest_options& options) {
-  auto out = request(options.unix_seconds());
+  const auto& first = messages_.front();
+  http_request out;
+  if (messages_.size() > 1) {
+    out = batch_request(options.unix_seconds());
+  } else {
+    auto sent = *at().session->on_wire(
+        first.request,
+        {.id = first.what.id, .timeout_ms = first.what.timeout_ms, .delivery = &first.what},
+        *logon_);
+    const auto form = form_of(at(), options.unix_seconds);
+    request_headers_ = own_headers(sent, &form);
+    out = http_request_of(at().settings.url, std::move(sent), request_headers_);
+  }
   if (credentials_)
     out.headers.insert(out.headers.end(), credentials_->begin(), credentials_->end());
   transfer_.emplace(easy, *at().client, std::move(out),
@@ -141,65 +121,70 @@ void rest_transfer::prepare(CURL* easy, const rest_options& options) {
 batch_end rest_transfer::end(CURL*, CURLcode how) {
   auto outcome = transfer_->finish(how);
   if (credentials_ && at().client->expire(outcome, *credentials_)) return batch_end::unfinished;
-  take(std::move(outcome));
-  return batch_.next_link.empty() ? finish() : batch_end::unfinished;
+  if (messages_.size() == 1) return finish_single(response_of(std::move(outcome)));
+  take_batch(std::move(outcome));
+  return batch_.next_link.empty() ? finish_batch() : batch_end::unfinished;
 }
 
-// Every retry is looked up, since a gateway may answer 503 for a request that it has passed on.
-// In a list, so is a first attempt: another delivery may have stopped after this request.
-bool rest_transfer::needs_lookup() const {
-  const auto& m = messages_.front();
-  return !m.request.lookup.method.empty() &&
-         (m.what.may_repeat || m.what.after_restore || m.what.attempt > 1 || m.is_listed);
+batch_end rest_transfer::finish_single(transports::response response) {
+  auto& m = messages_.front();
+  const bool has_expired = at().session->take(response, m.request, logon_);
+  response.added_headers = std::move(request_headers_);
+  const connectors::transcript recording;
+  if (m.lookup) connectors::transcript::note(*m.lookup);
+  if (has_expired) {
+    exchange::note_exchange(m.request, std::move(response));
+    m.lookup = connectors::transcript::take().exchanges.back();  // to precede the next request
+    return batch_end::unfinished;
+  }
+  auto seen = exchange::read_response(response, m.request);
+  auto verdict = verdict_on(seen, m);
+  answer_ = std::move(seen.answer);
+  exchange::note_exchange(
+      {m.request.method, m.request.path, std::move(m.request.body), {}, {}, {}, m.request.details},
+      std::move(response), m.at->map == mapping::canonical());
+  const auto how = end_after(verdict);
+  m.end(std::move(verdict));
+  return how;
 }
 
 bool rest_transfer::needs_blocking() const {
   const auto& m = messages_.front();
-  return !credentials_ || needs_lookup() || m.list || m.freed;
+  return !credentials_ || !logon_ || exchange::needs_lookup(m.request, m.what) || m.list ||
+         m.freed || m.what.accepted;
 }
 
 std::optional<attempt_result> rest_transfer::look_up() {
   auto& m = messages_.front();
-  auto outcome = at().client->send(
-      lookup_http_request(at().settings.url, m.request.lookup, m.what.timeout_ms));
-  auto used = std::move(outcome.credentials);
-  const auto response = rest_answer_of(std::move(outcome));
-  const auto& asked = m.request.lookup;
-  m.lookup = {asked.method, asked.path, asked.body, status_text_of(response), response.body};
-  m.lookup->credentials = std::move(used);
-  if (auto known = verdict_of_lookup(response, m.request, at().map->file())) return known;
-  if (m.is_settling()) return unsettled_attempt();
-  m.what.may_repeat = m.what.after_restore = false;
-  return std::nullopt;
+  http_sender through(at().client, at().settings.url, form_of(at(), {}));
+  const connectors::transcript recording;
+  auto known = exchange::look_up(route_to(at(), through), m.request, m.what);
+  if (auto noted = connectors::transcript::take(); !noted.exchanges.empty())
+    m.lookup = std::move(noted.exchanges.back());
+  return known;
 }
 
 batch_end rest_transfer::run_blocking(const rest_options& options) {
-  auto& first = messages_.front();
-  // An earlier attempt that is still running would free the lot after the next hold has arrived.
-  if (first.freed && first.is_settling()) {
-    conclude(first, unsettled_attempt(), nullptr);
-    return batch_end::heard;
-  }
-  if (const auto freed = std::exchange(first.freed, {}))
-    if (const auto is_free = connectors::check_stock_is_free(*at().reader, *freed); !is_free) {
-      conclude(first, connectors::attempt_unmapped(is_free.error(), first.what), nullptr);
-      return batch_end::heard;
-    }
-  if (first.list) {
-    send_request_list(first, options);
-    return batch_end::heard;
+  if (messages_.size() == 1) {
+    const auto& m = messages_.front();
+    http_sender through(at().client, at().settings.url, form_of(at(), options.unix_seconds));
+    const connectors::transcript recording;
+    if (m.lookup) connectors::transcript::note(*m.lookup);
+    auto verdict = exchange::run_delivery(route_to(at(), through), {m.request, m.list, m.freed},
+                                          m.what, m.since);
+    const auto how = verdict.tried ? end_after(verdict) : batch_end::heard;
+    m.end(std::move(verdict));
+    return how;
   }
   if (batch_.next_link.empty()) {
-    auto early = needs_lookup() ? look_up() : std::nullopt;
-    if (!early && remaining_ms() < messages_.front().what.timeout_ms) early = late_attempt();
-    if (early) {
-      for (auto& m : messages_) conclude(m, *early, nullptr);
+    if (remaining_ms() < messages_.front().what.timeout_ms) {
+      for (auto& m : messages_) conclude(m, late_attempt(), nullptr);
       return batch_end::heard;
     }
-    take(at().client->send(request(options.unix_seconds())));
+    take_batch(at().client->send(batch_request(options.unix_seconds())));
   }
   follow_links();
-  return finish();
+  return finish_batch();
 }
 
 batch_answer rest_transfer::parts_of(const rest_answer& answer) const {
@@ -208,11 +193,10 @@ batch_answer rest_transfer::parts_of(const rest_answer& answer) const {
   return read_batch(answer, ids);
 }
 
-void rest_transfer::take(http_outcome outcome) {
-  if (messages_.size() == 1) response_headers_ = outcome.headers;
+void rest_transfer::take_batch(http_outcome outcome) {
   used_credentials_ = std::move(outcome.credentials);
   answer_ = rest_answer_of(std::move(outcome));
-  if (messages_.size() > 1) batch_ = parts_of(answer_);
+  batch_ = parts_of(answer_);
 }
 
 // Messages that are still without a response at the end have an unknown outcome.
@@ -240,26 +224,26 @@ void rest_transfer::conclude(outgoing& m, attempt_result verdict, rest_answer* r
   const connectors::transcript recording;
   if (m.lookup) connectors::transcript::note(*m.lookup);
   if (response != nullptr)
-    connectors::transcript::note(
-        {m.request.method, m.request.path, std::move(m.request.body), status_text_of(*response),
-         m.is_listed ? response->body : std::exchange(response->body, {}),
-         std::exchange(request_headers_, {}), std::exchange(response_headers_, {}), false,
-         m.at->map == mapping::canonical(), used_credentials_});
+    connectors::transcript::note({m.request.method,
+                                  m.request.path,
+                                  std::move(m.request.body),
+                                  status_text_of(*response),
+                                  std::exchange(response->body, {}),
+                                  {},
+                                  {},
+                                  false,
+                                  m.at->map == mapping::canonical(),
+                                  used_credentials_});
   m.end(std::move(verdict));
 }
 
-batch_end rest_transfer::finish() {
-  if (messages_.size() == 1) {
-    const auto verdict = checked_verdict(answer_, response_headers_, messages_[0]);
-    conclude(messages_[0], verdict, &answer_);
-    return verdict.what == attempt_result::verdict::retry ? batch_end::failed : batch_end::heard;
-  }
+batch_end rest_transfer::finish_batch() {
   const auto& answer = batch_;
   std::set<std::string_view> plants;
   for (std::size_t i = 0; i < messages_.size(); ++i) {
     attempt_result r;
     if (answer.how == batch_end::heard) {
-      r = checked_verdict(answer.parts[i], {}, messages_[i]);
+      r = verdict_on(exchange::read_part(answer.parts[i], messages_[i].request), messages_[i]);
       r.tried &= answer.parts[i].status != 0;  // not named by a system that answers: it is well
     } else if (answer.how == batch_end::refused) {
       r.detail = "HTTP " + std::to_string(answer_.status) + ": not a batch response";

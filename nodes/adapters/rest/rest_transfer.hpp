@@ -17,15 +17,15 @@ class request_list;
 namespace connectors {
 struct freed_stock;
 }
+namespace exchange {
+struct credentials;
+}
+namespace transports {
+struct response;
+}
 
 [[nodiscard]] http_request lookup_http_request(std::string_view url, const lookup_request& lookup,
                                                long timeout_ms);
-
-/// Retries that say nothing about the endpoint. The last two are for a request that has too little
-/// time left, and for one whose earlier attempt may still be running.
-[[nodiscard]] attempt_result postponed_attempt(std::string why);
-[[nodiscard]] attempt_result late_attempt();
-[[nodiscard]] attempt_result unsettled_attempt();
 
 /// A message on its way to `at`, which outlives it.
 struct outgoing {
@@ -35,7 +35,7 @@ struct outgoing {
   const checked_endpoint* at = nullptr;
   mapped_request request = {};
   std::shared_ptr<request_list> list = {};  // if its rule has several; `request` is the first
-  bool is_listed = false;                   // it is one request of another message's `list`
+  bool is_listed = false;                   // the sender of its list applies `on_unknown`
   std::shared_ptr<const connectors::freed_stock> freed = {};  // not sent while this has a hold
   std::optional<connectors::wire_exchange> lookup = {};       // for its transcript
   bool needs_no_lookup = false;  // it was not found, or its rule has none
@@ -64,11 +64,12 @@ class rest_transfer {
   void prepare(CURL* easy, const rest_options& options);
   /// Gives each message its verdict, unless the result is `unfinished`.
   batch_end end(CURL* easy, CURLcode how);
-  /// True when a token or a lookup is needed first: call `run_blocking` instead of `prepare`.
+  /// True when a token, a logon or a lookup is needed first: call `run_blocking` instead of
+  /// `prepare`.
   [[nodiscard]] bool needs_blocking() const;
   /// Makes all remaining requests on the calling thread and gives each message its verdict.
   batch_end run_blocking(const rest_options& options);
-  /// What a message that `is_listed` has got. The status is 0 if its request was not made.
+  /// The response to the request that `prepare` has made. The status is 0 if there is none.
   [[nodiscard]] const rest_answer& answer() const { return answer_; }
   [[nodiscard]] std::string lookup_response() const {
     const auto& lookup = messages_.front().lookup;
@@ -82,13 +83,13 @@ class rest_transfer {
   }
 
  private:
-  [[nodiscard]] http_request request(std::int64_t now_s);
-  [[nodiscard]] bool needs_lookup() const;
+  [[nodiscard]] http_request batch_request(std::int64_t now_s) const;
   [[nodiscard]] long remaining_ms() const { return messages_.front().remaining_ms(); }
   [[nodiscard]] batch_answer parts_of(const rest_answer& answer) const;
-  void take(http_outcome outcome);
+  void take_batch(http_outcome outcome);
   void follow_links();
-  batch_end finish();
+  batch_end finish_batch();
+  batch_end finish_single(transports::response response);
   /// Ends a message under a transcript. Of a batch it gets only its own part, because the other
   /// parts may belong to other plants. `response` is null if the request was not made.
   void conclude(outgoing& m, attempt_result verdict, rest_answer* response);
@@ -97,10 +98,10 @@ class rest_transfer {
   std::optional<http_headers> credentials_;
   std::optional<guarded_transfer> transfer_;
   rest_answer answer_;
-  batch_answer batch_;  // when there are several messages
-  // For the transcript of a single message.
-  http_headers request_headers_, response_headers_;
-  std::vector<std::string> used_credentials_;
+  batch_answer batch_;                                  // when there are several messages
+  std::shared_ptr<const exchange::credentials> logon_;  // null if there has to be one first
+  http_headers request_headers_;                        // for the transcript of a single message
+  std::vector<std::string> used_credentials_;           // the same for a batch
 };
 
 }  // namespace millrace

@@ -6,6 +6,8 @@
 #include "nodes/adapters/feed/feed_settings.hpp"
 #include "nodes/adapters/mapping/mapping_rules.hpp"
 #include "nodes/adapters/mapping/mapping_template.hpp"
+#include "nodes/adapters/mapping/request_details.hpp"
+#include "nodes/adapters/mapping/request_members.hpp"
 #include "nodes/adapters/subscriptions/templates.hpp"
 
 namespace millrace::connectors::subscriptions {
@@ -13,22 +15,35 @@ namespace {
 
 constexpr std::size_t event_depth_max = 64;
 
+/// What all rules share. An event has no late result.
+json_value shared_parts(const json_value& file) {
+  auto out = json_value::make_object();
+  for (const auto* name :
+       {"mapping", "version", "constants", "tables", "script", "time_zone", "login"})
+    if (const auto* value = file.find(name)) out.set(name, *value);
+  if (!file.has("defaults")) return out;
+  auto defaults = file.find("defaults")->members();
+  std::erase_if(defaults, [](const auto& one) {
+    return std::ranges::find(late_members, one.key) != late_members.end();
+  });
+  return out.set("defaults", std::move(defaults));
+}
+
 /// A mapping of deliveries with this one rule, so that both are rendered by the same code.
 result<std::shared_ptr<const mapping>> request_mapping(const json_value& file,
                                                        const json_value& rule) {
   auto request = json_value::make_object({{"path", ""}});
   for (const auto* name : {"method", "path", "body", "document", "document_optional", "error",
-                           "on_202", "retry_on", "lookup"})
+                           "on_202", "retry_on", "lookup", "booked", "rejected", "reason"})
+    if (const auto* value = rule.find(name)) request.set(name, *value);
+  for (const auto name : format_members)
     if (const auto* value = rule.find(name)) request.set(name, *value);
   // In a file that also has deliveries, these defaults describe the deliveries' responses.
   if (file.has("deliveries"))
-    for (const auto* name : {"document", "lookup"})
+    for (const auto* name : {"document", "lookup", "booked", "accepted"})
       if (rule.find(name) == nullptr && file.at(std::string("/defaults/") + name) != nullptr)
         request.set(name, json_value());
-  auto out = json_value::make_object();
-  for (const auto* name :
-       {"mapping", "version", "constants", "tables", "script", "time_zone", "defaults"})
-    if (const auto* value = file.find(name)) out.set(name, *value);
+  auto out = shared_parts(file);
   return mapping::load(out.set("deliveries", json_value::make_object({{"*", request}})).dump());
 }
 
@@ -80,6 +95,12 @@ result<event_rules> event_rules::of(const setting_values& given) {
       }
   }
   return out;
+}
+
+result<std::shared_ptr<const mapping>> event_rules::request_source() const {
+  if (!mapping_) return mapping::canonical();
+  const auto& file = mapping_->file();
+  return mapping::load(shared_parts(file).set("events", *file.find("events")).dump());
 }
 
 std::vector<std::string> event_rules::types() const {
@@ -158,7 +179,10 @@ result<std::optional<message>> event_rules::render(const feed_event& event, cons
     if (!resets) return resets.error();
     message out{&event, request->method, request->path, std::exchange(request->body, {}),
                 one.node->text("latest") == "true"};
-    out.knows_errors = one.node->has("error") || mapping_->file().at("/defaults/error") != nullptr;
+    const auto& details = details_of(*request);
+    out.knows_errors = one.node->has("error") ||
+                       mapping_->file().at("/defaults/error") != nullptr ||
+                       !details.rejected.is_null() || details.response_format != nullptr;
     out.exchange = *std::move(request);
     out.once = *std::move(once);
     out.resets = *std::move(resets);

@@ -26,6 +26,9 @@ class event_rules {
 
   /// Null if events are sent as they are.
   [[nodiscard]] const mapping* source() const { return mapping_.get(); }
+  /// `source` without the parts that concern deliveries and records, so that a subscription needs
+  /// only its own secrets. The canonical mapping if events are sent as they are.
+  [[nodiscard]] result<std::shared_ptr<const mapping>> request_source() const;
   /// Those that a rule names; empty = all.
   [[nodiscard]] std::vector<std::string> types() const;
   [[nodiscard]] std::vector<std::string> snapshot_kinds() const;

@@ -54,7 +54,7 @@ class absent_store final : public message_store {
 class subscription_sink final : public feed_sink {
  public:
   subscription_sink(endpoint_context context, transport_opener opener, feed_source& source)
-      : context_(std::move(context)), opener_(opener), source_(source) {}
+      : context_(std::move(context)), opener_(std::move(opener)), source_(source) {}
 
   result<receiver_state> open(const feed_identity&, std::uint32_t) override {
     if (const auto ready = sender_ ? renew_transport() : start(); !ready) return ready.error();
@@ -210,7 +210,7 @@ class subscription_sink final : public feed_sink {
 };
 
 result<std::unique_ptr<transport>> open_checked(const endpoint_context& context,
-                                                transport_opener open) {
+                                                const transport_opener& open) {
   const auto rules = event_rules::of(context.settings);
   return rules ? open(context, *rules) : rules.error();
 }
@@ -288,7 +288,7 @@ connector describe(std::string name, std::string summary, std::vector<setting> o
   connector out{std::move(name), std::move(summary), with_feed_settings(std::move(own))};
   auto& after = *std::ranges::find(out.settings, "after", &setting::name);
   after.default_value = "now";
-  out.check = [open](const endpoint_context& context) {
+  out.check = [open = std::move(open)](const endpoint_context& context) {
     const auto opened = open_checked(context, open);
     auto reached = checked("reach the receiver", opened ? (*opened)->test() : opened.error());
     if (reached.detail.empty())

@@ -53,8 +53,8 @@ class transport {
 };
 
 /// Checks the protocol's settings, and contacts nobody. Error: config.invalid.
-using transport_opener = result<std::unique_ptr<transport>> (*)(const endpoint_context&,
-                                                                const event_rules&);
+using transport_opener =
+    std::function<result<std::unique_ptr<transport>>(const endpoint_context&, const event_rules&)>;
 
 /// `own` followed by the settings of subscriptions and feeds.
 [[nodiscard]] connector describe(std::string name, std::string summary, std::vector<setting> own,

@@ -11,7 +11,7 @@ struct feed_preset {
   /// Makes the target of a message. `is_mapped` is false if the event is sent as it is. An error
   /// rejects the message. Null = the rule's path.
   std::function<result<std::string>(const message&, bool is_mapped)> target = {};
-  /// Above 0, a request has a JSON list of up to this many messages.
+  /// Above 0, one request and its id stand for up to this many messages. Above 1, as a JSON list.
   std::size_t list_size = 0;
   /// As in `transport`. Without `probe`, the sender's `keep_connected` is the only one. Without
   /// `test`, the transport's `check` is used.

@@ -63,6 +63,9 @@ struct response {
   // For the message log: a status such as "PUBACK", and the headers that the sender has added.
   std::string note = {};
   header_list added_headers = {};
+  std::string base_target = {};  // the sender's own start of the target, such as a URL's path
+  bool is_http = false;          // so `status` is the system's own
+  bool is_cut = false;           // the body exceeded the size limit, and is incomplete
 };
 
 /// One connection, used by one thread at a time. It connects on first use and after a failure.

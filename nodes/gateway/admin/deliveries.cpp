@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "cluster/api/unknown_outcome.hpp"
+#include "nodes/adapters/mapping/request_details.hpp"
 #include "nodes/common/json_text.hpp"
 #include "nodes/common/json_value.hpp"
 #include "nodes/gateway/access/plant_pages.hpp"
@@ -360,6 +361,8 @@ void answer_preview(core& g, const call_ptr& c, const attempt& a) {
     {
       json_object o(out);
       o.text("method", request->method).text("path", request->path);
+      if (const auto headers = shown_headers(request->details.get()); !headers.is_null())
+        o.raw("headers", headers.dump());
       if (request->body.empty())
         o.raw("body", "null");
       else if (const auto json = json_value::parse('[' + request->body + ']');

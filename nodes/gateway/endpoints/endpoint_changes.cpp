@@ -13,6 +13,7 @@
 #include "nodes/gateway/endpoint_state/last_test.hpp"
 #include "nodes/gateway/endpoints/endpoint_handlers.hpp"
 #include "nodes/gateway/endpoints/level_4_settings.hpp"
+#include "nodes/gateway/endpoints/level_7_settings.hpp"
 #include "nodes/gateway/holds/acknowledgers.hpp"
 #include "nodes/gateway/operator_request.hpp"
 #include "nodes/ingress/endpoint_rights.hpp"
@@ -142,11 +143,8 @@ result<void> complete_definition(const endpoint_call& in, const json_value& body
   if (auto sent = check_releases_are_sent(in, endpoint); !sent) return sent;
   if (auto known = check_mapping_is_known(in, endpoint); !known) return known;
   // Any feature of a level stands for the level here.
-  if (in.g.in_force && !in.g.in_force(feature::gaps_stop_shipping) &&
-      connectors::subscriptions::mapping_needs_level_7(endpoints::values_of(endpoint)))
-    return invalid_field(
-        "settings/mapping",
-        "older nodes cannot use `resets`; run `millrace cluster upgrade --finish` first");
+  if (in.g.in_force && !in.g.in_force(feature::gaps_stop_shipping))
+    if (auto known = check_known_at_level_6(endpoint); !known) return known;
   if (in.g.in_force && !in.g.in_force(feature::scopes))
     if (const auto name = connectors::subscriptions::setting_of_level_6(
             endpoint.connector, endpoints::values_of(endpoint));

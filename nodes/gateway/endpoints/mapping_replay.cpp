@@ -49,8 +49,32 @@ std::map<std::string, json_value> unreplayed_parts(const json_value& file) {
   std::map<std::string, json_value> out;
   const auto response_rules = [&](const json_value* rule, const std::string& at) {
     copy_members(rule, at,
-                 {"document", "document_optional", "error", "on_202", "on_html", "retry_on",
-                  "not_found", "lookup/document"},
+                 {"document",
+                  "document_optional",
+                  "error",
+                  "on_202",
+                  "on_html",
+                  "retry_on",
+                  "not_found",
+                  "lookup/document",
+                  "response_content",
+                  "decode",
+                  "booked",
+                  "rejected",
+                  "accepted",
+                  "reason",
+                  "on_stored",
+                  "result_within_s",
+                  "lookup/booked",
+                  "lookup/rejected",
+                  "lookup/response_content",
+                  "lookup/decode",
+                  "result/booked",
+                  "result/rejected",
+                  "result/reason",
+                  "result/document",
+                  "result/response_content",
+                  "result/decode"},
                  out);
   };
   response_rules(file.find("defaults"), "/defaults");
@@ -60,8 +84,8 @@ std::map<std::string, json_value> unreplayed_parts(const json_value& file) {
       // A logged message tries only one rule of a list, and no request that reads a response.
       if (rule.is_array() || rule.has("requests")) out["/deliveries/" + type] = rule;
     }
-  copy_members(&file, "", {"read_blocks"}, out);
-  copy_members(file.find("inbound"), "/inbound", {"records", "poll"}, out);
+  copy_members(&file, "", {"read_blocks", "login"}, out);
+  copy_members(file.find("inbound"), "/inbound", {"records", "poll", "response"}, out);
   const auto* rules = file.at("/inbound/rules");
   for (std::size_t i = 0; rules != nullptr && i < rules->items().size(); ++i) {
     const auto at = "/inbound/rules/" + std::to_string(i);
@@ -128,7 +152,11 @@ class untried_rules {
       const auto at = "/deliveries/" + type;
       if (own_.tried.contains(at)) continue;
       note(at, rule, differs(at));
-      if (rule.has("ignore") || rule.has("lookup")) continue;
+      if (rule.has("ignore")) continue;
+      for (const std::string name :
+           {"content", "namespace", "action", "headers", "result", "ticket"})
+        note_shared(at, "/defaults/" + name);
+      if (rule.has("lookup")) continue;
       note_shared(at, "/defaults/lookup");
       if (const auto* lookup = own_.file.at("/defaults/lookup")) note_reads(at, *lookup);
     }

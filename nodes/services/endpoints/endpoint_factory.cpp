@@ -162,6 +162,7 @@ result<resolved_endpoint> endpoint_factory::resolve(const std::string& plant,
       if (!declared.secret) continue;
       const auto found = secret(value);
       if (!found) return missing_secret(pointer, value);
+      if (declared.name == "mapping_secrets") out.context.mapping_secrets[value] = *found;
       value = *found;
     }
   }

@@ -91,6 +91,12 @@ guarded_transfer::guarded_transfer(CURL* easy, const guarded_client& client, htt
       request_(std::move(request)),
       response_bytes_max_(response_bytes_max) {
   headers_.reset(curl_slist_append(nullptr, "Expect:"));  // never wait for 100 Continue
+  // An endpoint's own headers come last, so its Content-Type replaces that of the request.
+  const auto is_type = [](const auto& one) {
+    return curl_strequal(one.first.c_str(), "Content-Type") != 0;
+  };
+  while (std::ranges::count_if(request_.headers, is_type) > 1)
+    request_.headers.erase(std::ranges::find_if(request_.headers, is_type));
   for (const auto& [name, value] : request_.headers) {
     auto line = name + ": " + value;
     std::ranges::replace_if(
