@@ -14,6 +14,7 @@ namespace sql {
 // Both take validated settings.
 [[nodiscard]] std::unique_ptr<input> make_input(const endpoint_context& context,
                                                 std::shared_ptr<endpoint_mapping> rules);
+/// For released programs only.
 [[nodiscard]] std::unique_ptr<output> make_output(const endpoint_context& context,
                                                   std::shared_ptr<endpoint_mapping> rules);
 

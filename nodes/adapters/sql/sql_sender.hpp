@@ -27,6 +27,14 @@ class statement_sender : public transports::sender {
   transaction state_ = transaction::none;
 };
 
+// sql_output.cpp
+/// Its sender also writes the staging table. It has no settings: those are the connector's.
+[[nodiscard]] transports::transport sql_transport();
+/// The rule of a mapping without "deliveries".
+[[nodiscard]] json_value staging_rule();
+/// Takes validated settings. Error: config.invalid.
+[[nodiscard]] result<std::unique_ptr<output>> open_table_output(const endpoint_context& context);
+
 /// Empty if the statement has one ? for each parameter.
 [[nodiscard]] std::string parameter_problem(std::string_view text, std::size_t parameters);
 

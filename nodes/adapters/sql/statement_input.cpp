@@ -16,19 +16,24 @@ bool takes_limit(const std::string& text) {
   return words.find(" limit ") == std::string::npos && words.find(" fetch ") == std::string::npos;
 }
 
+result<statement> rendered(const endpoint_context& context, const json_value& file,
+                           const json_value& node, const json_value& values) {
+  const auto zone = context.reader ? context.reader->time_zone() : std::string("UTC");
+  if (!zone) return zone.error();
+  const auto request = render_query(file, node, values, {context.plant, *zone, {}});
+  if (!request) return request.error();
+  return statement{request->path, details_of(*request).parameters};
+}
+
 class statement_input final : public table_input {
  public:
   statement_input(const endpoint_context& context, std::shared_ptr<endpoint_mapping> rules)
-      : table_input(context, std::move(rules)), plant_(context.plant), reader_(context.reader) {}
+      : table_input(context, std::move(rules)), context_(context) {}
 
   result<input_page> poll(const std::string& cursor) override {
-    const auto position = cursor.empty() ? poll_.text("start") : cursor;
-    auto query = rendered(poll_, json_value::make_object({{"cursor", position}}));
-    if (!query) return query.error();
     const auto size = static_cast<std::size_t>(settings_.integer("page_size"));
-    query->text.erase(query->text.find_last_not_of("; \t\r\n") + 1);
-    query->text += '\n';
-    if (settings_.has("odbc") || takes_limit(query->text)) query->rows_max = size;
+    const auto query = poll_statement(context_, mapping_file(), cursor, size);
+    if (!query) return query.error();
     auto found = run(*query);
     if (!found.ok()) return found.failure();
     input_page page{{}, cursor, !found.rows.empty()};
@@ -61,8 +66,8 @@ class statement_input final : public table_input {
     std::vector<statement> all;
     for (std::size_t i = 0; node != nullptr && i < rows_.size(); ++i) {
       const bool rejected = outcomes[i].status == record_status::rejected;
-      auto one =
-          rendered(*node, json_value::make_object({{"row", rows_[i]},
+      auto one = rendered(context_, mapping_file(), *node,
+                          json_value::make_object({{"row", rows_[i]},
                                                    {"status", rejected ? "rejected" : "done"},
                                                    {"reason", outcomes[i].reason}}));
       if (!one) return one.error();
@@ -75,14 +80,6 @@ class statement_input final : public table_input {
   }
 
  private:
-  result<statement> rendered(const json_value& node, const json_value& values) const {
-    const auto zone = reader_ ? reader_->time_zone() : std::string("UTC");
-    if (!zone) return zone.error();
-    const auto request = render_query(mapping_file(), node, values, {plant_, *zone, {}});
-    if (!request) return request.error();
-    return statement{request->path, details_of(*request).parameters};
-  }
-
   bool run_together(const std::vector<statement>& all) {
     using control = statement::control;
     const auto change = [this](control what) {
@@ -110,8 +107,7 @@ class statement_input final : public table_input {
     return out;
   }
 
-  const std::string plant_;
-  const std::shared_ptr<plant_reader> reader_;
+  const endpoint_context context_;
   const json_value& poll_ = *inbound().find("poll");
   json_value::array rows_;              // of the last page
   std::string on_page_, acknowledged_;  // hashes of pages
@@ -119,14 +115,21 @@ class statement_input final : public table_input {
 
 }  // namespace
 
-result<std::unique_ptr<input>> make_statement_input(const endpoint_context& context,
-                                                    std::shared_ptr<endpoint_mapping> rules) {
-  const auto& poll = *rules->inbound()->file().at("/inbound/poll");
-  if (poll.has("cursor") == poll.has("acknowledge"))
-    return error{"config.invalid",
-                 "The poll would read its rows again and again, or leave some unmarked.",
-                 {{"/inbound/poll", "needs either acknowledge or cursor"}}};
-  return std::unique_ptr<input>(std::make_unique<statement_input>(context, std::move(rules)));
+result<statement> poll_statement(const endpoint_context& context, const json_value& file,
+                                 const std::string& cursor, std::size_t rows_max) {
+  const auto& poll = *file.at("/inbound/poll");
+  const auto position = cursor.empty() ? poll.text("start") : cursor;
+  auto query = rendered(context, file, poll, json_value::make_object({{"cursor", position}}));
+  if (!query) return query;
+  query->text.erase(query->text.find_last_not_of("; \t\r\n") + 1);
+  query->text += '\n';  // it may end in a comment
+  if (context.settings.has("odbc") || takes_limit(query->text)) query->rows_max = rows_max;
+  return query;
+}
+
+std::unique_ptr<input> make_statement_input(const endpoint_context& context,
+                                            std::shared_ptr<endpoint_mapping> rules) {
+  return std::make_unique<statement_input>(context, std::move(rules));
 }
 
 }  // namespace millrace::connectors::sql

@@ -50,7 +50,10 @@ class table_input : public input {
                                                       std::shared_ptr<endpoint_mapping> rules);
 
 /// With a statement in the mapping's "poll".
-[[nodiscard]] result<std::unique_ptr<input>> make_statement_input(
-    const endpoint_context& context, std::shared_ptr<endpoint_mapping> rules);
+[[nodiscard]] std::unique_ptr<input> make_statement_input(const endpoint_context& context,
+                                                          std::shared_ptr<endpoint_mapping> rules);
+[[nodiscard]] result<statement> poll_statement(const endpoint_context& context,
+                                               const json_value& file, const std::string& cursor,
+                                               std::size_t rows_max);
 
 }  // namespace millrace::connectors::sql
