@@ -18,7 +18,9 @@ namespace {
 constexpr int unsettled_per_queue_max = 500;
 constexpr std::size_t message_bytes_max = 16 << 20, inbox_bytes_max = 8 << 20;
 constexpr std::size_t head_bytes = 4096;  // enough for the id of a message that is too large
-constexpr std::chrono::milliseconds arrival_wait{200};
+/// AMQP does not say whether more messages wait. A backlog brings many soon after the first.
+constexpr std::chrono::milliseconds arrival_wait{200}, further_wait{50};
+constexpr std::size_t backlog_messages_min = 100;
 
 struct arrival {
   pn_delivery_t* transfer = nullptr;
@@ -54,7 +56,7 @@ class inbox final : public transfer_sink {
     }
   }
   [[nodiscard]] bool is_full() const override { return bytes_ >= inbox_bytes_max; }
-  [[nodiscard]] bool is_empty() const { return whole_.empty(); }
+  [[nodiscard]] std::size_t size() const { return whole_.size(); }
   [[nodiscard]] std::vector<arrival> take() {
     bytes_ = 0;
     return std::exchange(whole_, {});
@@ -93,7 +95,7 @@ class queue_receiver final : public receiver {
       disconnect();
       return taken.error();
     }
-    arrivals out{.position = position, .more = !taken->empty()};
+    arrivals out{.position = position, .more = has_backlog_};
     for (auto& [source, one] : *taken) {
       auto& next = out.messages.emplace_back(message_of(one));
       next.source = std::move(source);
@@ -147,7 +149,12 @@ class queue_receiver final : public receiver {
     if (!broker_)
       if (const auto connected = connect(); !connected) return connected.error();
     auto held = broker_->lock();
-    broker_->await(held, steady::now() + arrival_wait, [this] { return !inbox_.is_empty(); });
+    broker_->await(held, steady::now() + arrival_wait, [this] { return inbox_.size() > 0; });
+    if (inbox_.size() > 0)
+      broker_->await(held, steady::now() + further_wait, [this] {
+        return inbox_.is_full() || inbox_.size() >= unsettled_per_queue_max;
+      });
+    has_backlog_ = inbox_.is_full() || inbox_.size() >= backlog_messages_min;
     for (const auto& [link, address] : addresses_)
       if (const auto why = broker_->failure(held, link); !why.empty())
         return error{"client.connection", "Cannot read " + address + ". " + why};
@@ -170,6 +177,7 @@ class queue_receiver final : public receiver {
   std::map<pn_link_t*, std::string> addresses_;
   std::map<std::string, pn_delivery_t*> unsettled_;  // by handle
   std::uint64_t next_handle_ = 0;
+  bool has_backlog_ = false;
   std::unique_ptr<connection> broker_;
 };
 

@@ -17,6 +17,8 @@ using transports::arrivals;
 
 constexpr std::size_t page_records_max = 1000, page_bytes_max = 8 << 20;
 constexpr int record_wait_ms = 200;
+/// A busy partition never reports its end, and the markers of transactions have offsets too.
+constexpr std::int64_t offsets_from_end_max = 10;
 
 std::map<std::string, std::string> consumer_options() {
   return {{"isolation.level", "read_committed"},
@@ -103,7 +105,11 @@ class consumer {
     if (client_.is_logon_refused() || steady::now() - found_at_ >= interval)
       if (const auto found = find_partitions(); !found) return found.error();
     arrivals out;
-    for (std::size_t bytes = 0; out.messages.size() < page_records_max && bytes < page_bytes_max;) {
+    std::size_t bytes = 0;
+    const auto is_full = [&] {
+      return out.messages.size() >= page_records_max || bytes >= page_bytes_max;
+    };
+    while (!is_full()) {
       const std::unique_ptr<rd_kafka_message_t, decltype(&rd_kafka_message_destroy)> record(
           rd_kafka_consume_queue(queue_,
                                  out.messages.empty() && !behind_.empty() ? record_wait_ms : 0),
@@ -117,7 +123,7 @@ class consumer {
       return client_.failure("No broker serves " + behind_.begin()->name(),
                              RD_KAFKA_RESP_ERR__TIMED_OUT);
     out.position = position_.to_string();
-    out.more = !out.messages.empty() || !behind_.empty();
+    out.more = is_full() || !behind_.empty();
     return out;
   }
 
@@ -184,7 +190,7 @@ class consumer {
       case RD_KAFKA_RESP_ERR_NO_ERROR:
         out.messages.push_back(message_of(record, partition.topic));
         next_offset(partition) = record.offset + 1;
-        behind_.insert(partition);
+        note_distance_from_end(partition);
         return {};
       case RD_KAFKA_RESP_ERR__PARTITION_EOF:  // also passes the markers of transactions
         next_offset(partition) = std::max(next_offset(partition), record.offset);
@@ -195,6 +201,16 @@ class consumer {
       default:
         return client_.failure("Cannot read " + partition.name(), record.err);
     }
+  }
+
+  void note_distance_from_end(const partition_id& partition) {
+    offset_range fetched;
+    rd_kafka_get_watermark_offsets(client_.handle(), partition.topic.c_str(), partition.number,
+                                   &fetched.first, &fetched.end);
+    if (fetched.end - next_offset(partition) > offsets_from_end_max)
+      behind_.insert(partition);
+    else
+      behind_.erase(partition);
   }
 
   /// The partition lacks the next offset. Reports that, and goes on with its first record.

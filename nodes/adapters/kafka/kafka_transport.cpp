@@ -62,7 +62,12 @@ transports::transport transport() {
                             {.name = "start_at",
                              .default_value = "earliest",
                              .help = "Where to begin in a topic that the endpoint has not read yet",
-                             .choices = {"earliest", "latest"}}},
+                             .choices = {"earliest", "latest"}},
+                            {.name = "poll_interval_ms",
+                             .type = setting_type::integer,
+                             .default_value = "100",
+                             .help = "Pause after a poll that has found no backlog",
+                             .min = 10}},
       .check = check_topics,
       .senders = producers_max};
   out.method = "SEND";
