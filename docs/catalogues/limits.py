@@ -55,7 +55,7 @@ SOURCES = {
     "lot_searches": "actors/inventory/rules/searches.hpp",
     "mapping": "nodes/adapters/mapping.cpp",
     "mapping_requests": "nodes/adapters/mapping/mapping_requests.hpp",
-    "mapping_rules": "nodes/adapters/mapping/mapping_rules.cpp",
+    "mapping_rules": "nodes/adapters/mapping/request_rendering.cpp",
     "material": "actors/masterdata/material.cpp",
     "migration": "actors/platform/erp_migration.cpp",
     "native": "nodes/native/client_envelope.hpp",

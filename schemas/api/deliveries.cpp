@@ -36,7 +36,7 @@ void declare_queues(description& out) {
            .needs = access::operator_read,
            .plants = scope::path,
            .request = "{deadletter}|{type, data?: map<any>, actor?, key?, correlation?}",
-           .response = "{method, path, body: any}"});
+           .response = "{method, path, headers?: map<any>, body: any}"});
 }
 
 void declare_dead_letters(description& out) {
