@@ -9,6 +9,7 @@
 #include "nodes/adapters/kit/redaction.hpp"
 #include "nodes/adapters/kit/servers/logon_pause.hpp"
 #include "nodes/adapters/kit/servers/server_settings.hpp"
+#include "nodes/adapters/mapping/request_members.hpp"
 #include "nodes/adapters/subscriptions/mail_text.hpp"
 #include "nodes/adapters/subscriptions/subscription.hpp"
 #include "nodes/common/wall_clock.hpp"
@@ -241,6 +242,11 @@ result<std::unique_ptr<transport>> open_mailer(const endpoint_context& context,
     return error{"config.invalid", "Set both username and password, or neither."};
   if (given.has("username") && !given.boolean("tls"))
     return error{"config.invalid", "A password or token needs tls."};
+  const auto map = rules.request_source();
+  if (!map) return map.error();
+  if (const auto at = member_against_batches((*map)->file()); !at.empty())
+    return error{"config.invalid",
+                 "An e-mail has no formats, headers, secrets or logon. Change " + at + '.'};
   if (const auto guard = endpoint_guard(context); !guard) return guard.error();
   std::shared_ptr<guarded_client> tokens;
   if (has_token) {
