@@ -24,7 +24,7 @@ set(LONG_TESTS  # the slowest first, because CTest starts them in this order
   history_sheets_test missing_sources_test history_slips_test corrected_stops_test time_set_back_test waiting_holds_test released_cli_test
   wrong_clock_test scope_names_test scope_making_test scope_contents_test scope_equipment_test scope_holds_test scope_cli_test
   scope_corrections_test scope_limits_test scope_import_test scope_released_data_test scope_unaccounted_work_test
-  subscription_sender_test vendors_test mapping_requests_test shipping_stop_test bakery_model_test)
+  subscription_sender_test outbound_formats_test vendors_test mapping_requests_test shipping_stop_test bakery_model_test)
 get_directory_property(scenario_tests TESTS)
 list(FILTER scenario_tests INCLUDE REGEX "^scenario_")
 list(APPEND LONG_TESTS ${scenario_tests})
