@@ -3,8 +3,10 @@
 
 #include <random>
 
+#include "nodes/adapters/exchange/sender_output.hpp"
+#include "nodes/adapters/exchange/session.hpp"
 #include "nodes/adapters/mapping/machine_input.hpp"
-#include "nodes/adapters/mqtt/connection.hpp"
+#include "nodes/adapters/mqtt/mqtt_transport.hpp"
 
 namespace millrace::connectors {
 namespace {
@@ -19,7 +21,7 @@ std::vector<setting> mqtt_settings() {
         .help =
             "Client id of the input, and start of the others; millrace-PLANT-ENDPOINT if not set"},
        {.name = "mapping", .type = setting_type::file, .help = "Mapping file; an input needs one"},
-       {.name = "topics", .type = list, .help = "Filters of the JSON topics to read"},
+       {.name = "topics", .type = list, .help = "Filters of the topics to read"},
        {.name = "command_topic",
         .help = "Topic under which deliveries are published",
         .names_target = true},
@@ -40,7 +42,17 @@ std::vector<setting> mqtt_settings() {
        {.name = "values", .type = list, .help = "Metrics whose every sample is a record"}});
   std::ranges::move(machines::source_time_settings(), std::back_inserter(all));
   std::ranges::move(inbound_mapping_settings(), std::back_inserter(all));
+  all.push_back(exchange::mapping_secrets_setting());
+  std::ranges::move(exchange::output_settings(mqtt::command_transport()), std::back_inserter(all));
   return all;
+}
+
+/// Whether an inbound rule reads the results of deliveries.
+bool settles_deliveries(const setting_values& given) {
+  const auto file = json_value::parse(given.text("mapping"));
+  const auto* rules = file ? file->at("/inbound/rules") : nullptr;
+  return rules != nullptr &&
+         std::ranges::any_of(rules->items(), [](const auto& rule) { return rule.has("settle"); });
 }
 
 std::string topics_problem(const setting_values& given) {
@@ -55,7 +67,8 @@ std::string topics_problem(const setting_values& given) {
       if (given.has(name) && mqtt::topic_matches(filter, given.text(name) + "/online"))
         return filter + " would read Millrace's own messages under " + name + '.';
   }
-  if (given.has("command_topic") && given.has("reply_topic") == given.boolean("trust_broker"))
+  if (given.has("command_topic") && given.has("reply_topic") == given.boolean("trust_broker") &&
+      (given.has("reply_topic") || !settles_deliveries(given)))
     return "Set reply_topic, or trust_broker if a hold may count as enforced once the broker has "
            "it.";
   if (!given.has("sparkplug_group")) return {};
@@ -70,8 +83,7 @@ result<std::shared_ptr<endpoint_mapping>> validate_mqtt(const endpoint_context& 
   const auto& given = context.settings;
   if (auto problem = topics_problem(given); !problem.empty())
     return error{"config.invalid", std::move(problem)};
-  auto rules = endpoint_mapping::load(
-      context, *json_value::parse(R"({"path":"/{/type}","body":{"$from":""}})"));
+  auto rules = endpoint_mapping::load(context, mqtt::default_command_rule());
   if (!rules) return rules;
   const auto* inbound = (*rules)->inbound();
   if (inbound == nullptr && (given.has("topics") || given.has("sparkplug_group")))
@@ -93,7 +105,7 @@ std::vector<check_result> check_mqtt(const endpoint_context& context) {
 }  // namespace
 
 connector mqtt_connector() {
-  connector out{"mqtt", "Reads JSON topics or Sparkplug B, and publishes commands and status.",
+  connector out{"mqtt", "Reads topics or Sparkplug B, and publishes commands and status.",
                 mqtt_settings()};
   out.enabled = [](const setting_values& given) {
     return directions{
@@ -103,13 +115,13 @@ connector mqtt_connector() {
   out.open_output = [](const endpoint_context& context) -> result<std::unique_ptr<output>> {
     const auto rules = validate_mqtt(context);
     if (!rules) return rules.error();
-    return mqtt::make_output(context, *rules);
+    return mqtt::open_command_output(context);
   };
   out.open_input = [](const endpoint_context& context) -> result<std::unique_ptr<input>> {
     const auto rules = validate_mqtt(context);
     if (!rules) return rules.error();
-    return context.settings.has("sparkplug_group") ? mqtt::make_sparkplug_input(context, *rules)
-                                                   : mqtt::make_topic_input(context, *rules);
+    if (context.settings.has("sparkplug_group")) return mqtt::make_sparkplug_input(context, *rules);
+    return mqtt::open_topic_input(context, (*rules)->inbound() != nullptr);
   };
   out.check = check_mqtt;
   out.is_live_input = [](const setting_values& given) { return given.has("sparkplug_group"); };

@@ -16,10 +16,12 @@ namespace mqtt {
 inline constexpr std::chrono::milliseconds poll_wait{200};
 
 // All take validated settings.
-[[nodiscard]] std::unique_ptr<input> make_topic_input(const endpoint_context& context,
-                                                      std::shared_ptr<endpoint_mapping> rules);
 [[nodiscard]] std::unique_ptr<input> make_sparkplug_input(const endpoint_context& context,
                                                           std::shared_ptr<endpoint_mapping> rules);
+/// For released programs only.
+[[nodiscard]] std::unique_ptr<input> make_topic_input(const endpoint_context& context,
+                                                      std::shared_ptr<endpoint_mapping> rules);
+/// For released programs only.
 [[nodiscard]] std::unique_ptr<output> make_output(const endpoint_context& context,
                                                   std::shared_ptr<endpoint_mapping> rules);
 

@@ -1,109 +1,100 @@
-// JSON messages from a persistent session. The broker keeps each message until its outcome is
-// committed. The status publisher runs here too, because only the leader polls.
-#include "cluster/base/sha256.hpp"
+// The input of the mqtt connector: a mapping reads each message with its topic. The status
+// publisher runs here too, because only the leader polls.
+#include "nodes/adapters/exchange/mapped_reader.hpp"
+#include "nodes/adapters/exchange/receiver_input.hpp"
 #include "nodes/adapters/mqtt/mqtt_connector.hpp"
+#include "nodes/adapters/mqtt/mqtt_transport.hpp"
 #include "nodes/adapters/mqtt/status_publisher.hpp"
-#include "nodes/common/json_input.hpp"
-#include "nodes/common/wall_clock.hpp"
 
 namespace millrace::connectors::mqtt {
 namespace {
 
+/// The format of a record that an earlier version has kept for a lost session.
 constexpr const char* lost_session = "lost-session";
 
 /// What the mapping reads.
-result<json_value> message_of(const input_record& record) {
-  auto payload = parse_json_input(record.content);
-  if (!payload) return payload;
-  const auto levels = topic_levels(record.source);
+json_value with_topic(const std::string& topic, json_value payload) {
+  const auto levels = topic_levels(topic);
   auto message = json_value::make_object(
-      {{"topic", record.source}, {"levels", json_value::array(levels.begin(), levels.end())}});
-  message.set("payload", *std::move(payload));
+      {{"topic", topic}, {"levels", json_value::array(levels.begin(), levels.end())}});
+  message.set("payload", std::move(payload));
   return message;
 }
 
-class topic_input final : public input {
+class filtering_reader final : public message_reader {
  public:
-  topic_input(endpoint_context context, std::shared_ptr<endpoint_mapping> rules)
-      : context_(std::move(context)), rules_(std::move(rules)), status_(context_) {}
+  /// `mapped` may be null if there are no topics.
+  filtering_reader(std::vector<std::string> topics, std::unique_ptr<message_reader> mapped)
+      : topics_(std::move(topics)), mapped_(std::move(mapped)) {}
 
-  /// The cursor is the client id, once it has a session.
-  result<input_page> poll(const std::string& cursor) override {
-    const auto busy = context_.settings.has("status_topic") ? status_.step() : result<bool>(false);
-    if (!busy) return busy.error();
-    if (topics_.empty()) return input_page{{}, cursor, *busy};
-    if (!link_ && uncommitted_.empty())
-      if (const auto connected = connect(cursor); !connected) return connected.error();
-    if (uncommitted_.empty()) {
-      auto messages = link_->receive(*busy ? std::chrono::milliseconds() : poll_wait);
-      if (!messages) {
-        link_.reset();
-        return messages.error();
-      }
-      for (auto& message : *messages) uncommitted_.push_back(record_of(std::move(message)));
-    }
-    return input_page{uncommitted_, client_id_of(context_), true};
-  }
-
-  result<void> acknowledge(const input_page&, std::span<const record_outcome>) override {
-    uncommitted_.clear();
-    auto sent = link_ ? link_->flush() : result<void>();
-    if (!sent) link_.reset();
-    return sent;
+  result<std::vector<input_record>> split(const pushed_message& message) override {
+    if (!is_topic(message.source)) return error{"request.invalid", "Give the topic as source."};
+    if (mapped_) return mapped_->split(message);
+    return std::vector<input_record>{{{}, message.body, message.source}};
   }
 
   result<mapped_record> map(const input_record& record) override {
     using action = mapped_record::action;
-    if (record.format == lost_session) return mapped_record{action::reject, {}, record.content};
+    if (record.format == lost_session) return rejected_because(record.content);
     if (record.content.empty()) return mapped_record{action::filter, {}, "The message is empty."};
     // The session keeps the subscriptions of earlier settings.
-    if (std::ranges::none_of(topics_, [&](auto& one) { return topic_matches(one, record.source); }))
+    const auto topic = exchange::source_of(record);
+    if (std::ranges::none_of(topics_, [&](auto& one) { return topic_matches(one, topic); }))
       return mapped_record{action::filter, {}, "The topic is not in the setting topics."};
-    return rules_->map(message_of(record), {.harmless = {"topic", "levels"}});
+    return mapped_->map(record);
   }
-  bool maps_without_state() const override { return true; }
 
-  result<std::vector<input_record>> split(const pushed_message& message) override {
-    if (!is_topic(message.source)) return error{"request.invalid", "Give the topic as source."};
-    return std::vector{record_of({message.source, message.body})};
+  [[nodiscard]] bool maps_without_state() const override { return true; }
+  [[nodiscard]] bool is_complete(const std::string&) const override { return true; }
+  [[nodiscard]] std::string values_of(const pushed_message& message) const override {
+    return mapped_ ? mapped_->values_of(message) : std::string();
   }
 
  private:
-  result<void> connect(const std::string& cursor) {
-    auto opened = connection::open(context_, {client_id_of(context_), true, topics_});
-    if (!opened) return opened.error();
-    link_ = std::move(*opened);
-    if (cursor == client_id_of(context_) && !link_->resumed())
-      uncommitted_.push_back(
-          {{},
-           "The broker lost Millrace's session before " + gateway::wall_clock().to_string() +
-               ", so messages may be missing. Have them sent again, then discard this record.",
-           "broker",
-           lost_session});
-    return {};
+  const std::vector<std::string> topics_;
+  const std::unique_ptr<message_reader> mapped_;
+};
+
+class receiver_with_status final : public transports::receiver {
+ public:
+  explicit receiver_with_status(const endpoint_context& context) {
+    if (context.settings.has("status_topic")) status_.emplace(context);
+    if (context.settings.has("topics"))
+      topics_ = make_receiver(
+          context, [this] { return is_status_due_ ? std::chrono::milliseconds() : poll_wait; });
   }
 
-  [[nodiscard]] input_record record_of(publication message) const {
-    input_record record{{}, std::move(message.payload), std::move(message.topic)};
-    if (const auto parsed = message_of(record); parsed && rules_->inbound() != nullptr)
-      record.key = rules_->inbound()->key(*parsed);
-    if (record.key.empty()) record.key = record.source + ' ' + sha256_hex(record.content);
-    return record;
+  result<transports::arrivals> receive(const std::string& position) override {
+    const auto is_due = status_ ? status_->step() : result<bool>(false);
+    if (!is_due) return is_due.error();
+    is_status_due_ = *is_due;
+    if (topics_) return topics_->receive(position);
+    return transports::arrivals{.position = position, .more = is_status_due_};
   }
 
-  const endpoint_context context_;
-  const std::vector<std::string> topics_ = context_.settings.list("topics");
-  const std::shared_ptr<endpoint_mapping> rules_;
-  status_publisher status_;
-  std::unique_ptr<connection> link_;
-  std::vector<input_record> uncommitted_;
+  result<void> settle(std::span<const transports::message> messages,
+                      std::span<const std::string> rejections) override {
+    return topics_ ? topics_->settle(messages, rejections) : result<void>();
+  }
+
+ private:
+  std::optional<status_publisher> status_;
+  bool is_status_due_ = false;
+  std::unique_ptr<transports::receiver> topics_;
 };
 
 }  // namespace
 
-std::unique_ptr<input> make_topic_input(const endpoint_context& context,
-                                        std::shared_ptr<endpoint_mapping> rules) {
-  return std::make_unique<topic_input>(context, std::move(rules));
+result<std::unique_ptr<input>> open_topic_input(const endpoint_context& context, bool has_inbound) {
+  std::unique_ptr<message_reader> mapped;
+  if (has_inbound) {
+    auto opened = exchange::open_topic_reader(context, {with_topic, {"topic", "levels"}});
+    if (!opened) return opened.error();
+    mapped = std::move(*opened);
+  }
+  return exchange::input_over(
+      std::make_unique<receiver_with_status>(context),
+      std::make_unique<filtering_reader>(context.settings.list("topics"), std::move(mapped)));
 }
 
 }  // namespace millrace::connectors::mqtt
