@@ -1,4 +1,4 @@
-"""The mqtt connector's JSON topics against Mosquitto, over TLS with a password."""
+"""The mqtt connector's topics against Mosquitto, over TLS with a password."""
 
 import contextlib
 import json
@@ -11,11 +11,12 @@ import subprocess
 import tempfile
 import threading
 import unittest
+import xml.etree.ElementTree as xml
 
 from plant_steps import PlantSteps, with_versions
 from connector_contract import OutputContract, QuietInputContract
 from millrace_cluster import eventually, free_port
-from mqtt_plant import MAPPING, Broker, MqttMes
+from mqtt_plant import MAPPING, Broker, MqttMes, Subscriber
 
 
 class FaultyMes(MqttMes):
@@ -188,6 +189,54 @@ class Topics(PlantSteps, OutputContract, QuietInputContract, unittest.TestCase):
 
     def test_output_must_say_who_acknowledges(self):
         self.assertIn("reply_topic", self.refused_settings("mqtt", **self.broker.settings, command_topic="a"))
+
+
+class OtherFormats(PlantSteps, unittest.TestCase):
+    system = "mes"
+    hold_rule = {"path": "/hold", "body": {"Hold": {"@id": {"$from": "/id"}, "Lot": {"$from": "/data/batch"}}}}
+
+    @classmethod
+    def connect(cls):
+        cls.broker = cls.keep(Broker())
+        cls.define()
+
+    def add(self, parts, **settings):
+        """Returns the list that gets the endpoint's publications."""
+        got = []
+        self.addCleanup(Subscriber(self.broker, f"{self.name}/out/#", lambda body: got.append(xml.fromstring(body))).close)
+        deliveries = {"quality.hold.place.v1": self.hold_rule, "*": {"ignore": "The test sends only holds."}}
+        mapping = json.dumps({"mapping": "own", "version": 1, "deliveries": deliveries} | parts)
+        self.add_endpoint("mqtt", **self.broker.settings, command_topic=f"{self.name}/out", mapping=mapping, **settings)
+        self.addCleanup(self.cluster.request, "DELETE", f"/v1/plants/{self.plant}/endpoints/{self.endpoint}")
+        return got
+
+    def hold(self, lot, got):
+        """Returns the id of its message."""
+        self.must("erp", f"batches/{lot}/receive", material="M", quantity="10", unit="EA")
+        self.must("qms", f"batches/{lot}/place-hold", hold=lot, type="quality", reason="test")
+        return eventually("it is published", lambda: [one.get("id") for one in list(got) if one.findtext("Lot") == lot])[0]
+
+    def test_replies_in_xml_find_their_deliveries_in_any_order(self):
+        defaults = {"content": "xml", "booked": {"/Ack/Code": "0"}, "rejected": {"/Ack/Code": "9"}, "reason": "/Ack/Text"}
+        got = self.add({"defaults": defaults}, reply_topic=f"{self.name}/replies", timeout_ms="600000")
+        ids = [self.hold(f"{self.name}-{n}", got) for n in range(2)]
+        for message_id, code in ((ids[0], 1), (ids[1], 0), (ids[0], 9)):
+            self.broker.publish(f"{self.name}/replies", f'<Ack id="{message_id}"><Code>{code}</Code><Text>line busy</Text></Ack>')
+        self.wait_for(f"holds/{self.name}-1", status="enforced")
+        self.resolve(self.dead_letter("line busy"), "discard")
+        self.assertNotEqual(self.state(f"holds/{self.name}-0")["status"], "enforced")
+
+    def test_a_row_on_an_input_topic_settles_a_hold(self):
+        inbound = {"content": "csv", "key": "{/payload/ref}", "rules": [
+            {"when": {"/levels/1": "results"}, "settle": {"reference": "{/payload/ref}", "outcome": "{/payload/outcome}"}}]}
+        got = self.add({"defaults": {"content": "xml"}, "inbound": inbound}, topics=f"{self.name}/results", client_id=self.name)
+        eventually("Millrace subscribes", lambda: self.state(f"endpoint-inputs/{self.endpoint}").get("cursor") == self.name)
+        message_id = self.hold(self.name, got)
+        path = f"/v1/deliveries?plant={self.plant}&state=accepted"
+        eventually("it is accepted", lambda: self.name in json.dumps(self.cluster.get(path)["items"]))
+        self.assertNotEqual(self.state(f"holds/{self.name}")["status"], "enforced")
+        self.broker.publish(f"{self.name}/results", f"ref,outcome\n{message_id},booked\n")
+        self.wait_for(f"holds/{self.name}", status="enforced")
 
 
 if __name__ == "__main__":

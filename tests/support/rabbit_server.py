@@ -5,37 +5,53 @@
         rabbit.send("in", b"<Order/>", id="1")
         bodies = [message["body"] for message in rabbit.take("out")]
 
-The nodes need the environment `SECRETS`. MILLRACE_RABBITMQ names another installation's prefix, such as one from conda-forge.
+The nodes need the environment `SECRETS`. Installing Debian's packages would start services on every interface, so they are only
+unpacked, into build/rabbitmq. MILLRACE_RABBITMQ names another installation's prefix, such as one from conda-forge.
 """
 
-import contextlib
+import fcntl
 import json
 import os
 import pathlib
-import select
+import re
 import shutil
-import signal
-import socket
 import subprocess
 import tempfile
 import threading
 from typing import Any
 
 from access_tools import make_certificate
+from file_servers import output_of
 from millrace_cluster import ROOT, encoded, eventually, free_port, launch, tied
 
 USER, PASSWORD, OTHER_HOST = "millrace", "rabbit-s3cret", "plant"
 SECRETS = {"MILLRACE_SECRET_RABBIT": PASSWORD}
 HEARTBEAT_S = 2
+UNPACKED = ROOT / "build/rabbitmq"
+
+
+def unpack(work: pathlib.Path) -> None:
+    """Put RabbitMQ and its Erlang into work/root."""
+    needed = output_of("apt-cache", "depends", "--recurse", "--important", "rabbitmq-server")
+    output_of("apt-get", "-qq", "download", "rabbitmq-server", *re.findall(r"(?m)^erlang-(?!base-hipe)\S+", needed), cwd=str(work))
+    for package in work.glob("*.deb"):
+        output_of("dpkg-deb", "--extract", package, work / "root")
+    script = work / "root/usr/lib/erlang/bin/erl"
+    script.write_text(script.read_text().replace("/usr/lib/erlang", f"{UNPACKED}/usr/lib/erlang"))
 
 
 def installation() -> tuple[pathlib.Path, str]:
-    """The folder that has sbin and plugins, and the PATH that has its Erlang."""
+    """The folder that has sbin and plugins, and a PATH that has its Erlang. The first call downloads them."""
     if prefix := os.environ.get("MILLRACE_RABBITMQ"):
         return pathlib.Path(prefix, "lib/rabbitmq"), f"{prefix}/bin:{os.environ['PATH']}"
-    found = [one for root in (ROOT / "build/rabbitmq", pathlib.Path("/")) for one in root.glob("usr/lib/rabbitmq/lib/rabbitmq_server-*")]
-    assert found, "RabbitMQ is missing: run ./mill setup test"
-    return found[0], os.environ["PATH"]
+    UNPACKED.parent.mkdir(exist_ok=True)
+    with open(f"{UNPACKED}.lock", "w", encoding="utf-8") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not UNPACKED.is_dir():
+            with tempfile.TemporaryDirectory(dir=UNPACKED.parent) as work:
+                unpack(pathlib.Path(work))
+                os.rename(f"{work}/root", UNPACKED)
+    return next(UNPACKED.glob("usr/lib/rabbitmq/lib/rabbitmq_server-*")), f"{UNPACKED}/usr/lib/erlang/bin:{os.environ['PATH']}"
 
 
 class RabbitServer:
@@ -87,7 +103,7 @@ class RabbitServer:
         eventually("RabbitMQ has started", is_ready, 600)
 
     def kill(self) -> None:
-        self.process.send_signal(signal.SIGKILL)
+        self.process.kill()
         self.process.wait()
 
     def close(self) -> None:
@@ -141,38 +157,3 @@ class RabbitServer:
         """Remove and return the messages that are ready, with their properties. A data section's `body` is bytes."""
         taken = self.call("take", host, self.address(queue), queue)
         return [one | {"body": one["body"].encode("latin-1")} if one["section"] == "data" else one for one in taken]
-
-
-class Relay:
-    """Forwards connections to a port on loopback. After `lose_response`, one connection ends instead of bringing a response."""
-
-    def __init__(self, target: int) -> None:
-        self.target, self.port = target, free_port()
-        self.marker: bytes | None = None
-        self.lost = threading.Event()
-        self.listener = socket.create_server(("127.0.0.1", self.port))
-        threading.Thread(target=self.accept, daemon=True).start()
-
-    def lose_response(self, marker: bytes) -> None:
-        """The client never gets the outcome of the next transfer that contains `marker`."""
-        self.lost.clear()
-        self.marker = marker
-
-    def accept(self) -> None:
-        with contextlib.suppress(OSError):
-            while True:
-                threading.Thread(target=self.forward, args=(self.listener.accept()[0],), daemon=True).start()
-
-    def forward(self, client: socket.socket) -> None:
-        is_doomed = False
-        with contextlib.suppress(OSError), client, socket.create_connection(("127.0.0.1", self.target)) as server:
-            while data := (source := select.select([client, server], [], [])[0][0]).recv(1 << 16):
-                if source is client and self.marker and self.marker in data:
-                    self.marker, is_doomed = None, True
-                if source is server and is_doomed and b"\x00\x53\x15" in data:  # a disposition
-                    return self.lost.set()
-                (server if source is client else client).sendall(data)
-
-    def close(self) -> None:
-        self.listener.shutdown(socket.SHUT_RDWR)
-        self.listener.close()
