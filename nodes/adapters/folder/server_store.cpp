@@ -60,6 +60,21 @@ server_store::server_store(const connectors::endpoint_context& endpoint, address
       secrets_(std::move(secrets)),
       logons_(settings_) {}
 
+server_store::~server_store() { disconnect(); }
+
+/// libcurl waits two minutes for the response to FTP's QUIT, unless the transfer that was added
+/// last has a shorter limit.
+void server_store::disconnect() {
+  if (connections_) {
+    curl_easy_setopt(easy_.get(), CURLOPT_NOSIGNAL, 1L);
+    curl_easy_setopt(easy_.get(), CURLOPT_SERVER_RESPONSE_TIMEOUT, 1L);
+    curl_multi_add_handle(connections_.get(), easy_.get());
+    curl_multi_remove_handle(connections_.get(), easy_.get());
+  }
+  connections_.reset();
+  easy_.reset();
+}
+
 std::size_t server_store::on_data(char* data, std::size_t size, std::size_t count, void* self) {
   auto& store = *static_cast<server_store*>(self);
   curl_off_t announced = -1;
@@ -122,7 +137,7 @@ result<server_store::transfer> server_store::conclude(transfer done, const char*
     return done;
   }
   if (is_too_large_) {
-    connections_.reset();  // the rest of the file is still on its way
+    disconnect();  // the rest of the file is still on its way
     return transfer{.code = CURLE_FILESIZE_EXCEEDED, .reason = "it is larger than 64 MiB"};
   }
   done.reason = *error_text != '\0' ? error_text : curl_easy_strerror(done.code);
@@ -135,8 +150,7 @@ result<server_store::transfer> server_store::conclude(transfer done, const char*
         error{"config.invalid",
               "The address of " + host + " is not public. Add its network to the setting allowed."};
   if (!failure && is_refusal(done.code)) return done;
-  connections_.reset();
-  easy_.reset();
+  disconnect();
   if (!failure)
     return error{"client.connection",
                  "The connection to " + host + " failed: " + done.reason + '.'};

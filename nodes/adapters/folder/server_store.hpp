@@ -16,6 +16,7 @@ namespace millrace::transports::folder {
 /// Connects on first use, and again after a failure. Must not move.
 class server_store : public file_store {
  public:
+  ~server_store() override;
   result<std::string> read(const std::string& path) final;
   /// Also checks the file's size, since a server may report a full disk too late.
   result<void> write(const std::string& path, std::string_view content) final;
@@ -64,6 +65,7 @@ class server_store : public file_store {
  private:
   static std::size_t on_data(char* data, std::size_t size, std::size_t count, void* self);
   static curl_socket_t on_socket(void* self, curlsocktype purpose, curl_sockaddr* address);
+  void disconnect();
   [[nodiscard]] result<transfer> conclude(transfer done, const char* error_text);
   [[nodiscard]] std::string printable(const std::string& text) const;
 
