@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "nodes/adapters/b2mml/b2mml_connector.hpp"
+#include "nodes/adapters/b2mml/b2mml_request.hpp"
 #include "nodes/adapters/documents/documents_connector.hpp"
 #include "nodes/adapters/epcis/epcis_connector.hpp"
 #include "nodes/adapters/exchange/connector_over.hpp"
@@ -31,7 +32,8 @@ namespace {
 std::vector<connector> with_transports(std::vector<connector> table) {
   for (const auto& one : transports::all_transports()) {
     if (!one.connector.empty()) {
-      table.push_back(exchange::connector_over(one.over, standard_documents()));
+      table.push_back(documents::b2mml::with_b2mml_output(
+          exchange::connector_over(one.over, standard_documents()), one.over));
       table.back().name = one.connector;
     }
     if (!one.feed.empty()) table.push_back(subscriptions::describe_over(one.over, one.feed));

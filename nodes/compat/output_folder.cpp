@@ -1,6 +1,6 @@
 // Three durable steps: stage the file, write its marker, rename the file into the folder. A marker
 // with a staged file means that only the rename is missing; a marker alone means "published".
-#include "nodes/adapters/kit/files/output_folder.hpp"
+#include "nodes/compat/output_folder.hpp"
 
 #include "cluster/base/durable_file.hpp"
 #include "nodes/adapters/kit/files/folders.hpp"
