@@ -120,11 +120,11 @@ void declare_endpoint_changes(description& out) {
 void declare_mapping_tools(description& out) {
   out.types["MappingFinding"] = R"({pointer "The place in the mapping", detail})";
   out.types["MappingRequest"] = R"({name, status: `mapped`|`skipped`|`rejected`|`untried`,
-      reason?, method?, path?, body?: any, lookup?: any})";
+      reason?, method?, path?, headers?: map<any>, body?: any, lookup?: any, ticket?})";
   out.types["MappingResult"] = R"({status: `mapped`|`ignored`|`filtered`|`rejected`|`unmapped`|
       `untried`,
-      reason?, method?, path?, body?: any, lookup?: any, source?, key?: any, commands?: any[],
-      stops?: any[], requests?: MappingRequest[]})";
+      reason?, method?, path?, headers?: map<any>, body?: any, lookup?: any, ticket?, result?: any,
+      source?, key?: any, commands?: any[], settles?: any[], stops?: any[], requests?: MappingRequest[]})";
   out.add({.route = "GET /v1/mappings/new",
            .summary = "Get a starting mapping for a system, with sample messages",
            .needs = access::read,

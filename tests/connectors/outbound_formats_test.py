@@ -174,6 +174,12 @@ class Soap11(OnAPlant):
         for hold in holds:
             self.enforced(hold)
 
+    def test_the_endpoints_content_type_replaces_that_of_the_format(self):
+        own = f"{self.media_type}; charset=utf-8; site=7"
+        self.connect(lims_mapping(self.version), url=self.url, mapping_secrets=["lims"], headers=[f"content-type: {own}"])
+        self.enforced(self.hold())
+        self.assertEqual(set(self.lims()["types"]), {own})  # of two such headers, the server would read the first
+
     def test_the_endpoint_test_logs_on_and_off(self):
         self.start()
         checks = self.checks()
@@ -192,7 +198,8 @@ class Secrets(OnAPlant):
         rule = {"path": "/holds?key={/millrace/secrets/lims}", "content": "form",
                 "headers": {"X-Site": "{/plant}", "X-Pass": {"$encode": secret, "content": "base64"}},
                 "body": {"password": secret, "xml": {"$encode": {"Logon": {"@word": secret}}, "content": "xml"}}}
-        stub = self.serve(mapping_of(rule), lambda request: (422, {"detail": f"No: {PASSWORD} in {request.path}"}), mapping_secrets=["lims"])
+        stub = self.serve(mapping_of(rule), lambda request: (422, {"detail": f"No: {PASSWORD} in {request.path}"}),
+                          mapping_secrets=["lims"])
         self.hold()
         self.assertIn("HTTP 422: No:", self.dead_letters())
         [request] = stub.requests
@@ -200,7 +207,8 @@ class Secrets(OnAPlant):
         self.assertEqual([urllib.parse.unquote(request.path.partition("=")[2]), form["password"],
                           xml.etree.ElementTree.fromstring(form["xml"]).get("word"), base64.b64decode(request.headers["x-pass"]).decode()],
                          [PASSWORD] * 4)
-        self.assertEqual((request.headers["x-site"], request.headers["content-type"].split(";")[0]), (self.plant, "application/x-www-form-urlencoded"))
+        self.assertEqual(request.headers["x-site"], self.plant)
+        self.assertEqual(request.headers["content-type"].split(";")[0], "application/x-www-form-urlencoded")
         self.assert_nowhere("HUSH", request.headers["x-pass"])
         preview = self.cluster.request("POST", f"/v1/endpoints/{self.plant}/mes/preview", {"type": PLACE, "data": {}})
         self.assertEqual(preview.json["headers"]["X-Site"], self.plant)
@@ -226,9 +234,11 @@ class Secrets(OnAPlant):
                 token, cookie = (f"HUSH-{name}-{next(numbers)}" for name in ("token", "cookie"))
                 sessions.add((token, f"route={cookie}"))
                 return 200, {"status": "OK", "session": token}, {"Set-Cookie": f"route={cookie}; Path=/"}
-            return 200, {"status": "OK" if (request.headers.get("authorization"), request.headers.get("cookie")) in sessions else "NO_SESSION"}
+            given = request.headers.get("authorization"), request.headers.get("cookie")
+            return 200, {"status": "OK" if given in sessions else "NO_SESSION"}
 
-        login = {"path": "/auth", "content": "form", "body": {"password": {"$secret": "key"}}, "token": "/session", "expired": {"/status": "NO_SESSION"}}
+        login = {"path": "/auth", "content": "form", "body": {"password": {"$secret": "key"}}, "token": "/session",
+                 "expired": {"/status": "NO_SESSION"}}
         shared = {"login": login, "defaults": {"headers": {"Authorization": "{/login/token}"}, "booked": {"/status": "OK"}}}
         stub = self.serve(mapping_of(POST, **shared), respond, mapping_secrets=["key"])
         self.enforced(self.hold())
@@ -269,7 +279,8 @@ class Outcomes(OnAPlant):
     def test_a_condition_judges_an_error_status_only_if_it_names_statuses(self):
         rule = {"booked": {"/millrace/status": [201, 409], "/millrace/headers/X-Result": "held"}, "document": "/millrace/headers/Location",
                 "rejected": {"$lua": "message.code ~= nil"}, "reason": "{/code}: {/why}"}
-        self.responding(rule, (409, {}, {"x-result": "held", "Location": "/holds/7"}), (200, {"code": 4, "why": "closed"}), (500, {"code": 9}))
+        self.responding(rule, (409, {}, {"x-result": "held", "Location": "/holds/7"}), (200, {"code": 4, "why": "closed"}),
+                        (500, {"code": 9}))
         self.enforced(self.hold())
         self.assertIn("/holds/7", json.dumps(self.cluster.state(self.plant, "holds/L1")))
         self.hold()
@@ -302,6 +313,12 @@ class Outcomes(OnAPlant):
         results.append("done")
         self.enforced(hold)
         self.assertEqual([one.method for one in stub.requests].count("POST"), 1)
+
+    def test_the_endpoint_test_releases_a_hold_that_is_only_accepted(self):
+        stub = self.serve(mapping_of({"path": "/queue", "body": {"type": {"$from": "/type"}}, "accepted": {}}), lambda _: (200, {}))
+        report = self.cluster.request("POST", f"{self.path}/test", {"allow_writes": True}).json
+        self.assertTrue(report["passed"], report)
+        self.assertEqual([one.json["type"] for one in stub.requests if one.method == "POST"], [PLACE, "quality.hold.lift.v1"])
 
     def test_a_replay_names_the_element_that_differs(self):
         def mapping(state):
@@ -367,8 +384,10 @@ class Offline(unittest.TestCase):
             self.assertIn(place, got.stdout + got.stderr)
 
     def test_a_trial_shows_the_envelope_without_secrets_or_warnings(self):
-        self.assertEqual(self.call("check", lims_mapping("soap") | {"deliveries": {PLACE: lims_mapping("soap")["deliveries"]["*"]}}).returncode, 0)
-        got = self.call("try", lims_mapping("soap"), {"type": PLACE, "data": {"batch": "A&B", "reason": "burrs"}})
+        mapping = lims_mapping("soap")
+        mapping["deliveries"] = {PLACE: mapping["deliveries"]["*"]}
+        self.assertEqual(self.call("check", mapping).stdout, "No faults found.\n")
+        got = self.call("try", mapping, {"type": PLACE, "data": {"batch": "A&B", "reason": "burrs"}})
         self.assertIn("<token>[hidden]</token><lot>A&amp;B</lot>", got.stdout)
         self.assertIn("SOAPAction", got.stdout)
 

@@ -49,8 +49,9 @@ attempt_result deliver_with_retries(output& out, attempt a) {
 
 check_result booking_check(std::string name, const attempt_result& r) {
   using enum check_result::verdict;
+  if (r.pending || r.what == attempt_result::verdict::accepted)
+    return {std::move(name), skipped, "Accepted, but not confirmed."};
   if (r.what != attempt_result::verdict::acknowledged) return {std::move(name), failed, r.detail};
-  if (r.pending) return {std::move(name), skipped, "Accepted, but not confirmed."};
   return {std::move(name), passed, r.document.empty() ? "" : "Document " + r.document + '.'};
 }
 
@@ -103,7 +104,8 @@ std::vector<check_result> writing_checks(const connector& protocol, const endpoi
   const auto first = deliver_with_retries(out, place);
   std::vector checks{booking_check("delivery", first)};
   const bool accepted = first.what == attempt_result::verdict::acknowledged;
-  if (!accepted && !first.unknown) return checks;
+  // A queued hold is not repeated, since there is no document to compare. But it needs its release.
+  if (!accepted && !first.unknown && first.what != attempt_result::verdict::accepted) return checks;
   if (!accepted)
     checks.back().detail += " (check that hold " + place.correlation + " does not remain)";
   auto repeat = place;
