@@ -136,6 +136,9 @@ attempt_result judge_without_answer(const reading& response, const mapped_reques
   auto out = verdict_of(response.answer, "");
   out.retry_after_ms = static_cast<std::uint32_t>(
       std::clamp<std::int64_t>(response.answer.retry_after_s, 0, retry_after_s_max) * 1000);
+  // The transport works, and only this message must wait. An open breaker would delay the others.
+  if (response.what == response_kind::unsent && out.retry_after_ms > 0 && !out.endpoint_failure)
+    out.tried = false;
   return out;
 }
 

@@ -21,6 +21,7 @@ namespace {
 constexpr std::string_view record_suffix = ".sent";
 constexpr std::chrono::hours record_lifetime{14 * 24};  // deliveries retry for 3 days
 constexpr std::chrono::hours cleanup_interval{24};
+constexpr std::int64_t occupied_pause_s = 2;
 constexpr std::size_t cleanups_per_file_max = 8;
 
 struct staged_file {
@@ -36,10 +37,11 @@ struct publication {
 enum class progress : std::uint8_t { none, staged, published, unknown };
 
 response failed_as(response::outcome what, const error& failure) {
+  if (failure.code == "file.exists")
+    return {.what = what, .failure = failure.detail, .retry_after_s = occupied_pause_s};
   // A folder that refuses one file, for lack of space or permission, refuses all.
-  return {.what = what,
-          .failure = failure.detail,
-          .concerns_all = failure.code != "client.connection" && failure.code != "file.exists"};
+  return {
+      .what = what, .failure = failure.detail, .concerns_all = failure.code != "client.connection"};
 }
 
 class file_sender final : public sender {
