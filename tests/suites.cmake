@@ -9,7 +9,7 @@ set(LONG_TESTS  # the slowest first, because CTest starts them in this order
   simulation_failover sql_feed_test workbook_limits_test custom_kind_test recall_views_test monitoring_test lost_disk_test
   lost_time_test lost_holds_test total_loss_test lost_majority_test returning_node_test slow_links_test request_budgets_test ways_in_test tryton_restore_test posting_keys_test practice_test
   cluster_failover_test early_warnings_test procedures_test cluster_edge_test request_cost_test backup_schedule_test
-  subscriptions_test ten_systems_test opcua_controller_test sql_query_test
+  file_transports_test subscriptions_test ten_systems_test opcua_controller_test sql_query_test
   amqp_connector_test kafka_topics_test kafka_feed_test sql_faults_test sap_connector_test tryton_contract_test sql_connector_test config_files_test
   tryton_demo_test certificates_test cluster_upgrade_test membership_test operator_mistakes_test erp_catch_up_test
   documents_contract_test whole_hold_test cli_failover_test opcua_contract_test replicated_endpoints_test
@@ -50,6 +50,7 @@ function(millrace_excerpt script)
   millrace_python_test(${name}_excerpt "${script}" excerpt ${ARGN})
 endfunction()
 millrace_excerpt(connectors/tryton_demo_test.py Scripts.test_demo)
+millrace_excerpt(connectors/file_transports_test.py Sftp.test_files_in_both_directions Ftp.test_files_in_both_directions)
 millrace_excerpt(connectors/kafka_feed_test.py Contract.test_messages_are_structured_cloud_events_keyed_by_actor)
 millrace_excerpt(connectors/subscriptions_test.py Webhook.test_a_new_subscriber_starts_with_all_master_data)
 millrace_excerpt(connectors/sparkplug_connector_test.py Sparkplug.test_counter_with_reset_gap_and_sequence_wrap)
