@@ -3,13 +3,13 @@
 #include "nodes/adapters/authoring/mapping_trial.hpp"
 
 #include "nodes/adapters/authoring/delivery_types.hpp"
+#include "nodes/adapters/authoring/sample_records.hpp"
 #include "nodes/adapters/kit/unread_parts.hpp"
 #include "nodes/adapters/mapping/delivery_rules.hpp"
 #include "nodes/adapters/mapping/mapping_requests.hpp"
 #include "nodes/adapters/mapping/request_details.hpp"
 #include "nodes/adapters/mapping/script_allowance.hpp"
 #include "nodes/adapters/rest/rest_blocks.hpp"
-#include "nodes/adapters/rest/rest_input.hpp"
 #include "schemas/json.hpp"
 #include "schemas/text.hpp"
 
@@ -175,29 +175,6 @@ json_value untried_result(const error& why) {
   return json_value::make_object({{"status", "untried"}, {"reason", why.detail}});
 }
 
-/// JSON is read as a webhook, anything else as the file connector reads it.
-result<std::unique_ptr<connectors::input>> open_trial_input(const mapping& map, bool is_json,
-                                                            const trial_setup& setup) {
-  connectors::endpoint_context context{setup.plant, "try", System::none, setup.settings,
-                                       setup.reader};
-  context.settings.values["mapping"] = {map.file().dump()};
-  if (is_json && !setup.is_file)
-    return connectors::open_rest_input(context, *guarded_client::open({}));
-  const auto* files = connectors::find_connector("file");
-  auto valid = connectors::validate_settings(files->settings, context.settings);
-  if (!valid) return std::move(valid).error();
-  context.settings = *std::move(valid);
-  return files->open_input(context);
-}
-
-/// Null unless `value` is an XML document.
-json_value xml_tree_of(const json_value* value) {
-  if (value == nullptr || !value->text().starts_with('<')) return {};
-  const auto xml = formats::format_of("xml");
-  const auto tree = xml ? (*xml)->decode_field(value->text()) : xml.error();
-  return tree ? *tree : json_value();
-}
-
 void compare_values(const std::string& at, const json_value* before, const json_value* after,
                     json_value::array& out) {
   const bool has_both = before != nullptr && after != nullptr;
@@ -278,19 +255,15 @@ result<json_value::array> try_mapping(const mapping& map, const std::string& sam
     }
     return out;
   }
-  const auto in = open_trial_input(map, json.has_value(), setup);
-  if (!in) return in.error();
-  result<std::vector<connectors::input_record>> records =
-      std::vector<connectors::input_record>{{{}, sample, setup.source, setup.record_format}};
-  if (setup.record_format.empty()) records = (*in)->split({sample, {}, setup.source});
-  if (!records) return error{records.error().code, setup.source + ": " + records.error().detail};
-  for (const auto& record : *records) {
+  const auto read = read_sample(map, sample, setup);
+  if (!read) return read.error();
+  for (const auto& record : read->records) {
     if (const auto allowed = script_allowance::check(); !allowed) {
       out.push_back(
           untried_result(allowed.error()).set("source", record.source).set("key", record.key));
       continue;
     }
-    auto shown = try_record(**in, record, setup.settings);
+    auto shown = try_record(*read->reader, record, setup.settings);
     if (!shown) return shown.error();
     out.push_back(*std::move(shown));
   }

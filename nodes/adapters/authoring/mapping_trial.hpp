@@ -13,8 +13,9 @@ struct trial_setup {
   connectors::setting_values settings = {};  // of the input
   bool is_file = false;                      // the `file` connector reads JSON too
   std::string source = {};
-  /// If not empty, the sample is one record that the `file` connector has split off in this format.
+  /// If not empty, the sample is one record that an input has split off in this format.
   std::string record_format = {};
+  std::map<std::string, std::string, std::less<>> headers = {};  // of the sample, in lower case
 };
 
 /// One result for each envelope or record in `sample`. May block.

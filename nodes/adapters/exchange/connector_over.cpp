@@ -53,9 +53,10 @@ result<std::unique_ptr<connectors::message_reader>> open_reader_for(
                                        std::string(documents.open ? ", or `documents`." : ".")};
   }
   if (file && file->has("inbound"))
-    return error{"config.invalid",
-                 "With `documents`, the mapping's \"inbound\" section would not be used. Remove one "
-                 "of them, or add a second endpoint."};
+    return error{
+        "config.invalid",
+        "With `documents`, the mapping's \"inbound\" section would not be used. Remove one "
+        "of them, or add a second endpoint."};
   return documents.open(settings.text("documents"), endpoint);
 }
 

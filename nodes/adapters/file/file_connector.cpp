@@ -22,7 +22,10 @@ std::vector<setting> file_settings(const transports::transport& folders) {
   exchange::add_settings(all, documents::drop_folder_settings());
   exchange::add_settings(all, exchange::mapped_reader_settings());
   all = transports::folder::with_input_settings(std::move(all));
-  (void)folders;
+  auto for_output = folders.sender_settings;
+  for_output.push_back(exchange::mapping_secrets_setting());
+  for (auto& one : for_output) one.level = 7;
+  exchange::add_settings(all, for_output);
   return all;
 }
 
@@ -42,7 +45,12 @@ connector file_connector() {
   out.open_input = [](const endpoint_context& endpoint) {
     return transports::folder::open_input(endpoint, exchange::open_mapped_reader(endpoint));
   };
-  out.check = documents::check_folders;
+  out.open_output = [folders](const endpoint_context& endpoint) {
+    return exchange::open_output(folders, endpoint);
+  };
+  out.check = [folders](const endpoint_context& endpoint) {
+    return exchange::check_over(folders, endpoint);
+  };
   return out;
 }
 

@@ -320,8 +320,10 @@ class mapping_checker final : public template_checker {
 
   void read_blocks(const std::string& at, const json_value& node) {
     only(node, at,
-         {"description", "path", "body", "error", "records", "match", "blocked", "on_missing"},
+         {"description", "path", "body", "error", "records", "match", "blocked", "on_missing",
+          "rejected", "reason"},
          {format_members});
+    requests_.outcomes(at, node);
     if (!sends_type(document_, hold_place_type))
       found(at, "needs a rule that sends " + std::string(hold_place_type));
     requests_.target(at, node);
@@ -386,7 +388,7 @@ class mapping_checker final : public template_checker {
   void inbound(const std::string& at, const json_value& node) {
     only(node, at,
          {"records", "key", "own_reference", "poll", "rules", "content", "namespace", "action",
-          "decode", "response"});
+          "decode", "response", "response_content"});
     requests_.formats(at, node);
     if (const auto* reply = node.find("response")) body(at + "/response", *reply, false);
     plain_pointers(node, at, {"records", "own_reference"});
@@ -414,12 +416,16 @@ class mapping_checker final : public template_checker {
   }
 
   void poll(const std::string& at, const json_value& node) {
-    only(node, at,
-         {"path", "start", "cursor", "response_cursor", "overlap", "next_link", "next_path",
-          "page_size", "body", "next_body", "error", "acknowledge"},
-         {format_members, statement_members});
+    only(
+        node, at,
+        {"path", "start", "cursor", "response_cursor", "overlap", "next_link", "next_path",
+         "page_size", "body", "next_body", "error", "acknowledge", "records", "rejected", "reason"},
+        {format_members, statement_members});
     requests_.enter_rule(document_.find("inbound"));
     requests_.target(at, node);
+    requests_.outcomes(at, node);
+    for (const std::string name : {"records", "rejected", "reason"})
+      if (node.has(name) && node.has("sql")) found(at + '/' + name, "does not apply to \"sql\"");
     if (const auto* statement = node.find("acknowledge")) {
       required(node, at, {"sql"});
       only(*statement, at + "/acknowledge", {}, {statement_members});
@@ -427,7 +433,7 @@ class mapping_checker final : public template_checker {
       if (statement->has("sql")) requests_.target(at + "/acknowledge", *statement);
     }
     if (node.has("next_path")) path(at + "/next_path", node.find("next_path"));
-    plain_pointers(node, at, {"cursor", "response_cursor", "next_link", "error"});
+    plain_pointers(node, at, {"cursor", "response_cursor", "next_link", "error", "records"});
     if (const auto* content = node.find("next_body")) sent_body(at + "/next_body", *content, false);
     if (node.has("next_body")) required(node, at, {"body"});
     if (const auto* position = node.find("cursor"); position != nullptr && position->is_object())

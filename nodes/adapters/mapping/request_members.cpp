@@ -5,6 +5,7 @@
 #include <functional>
 
 #include "nodes/adapters/mapping/mapping_requests.hpp"
+#include "nodes/adapters/mapping/message_values.hpp"
 
 namespace millrace {
 namespace {
@@ -167,6 +168,7 @@ std::string member_of_level_7(const json_value& file) {
     return first != node.members().end() ? at + '/' + first->key : std::string();
   });
   if (found.empty()) found = new_inbound_member(file);
+  if (found.empty() && message_values(file).are_read()) found = "/inbound";  // through Lua too
   return found.empty() ? search_values({}, file, new_template) : found;
 }
 

@@ -5,8 +5,10 @@
 
 #include "nodes/adapters/kit/http/cut_list.hpp"
 #include "nodes/adapters/mapping/mapping_rules.hpp"
+#include "nodes/adapters/mapping/xml_lists.hpp"
 #include "nodes/adapters/mirror/lot_view.hpp"
-#include "nodes/adapters/rest/rest_transfer.hpp"
+#include "nodes/adapters/rest/rest_message.hpp"
+#include "nodes/adapters/rest/rest_page.hpp"
 #include "schemas/text.hpp"
 
 namespace millrace::connectors {
@@ -76,16 +78,20 @@ class block_reader {
   }
 
   result<record_page> fetch(const json_value& message) {
-    template_renderer render(file_, message, context_);
-    const auto request = render_lookup(render, rule_);
+    const auto request = render_query(file_, rule_, message, context_);
     if (!request) return request.error();
-    const auto response = send_(*request);
+    const auto response =
+        send_({request->method, request->path, request->body, {}, request->details});
+    // A SOAP service tells of an unknown lot with a fault, which "not_found" may describe.
+    const bool has_fault = response.status != 0 && !response.failure.empty();
+    auto answer = rest_answer_of(response);
+    if (has_fault) answer.status = 200;
     // A 404 page comes from a gateway or a wrong path, and says nothing about the lot.
     const bool is_unknown_lot = response.status == 404 && request->method == "GET" &&
                                 !rule_.has("match") && !response.body.starts_with('<');
-    if (response.status == 204 || is_unknown_lot ||
-        says_not_found(rest_answer_of(response), file_, {}))
+    if (response.status == 204 || is_unknown_lot || says_not_found(answer, file_, {}))
       return record_page{};
+    if (has_fault) return unreadable(response.failure);
     if (!response.ok()) return unreadable(verdict_of(rest_answer_of(response), {}).detail);
     const auto* own = rule_.find("error");
     const auto* pointer = own != nullptr ? own : file_.at("/defaults/error");
@@ -93,7 +99,13 @@ class block_reader {
       return unreadable(reason);
     const auto body = json_value::parse(response.body);
     if (!body) return unreadable("the response is not valid JSON: " + body.error().detail);
+    if (const auto why = stated_rejection(file_, *request, response, *body); !why.empty())
+      return unreadable(why);
     const auto* list = body->at(rule_.text("records"));
+    if (has_xml_records(*request))
+      if (const auto elements = xml_list_at(*body, rule_.text("records")))
+        return record_page{{elements->begin(), elements->end()},
+                           !next_in_link_header(response).empty()};
     if (list != nullptr && list->is_array())
       return record_page{list->items(), !next_in_link_header(response).empty() ||
                                             shows_further_records(*body, list->items().size())};
@@ -113,6 +125,7 @@ class block_reader {
     if (match == nullptr) return true;
     for (const auto& [pointer, field] : match->members()) {
       const auto* found = record.at(pointer);
+      if (found != nullptr && found->has("#text")) found = found->find("#text");
       if (found == nullptr || found->is_object() || found->is_array())
         return unreadable("a record has no single value at " + pointer + '.');
       if (comparable(found->text()) != comparable(lot.text(field.text()))) return false;
@@ -151,7 +164,7 @@ class block_reader {
 
 result<std::vector<block_reading>> read_mapped_blocks(const json_value& file,
                                                       const endpoint_context& context,
-                                                      guarded_client& client,
+                                                      http_queries& queries,
                                                       std::span<const std::string> lots) {
   json_value::array described;  // with the values that a hold's delivery has
   for (const auto& id : lots) {
@@ -164,8 +177,9 @@ result<std::vector<block_reading>> read_mapped_blocks(const json_value& file,
                                  {"material", lot->exists() ? lot->material() : id}}));
   }
   return read_blocks_through(file, context.plant, described, [&](const lookup_request& request) {
-    return client.send(lookup_http_request(context.settings.text("url"), request,
-                                           context.settings.integer("timeout_ms")));
+    const mapped_request query{request.method, request.path, request.body, {}, {}, {},
+                               request.details};
+    return with_json_body(query, queries.send(query, context.settings.integer("timeout_ms")));
   });
 }
 
@@ -174,18 +188,6 @@ result<std::vector<block_reading>> read_blocks_through(const json_value& file,
                                                        const json_value::array& lots,
                                                        const request_sender& send) {
   return block_reader(file, plant, send).read(lots);
-}
-
-std::string error_in_success(const http_outcome& response, const json_value* pointer) {
-  for (const auto& place : pointer != nullptr
-                               ? std::vector{pointer->text()}
-                               : std::vector<std::string>{"/error", std::string(success_flag)}) {
-    mapped_request request;
-    request.response.error_pointer = place;
-    const auto judged = verdict_of(rest_answer_of(response), request, {});
-    if (judged.what == attempt_result::verdict::dead) return judged.detail;
-  }
-  return {};
 }
 
 }  // namespace millrace::connectors

@@ -3,6 +3,7 @@
 
 #include "nodes/adapters/exchange/response_judge.hpp"
 #include "nodes/adapters/kit/contract_checks.hpp"
+#include "nodes/adapters/kit/push_access.hpp"
 #include "nodes/adapters/kit/redaction.hpp"
 #include "nodes/adapters/mapping/mapping_inbound.hpp"
 #include "nodes/adapters/mirror/erp_commands.hpp"
@@ -60,7 +61,8 @@ std::vector<setting> all_rest_settings() {
       verify_interval_setting(),
   };
   out.back().help = "How often every open hold is read back, if the mapping has read_blocks";
-  for (const auto& shared : {rest_delivery_settings(), inbound_mapping_settings()})
+  for (const auto& shared :
+       {rest_delivery_settings(), inbound_mapping_settings(), push_access_settings()})
     out.insert(out.end(), shared.begin(), shared.end());
   return out;
 }

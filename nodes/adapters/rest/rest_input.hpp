@@ -1,4 +1,4 @@
-// The input side of the rest connector: signed webhooks and paged polling, through a mapping.
+// The input side of the rest connector: pushed messages and paged polling, through a mapping.
 #pragma once
 
 #include "nodes/adapters/kit/connector.hpp"

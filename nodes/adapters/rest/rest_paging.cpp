@@ -7,6 +7,8 @@
 #include "nodes/adapters/kit/http/cut_list.hpp"
 #include "nodes/adapters/mapping/mapping_inbound.hpp"
 #include "nodes/adapters/mapping/mapping_rules.hpp"
+#include "nodes/adapters/mapping/request_details.hpp"
+#include "nodes/adapters/mapping/xml_lists.hpp"
 #include "nodes/tables/values.hpp"
 #include "schemas/time_zone.hpp"
 
@@ -50,25 +52,31 @@ timestamp time_at(const std::string& position, const std::string& zone) {
 
 std::string text_at_pointer(const json_value& value, const std::string& pointer) {
   const auto* found = value.at(pointer);
+  if (found != nullptr && !pointer.empty() && found->has("#text")) found = found->find("#text");
   return found != nullptr && !found->is_bool() ? found->text() : std::string();
+}
+
+/// A poll without a "content" expects that of all inbound messages, and sends it too if it is XML.
+json_value with_inbound_content(json_value poll, const json_value& inbound) {
+  for (const auto* name : {"namespace", "action"})
+    if (inbound.has(name) && !poll.has(name)) poll.set(name, *inbound.find(name));
+  const auto* content = inbound.find("content");
+  if (content == nullptr || poll.has("content")) return poll;
+  if (!poll.has("response_content")) poll.set("response_content", *content);
+  if (is_xml_content(*content)) poll.set("content", *content);
+  return poll;
 }
 
 }  // namespace
 
 result<rest_paging::page_request> rest_paging::request_for(const json_value& values,
                                                            bool is_later) const {
-  template_renderer render(file_, values, {});
-  const auto path =
-      render.text(poll_.text(is_later && poll_.has("next_path") ? "next_path" : "path"), nullptr,
-                  template_renderer::escaping::url);
-  if (!path) return path.error();
-  page_request out{join_url(base_url_, *path)};
-  if (const auto* query = poll_.find(is_later && poll_.has("next_body") ? "next_body" : "body")) {
-    const auto body = render.body(*query, nullptr);
-    if (!body) return body.error();
-    out.body = body->value_or(json_value()).dump();
-  }
-  return out;
+  auto node = with_inbound_content(poll_, *file_.find("inbound"));
+  for (const std::string name : {"path", "body"})
+    if (const auto* later = is_later ? poll_.find("next_" + name) : nullptr) node.set(name, *later);
+  auto request = render_query(file_, node, values, {});
+  if (!request) return request.error();
+  return page_request{join_url(base_url_, request->path), request->body, *request};
 }
 
 result<std::string> rest_paging::position_of(const json_value& record) const {
@@ -111,6 +119,7 @@ result<poll_sweep> rest_paging::begin(const std::string& cursor) const {
   if (!first) return std::move(first).error();
   out.url = std::move(first->url);
   out.body = std::move(first->body);
+  out.request = std::move(first->mapped);
   return out;
 }
 
@@ -145,6 +154,7 @@ result<poll_sweep> rest_paging::advance(poll_sweep sweep, const http_answer& res
                  "next_path or next_body, or ask for larger pages."};
   sweep.url = std::move(next->url);
   sweep.body = std::move(next->body);
+  sweep.request = std::move(next->mapped);
   return sweep;
 }
 
@@ -154,8 +164,13 @@ result<rest_paging::page_request> rest_paging::next_request(
   auto link = text_at_pointer(body, poll_.text("next_link"));
   if (link.empty()) link = next_in_link_header(response);
   if (!link.empty()) {
-    if (auto url = resolve_link(sweep.url, link)) return page_request{*std::move(url)};
-    return error{"mapping.bad_value", "The link to the next page leads to another host."};
+    const auto url = resolve_link(sweep.url, link);
+    if (!url) return error{"mapping.bad_value", "The link to the next page leads to another host."};
+    page_request next{*url, {}, sweep.request};  // it keeps the headers and the formats
+    next.mapped.method = "GET";
+    next.mapped.path = *url;
+    next.mapped.body.clear();
+    return next;
   }
   const auto page_size = json_value(poll_.text("page_size")).integer(1);
   auto later = json_value::make_object({{"path", poll_.text("next_path")}});

@@ -5,6 +5,7 @@
 #include <span>
 
 #include "nodes/adapters/kit/http/guarded_client.hpp"
+#include "nodes/adapters/mapping.hpp"
 #include "nodes/common/json_value.hpp"
 #include "schemas/native.hpp"
 
@@ -17,10 +18,11 @@ struct poll_sweep {
   std::string highest;    // the cursor after the pages so far
   std::int64_t pages = 0;
   std::size_t records = 0;
-  bool linked = false;      // the system has sent a Link header, so its absence ends the list
-  std::string body = {};    // of the next page's request; empty = a GET
-  timestamp started = {};   // when the first page arrived
-  bool may_be_cut = false;  // older records may be missing, so the cursor has not moved
+  bool linked = false;          // the system has sent a Link header, so its absence ends the list
+  std::string body = {};        // of the next page's request; empty = a GET
+  timestamp started = {};       // when the first page arrived
+  bool may_be_cut = false;      // older records may be missing, so the cursor has not moved
+  mapped_request request = {};  // for the next page, with its formats and headers
 };
 
 class rest_paging {
@@ -39,7 +41,10 @@ class rest_paging {
  private:
   struct page_request {
     std::string url = {}, body = {};  // without a URL, there is no further page
-    bool operator==(const page_request&) const = default;
+    mapped_request mapped = {};
+    bool operator==(const page_request& other) const {
+      return url == other.url && body == other.body;
+    }
   };
 
   /// With `is_later`, "next_path" and "next_body" replace "path" and "body".

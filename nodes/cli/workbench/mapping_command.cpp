@@ -9,6 +9,7 @@
 #include "nodes/common/exit_codes.hpp"
 #include "nodes/onboarding/plan.hpp"
 #include "nodes/tables/output.hpp"
+#include "schemas/text.hpp"
 #include "schemas/time_zone.hpp"
 
 namespace millrace::cli {
@@ -18,7 +19,7 @@ constexpr std::size_t sample_bytes_max = 64 << 20;
 
 struct trial_options {
   std::string mapping_path, sample_path, plant = "plant", zone = "UTC";
-  std::vector<std::string> settings;
+  std::vector<std::string> settings, headers;
 };
 
 class offline_plant final : public connectors::plant_reader {
@@ -53,6 +54,11 @@ result<json_value::array> try_files(const trial_options& options) {
     if (equals == std::string::npos) return error{"config.invalid", "--set takes NAME=VALUE."};
     setup.settings.values[pair.substr(0, equals)].push_back(pair.substr(equals + 1));
   }
+  for (const auto& pair : options.headers) {
+    const auto equals = pair.find('=');
+    if (equals == std::string::npos) return error{"config.invalid", "--header takes NAME=VALUE."};
+    setup.headers[fold_case(pair.substr(0, equals))] = pair.substr(equals + 1);
+  }
   return authoring::try_mapping(**map, *sample, setup);
 }
 
@@ -79,11 +85,13 @@ void add_mapping_command(CLI::App& app, int& exit_code) {
   command->add_option("MAPPING", options->mapping_path, "Mapping file")->required();
   command
       ->add_option("FILE", options->sample_path,
-                   "Delivery envelopes, or an external system's JSON, XML, CSV or .xlsx")
+                   "Delivery envelopes, or an external system's message or page in its own format")
       ->required();
   command->add_option("--plant", options->plant, "Plant name")->capture_default_str();
   command->add_option("--time-zone", options->zone, "The plant's time zone")->capture_default_str();
   command->add_option("--set", options->settings, "Setting of the file connector, as NAME=VALUE")
+      ->allow_extra_args(false);
+  command->add_option("--header", options->headers, "Header of the message, as NAME=VALUE")
       ->allow_extra_args(false);
   command->callback([options, &exit_code] { exit_code = print_trial(try_files(*options)); });
   add_mapping_authoring_commands(*group, exit_code);

@@ -2,6 +2,7 @@
 #include "nodes/adapters/authoring/mapping_review.hpp"
 #include "nodes/adapters/authoring/mapping_starter.hpp"
 #include "nodes/adapters/authoring/mapping_trial.hpp"
+#include "nodes/adapters/exchange/mapped_reader.hpp"
 #include "nodes/adapters/mapping/mapping_inbound.hpp"
 #include "nodes/gateway/endpoints/endpoint_handlers.hpp"
 #include "schemas/errors.hpp"
@@ -12,13 +13,19 @@ namespace {
 constexpr std::size_t preview_sample_bytes_max = 512 << 10;
 
 /// Only the settings that say how to read a value or a file. Folders, hosts and secrets stay out.
+/// True for `file`, and for the connectors that read messages as it does.
+bool reads_like_files(const endpoints::definition& draft) {
+  const auto* protocol = connectors::find_connector(draft.connector);
+  return protocol != nullptr && std::ranges::count(protocol->settings, "final_line_break",
+                                                   &connectors::setting::name) != 0;
+}
+
 connectors::setting_values reading_settings(const endpoints::definition& draft) {
-  const auto declared = draft.connector == "file" ? connectors::find_connector("file")->settings
-                                                  : inbound_mapping_settings();
+  const auto declared =
+      reads_like_files(draft) ? exchange::mapped_reader_settings() : inbound_mapping_settings();
   auto out = endpoints::values_of(draft);
   std::erase_if(out.values, [&](const auto& one) {
-    return std::ranges::count(declared, one.first, &connectors::setting::name) == 0 ||
-           one.first.ends_with("directory");
+    return std::ranges::count(declared, one.first, &connectors::setting::name) == 0;
   });
   return out;
 }
@@ -30,10 +37,11 @@ result<json_value::array> try_sample(const endpoint_call& in, const json_value& 
   const auto reader = in.blocking().reader(in.plant);
   const auto zone = reader->time_zone();
   if (!zone) return zone.error();
-  const bool is_file = draft.connector == "file";
-  return authoring::try_mapping(map, body.text("sample"),
-                                {in.plant, *zone, reader, reading_settings(draft), is_file,
-                                 "sample", is_file ? body.text("format") : ""});
+  const bool is_file = reads_like_files(draft);
+  return authoring::try_mapping(
+      map, body.text("sample"),
+      {in.plant, *zone, reader, reading_settings(draft), is_file, "sample",
+       is_file || draft.connector == "rest" ? body.text("format") : ""});
 }
 
 }  // namespace

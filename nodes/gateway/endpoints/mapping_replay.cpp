@@ -8,6 +8,7 @@
 #include "nodes/adapters/mapping/delivery_rules.hpp"
 #include "nodes/adapters/mapping/mapping_inbound.hpp"
 #include "nodes/adapters/mapping/mapping_template.hpp"
+#include "nodes/adapters/mapping/message_values.hpp"
 #include "nodes/audit/audit_file.hpp"
 #include "nodes/gateway/endpoints/endpoint_handlers.hpp"
 #include "nodes/gateway/messages/message_search.hpp"
@@ -85,7 +86,9 @@ std::map<std::string, json_value> unreplayed_parts(const json_value& file) {
       if (rule.is_array() || rule.has("requests")) out["/deliveries/" + type] = rule;
     }
   copy_members(&file, "", {"read_blocks", "login"}, out);
-  copy_members(file.find("inbound"), "/inbound", {"records", "poll", "response"}, out);
+  copy_members(
+      file.find("inbound"), "/inbound",
+      {"records", "poll", "content", "namespace", "action", "response", "response_content"}, out);
   const auto* rules = file.at("/inbound/rules");
   for (std::size_t i = 0; rules != nullptr && i < rules->items().size(); ++i) {
     const auto at = "/inbound/rules/" + std::to_string(i);
@@ -103,6 +106,9 @@ void note_unreplayed_changes(const json_value& saved, const json_value& changed,
       if (const auto& at = one.first;
           !before.contains(at) || !after.contains(at) || before.at(at) != after.at(at))
         gaps.insert("a replay cannot check the change of " + at);
+  for (const auto* file : {&saved, &changed})
+    if (message_values(*file).are_read())
+      gaps.insert("a replay cannot check rules that read a message's source, id or headers");
   // Of these parts, only `subject`, `version` and the signature members take templates.
   const std::pair<std::string, std::vector<std::string>> readers[] = {
       {"constants", {"\"$const\"", "\"$lua\""}},
