@@ -266,8 +266,13 @@ void hold_verifier::add_deliveries(const std::string& lot, lot_activity& out) {
   });
   out.busy = !queued;
   if (!queued) return;
+  std::set<std::string> overdue;  // accepted deliveries without a result, and what waits for them
   for (const auto& one : *queued) {
-    const bool is_dead = one.state == "dead" || one.state == "refused" || !one.deadletter.empty();
+    if ((one.result_due.given() && one.result_due < gateway::wall_clock()) ||
+        overdue.contains(one.blocked_by))
+      overdue.insert(one.id);
+    const bool is_dead = one.state == "dead" || one.state == "refused" || !one.deadletter.empty() ||
+                         overdue.contains(one.id);
     (is_dead ? out.has_dead_posting : out.busy) = true;
   }
 }
