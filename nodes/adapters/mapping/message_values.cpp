@@ -15,9 +15,10 @@ message_values::message_values(const json_value& file) {
   for (const auto* part : {"/inbound/key", "/inbound/own_reference", "/inbound/rules", "/script"})
     if (const auto* node = file.at(part)) node->dump_to(text);
   const auto has = [&](const std::string& word) { return text.find(word) != std::string::npos; };
-  source_ = has("/millrace/source") || has("millrace.source");
-  id_ = has("/millrace/message_id") || has("millrace.message_id");
-  all_headers_ = has("millrace.headers");
+  const auto in_lua = [&](const char* name) { return has(std::string("millrace") + '.' + name); };
+  source_ = has("/millrace/source") || in_lua("source");
+  id_ = has("/millrace/message_id") || in_lua("message_id");
+  all_headers_ = in_lua("headers");
   constexpr std::string_view prefix = "/millrace/headers/";
   for (auto at = text.find(prefix); at != std::string::npos; at = text.find(prefix, at)) {
     at += prefix.size();
