@@ -24,7 +24,7 @@ from proficy_mock import Proficy
 from sap_po_mock import SapPo
 from tulip_mock import Tulip
 from veeva_mock import Veeva
-from vendor_books import Amount, Booking, Order, Use
+from vendor_books import Amount, Booking, HttpVendor, Order, Use
 
 PLANT = "hamburg"
 START, DUE = (datetime.datetime(2099, 1, day, 6, 30, tzinfo=datetime.timezone.utc) for day in (5, 7))
@@ -66,6 +66,8 @@ class Connected:
         for words in commands:
             first = words.index("--set")
             settings = dict(pair.split("=", 1) for pair in words[first + 1::2]) | own
+            if isinstance(cls.vendor, HttpVendor):
+                settings["settle_ms"] = "100"
             cls.millrace(*words[:first], *(word for pair in settings.items() for word in ("--set", "=".join(pair))), cwd=file.parent)
         if isinstance(cls.vendor, Dynamics):
             cls.vendor.flow = f"{cls.cluster.url}/v1/plants/{PLANT}/endpoints/erp/records", {"Authorization": "Bearer dev-erp"}
@@ -95,6 +97,9 @@ class Connected:
     def deliveries(self, query=""):
         return self.cluster.get(f"/v1/deliveries?plant={PLANT}{query}")["items"]
 
+    def dead_letters(self):
+        return self.cluster.get(f"/v1/deadletters?plant={PLANT}")["items"]
+
     def until(self, what, probe, works=True):
         """Waits while the vendor processes its queue."""
         try:
@@ -110,9 +115,13 @@ class Connected:
         self.send("erp", f"batches/{lot}/receive", material="RESIN", quantity="100", unit="KGM", **more)
 
     def expect_refusal(self, name):
-        """The dead letter has the vendor's reason."""
-        self.until("there is a dead letter", lambda: any(
-            f"{name} {REFUSAL}" in json.dumps(one) for one in self.cluster.get(f"/v1/deadletters?plant={PLANT}")["items"]))
+        """Returns the dead letter, which has the vendor's reason."""
+        reason = f"{name} {REFUSAL}"
+        return self.until("there is a dead letter", lambda: [one for one in self.dead_letters() if reason in json.dumps(one)])[0]
+
+    def retry(self, letter):
+        self.vendor.locked.clear()
+        self.millrace("dlq", "retry", letter["id"])
 
     def test_the_endpoint_passes_its_test(self):
         for name in self.endpoints:
@@ -192,9 +201,26 @@ class Erp(Holds):
         self.receive("R-3")
         self.vendor.locked.add("3001")
         self.send("mes", "orders/3001/report-consumption", report="1", material="RESIN", batch="R-3", quantity="1", unit="KGM")
-        self.expect_refusal("3001")
+        letter = self.expect_refusal("3001")
         self.until("it is refused", lambda: self.consumption("3001").get("status") == "refused")
         self.assertEqual(self.booked("3001"), [])
+        self.retry(letter)
+        self.until("it is posted", lambda: self.consumption("3001").get("status") == "posted")
+        self.assertEqual(self.booked("3001"), [Booking("consumption", "3001", "RESIN", "R-3", kg(1))])
+
+
+class HttpErp(Erp):
+    def test_a_lost_response_books_nothing_twice(self):
+        self.release("4001")
+        self.receive("R-4")
+        self.vendor.loses_a_response = True
+        self.send("mes", "orders/4001/report-consumption", report="1", material="RESIN", batch="R-4", quantity="1", unit="KGM")
+        if isinstance(self.vendor, Plex):  # only it can be asked
+            self.until("it is posted", lambda: self.consumption("4001").get("status") == "posted")
+        else:
+            self.until("it waits for a person", lambda: self.booked("4001") and "order/4001" in json.dumps(self.dead_letters()))
+            self.assertNotEqual(self.consumption("4001").get("status"), "refused")
+        self.assertEqual((self.vendor.loses_a_response, len(self.booked("4001"))), (False, 1))
 
 
 class Mes(Connected):
@@ -204,6 +230,8 @@ class Mes(Connected):
         self.send("erp", f"orders/{number}/release")
 
     def test_an_order_goes_out_and_its_work_comes_in(self):
+        if isinstance(self.vendor, Tulip):  # its lookup must find the order, because a second one is refused
+            self.vendor.loses_a_response = True
         self.dispatch("1001")
         if self.vendor.has_queue:
             self.until_queued()
@@ -221,9 +249,12 @@ class Mes(Connected):
     def test_a_refused_order_is_seen_as_refused(self):
         self.vendor.locked.add("3001")
         self.dispatch("3001")
-        self.expect_refusal("3001")
+        letter = self.expect_refusal("3001")
         self.assertNotIn("3001", self.vendor.orders)
         self.assertNotEqual(self.state("orders/3001")["dispatch"], "dispatched")
+        self.retry(letter)
+        self.until("it is dispatched", lambda: self.state("orders/3001")["dispatch"] == "dispatched")
+        self.assertIn("3001", self.vendor.orders)
 
 
 class RefusedHolds(Holds):
@@ -231,9 +262,12 @@ class RefusedHolds(Holds):
         self.receive("H-2")
         self.vendor.locked.add("H-2")
         self.send("qms", "batches/H-2/place-hold", hold="REFUSED", type="quality", reason=REASON)
-        self.expect_refusal("H-2")
+        letter = self.expect_refusal("H-2")
         self.assertNotIn("H-2", self.vendor.blocked)
         self.assertNotEqual(self.state("holds/REFUSED")["status"], "enforced")
+        self.retry(letter)
+        self.until("it is enforced", lambda: self.state("holds/REFUSED")["status"] == "enforced")
+        self.assertIn("H-2", self.vendor.blocked)
 
 
 class MesWithHolds(Mes, RefusedHolds):
@@ -265,7 +299,7 @@ class QmsWithEvents(Qms):
         self.assertEqual((record["title__c"], record["severity__c"]), (REASON, "major__c"))
 
 
-INTERFACES = {"oracle_fusion": (Oracle, Erp), "plex": (Plex, Erp), "dynamics_365": (Dynamics, Erp), "infor_ion": (Ion, Erp),
+INTERFACES = {"oracle_fusion": (Oracle, HttpErp), "plex": (Plex, HttpErp), "dynamics_365": (Dynamics, HttpErp), "infor_ion": (Ion, Erp),
               "sap_po": (SapPo, Erp), "tulip": (Tulip, MesWithHolds), "proficy": (Proficy, MesWithHolds), "aveva": (Aveva, Mes),
               "labware": (LabWare, Laboratory), "veeva_vault": (Veeva, QmsWithEvents)}
 for template, (mock, story) in INTERFACES.items():

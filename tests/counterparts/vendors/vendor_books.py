@@ -178,6 +178,7 @@ class HttpVendor(Vendor):
 
     def __init__(self) -> None:
         super().__init__()
+        self.loses_a_response = False  # that to the next request which changes the books or the queue
         self.server = self.resources.enter_context(Stub(self.serve))
 
     def settings(self) -> dict[str, str]:
@@ -186,17 +187,22 @@ class HttpVendor(Vendor):
     def respond(self, request: Request, path: str, query: dict[str, str]) -> Reply:
         raise NotImplementedError
 
-    def serve(self, request: Request) -> Reply:
+    def serve(self, request: Request) -> Reply | None:
         target = urllib.parse.urlsplit(request.path)
         with self.lock:
+            before = len(self.bookings), len(self.orders), self.waiting()
             try:
                 if not target.path.startswith(self.base):
                     raise Invalid("there is no such resource")
-                return self.respond(request, urllib.parse.unquote(target.path).removeprefix(self.base),
-                                    dict(urllib.parse.parse_qsl(target.query)))
+                reply = self.respond(request, urllib.parse.unquote(target.path).removeprefix(self.base),
+                                     dict(urllib.parse.parse_qsl(target.query)))
             except Invalid as error:
                 self.faults.append(f"{request.method} {request.path}: {error}")
                 return 400, {"error": str(error)}
+            if self.loses_a_response and before != (len(self.bookings), len(self.orders), self.waiting()):
+                self.loses_a_response = False
+                return None
+            return reply
 
 
 def has_basic(request: Request, user: str) -> bool:
