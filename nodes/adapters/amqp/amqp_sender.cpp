@@ -11,6 +11,7 @@
 #include "nodes/adapters/amqp/amqp_transport.hpp"
 #include "nodes/adapters/amqp/connection.hpp"
 #include "nodes/adapters/amqp/message_codec.hpp"
+#include "schemas/text.hpp"
 
 namespace millrace::transports::amqp {
 namespace {
@@ -110,7 +111,8 @@ class queue_sender final : public sender {
                                steady::time_point deadline) {
     const auto bytes = encode_message(one, context_.settings.text("body_type") == "text");
     if (!bytes) return bytes.error();
-    const auto to = std::ranges::find(one.headers, "to", &header_list::value_type::first);
+    const auto to = std::ranges::find_if(
+        one.headers, [](const auto& header) { return fold_case(header.first) == "to"; });
     const auto address =
         to != one.headers.end() ? to->second : context_.settings.text("send_to") + one.target;
     const auto attached = broker.attach(held, link_role::sender, address, deadline);

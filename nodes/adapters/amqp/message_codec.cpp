@@ -59,11 +59,6 @@ bool set_property(pn_message_t* out, const std::string& name, const std::string&
   return true;
 }
 
-std::string lower_case(std::string text) {
-  for (char& c : text) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return text;
-}
-
 template <class Real>
 json_value real_value(Real number) {
   std::array<char, 32> digits{};
@@ -222,7 +217,7 @@ result<std::string> encode_message(const request& what, bool as_text) {
   if (!what.media_type.empty()) set_property(out.get(), "content-type", what.media_type);
   header_list own;
   for (const auto& header : what.headers)
-    if (!set_property(out.get(), lower_case(header.first), header.second)) own.push_back(header);
+    if (!set_property(out.get(), fold_case(header.first), header.second)) own.push_back(header);
   if (auto* properties = pn_message_properties(out.get()); !own.empty()) {
     pn_data_put_map(properties);
     pn_data_enter(properties);
