@@ -175,6 +175,14 @@ json_value untried_result(const error& why) {
   return json_value::make_object({{"status", "untried"}, {"reason", why.detail}});
 }
 
+/// Null unless `value` is an XML document.
+json_value xml_tree_of(const json_value* value) {
+  if (value == nullptr || !value->text().starts_with('<')) return {};
+  const auto xml = formats::format_of("xml");
+  const auto tree = xml ? (*xml)->decode_field(value->text()) : xml.error();
+  return tree ? *tree : json_value();
+}
+
 void compare_values(const std::string& at, const json_value* before, const json_value* after,
                     json_value::array& out) {
   const bool has_both = before != nullptr && after != nullptr;

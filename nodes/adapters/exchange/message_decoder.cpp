@@ -129,6 +129,13 @@ json_value with_clean_text(const json_value& value) {
   return value.is_object() ? json_value(std::move(members)) : value;
 }
 
+json_value with_inbound_shorthand(const json_value& file, json_value content) {
+  if (const auto* defaults = file.find("defaults");
+      defaults != nullptr && !content.has("namespace"))
+    content = formats::with_shorthand(std::move(content), *defaults);
+  return formats::with_shorthand(std::move(content), *file.find("inbound"));
+}
+
 json_value inbound_content(const json_value& file, usual_format usual) {
   const auto& inbound = *file.find("inbound");
   const auto* defaults = file.find("defaults");
@@ -139,8 +146,8 @@ json_value inbound_content(const json_value& file, usual_format usual) {
     if (sent != nullptr && is_xml_content(*sent)) content = sent;
   }
   if (content == nullptr) return {};
-  return formats::with_shorthand(
-      defaults != nullptr ? formats::with_shorthand(*content, *defaults) : *content, inbound);
+  if (inbound.has("content")) return with_inbound_shorthand(file, *content);
+  return formats::with_shorthand(formats::with_shorthand(*content, *defaults), inbound);
 }
 
 result<message_decoder> message_decoder::open(std::shared_ptr<const inbound_mapping> rules,

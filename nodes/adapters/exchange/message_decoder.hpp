@@ -17,6 +17,9 @@ enum class usual_format : std::uint8_t {
 /// The format of a record that is the JSON tree of an XML element.
 inline constexpr std::string_view xml_record_format = "xml";
 
+/// A content of the mapping's "inbound" with the namespace beside it, else its own, else that of
+/// "defaults".
+[[nodiscard]] json_value with_inbound_shorthand(const json_value& file, json_value content);
 /// The "content" of a mapping's inbound messages, with its options; null if it names none.
 [[nodiscard]] json_value inbound_content(const json_value& file, usual_format usual);
 

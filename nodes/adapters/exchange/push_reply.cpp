@@ -2,7 +2,7 @@
 // error of Millrace's, and a sender that repeats its message gets duplicates.
 #include "nodes/adapters/exchange/push_reply.hpp"
 
-#include "nodes/adapters/format/format.hpp"
+#include "nodes/adapters/exchange/message_decoder.hpp"
 #include "nodes/adapters/mapping/mapping_rules.hpp"
 #include "nodes/adapters/mapping/xml_lists.hpp"
 #include "schemas/errors.hpp"
@@ -30,12 +30,8 @@ std::string first_rejection(const json_value& report) {
 
 /// The format in which the sender expects its response.
 result<formats::format_ptr> format_of_reply(const json_value& file, const json_value& content) {
-  const auto& inbound = *file.find("inbound");
-  if (const auto* own = inbound.find("response_content")) {
-    const auto* defaults = file.find("defaults");
-    return formats::format_of(formats::with_shorthand(
-        defaults != nullptr ? formats::with_shorthand(*own, *defaults) : *own, inbound));
-  }
+  if (const auto* own = file.at("/inbound/response_content"))
+    return formats::format_of(with_inbound_shorthand(file, *own));
   return formats::format_of(is_xml_content(content) ? content : json_value("json"));
 }
 
