@@ -5,6 +5,7 @@
 #include "actors/production/lot_selection.hpp"
 #include "actors/production/order_release_parts.hpp"
 #include "actors/production/release_checks.hpp"
+#include "cluster/feature_level.hpp"
 
 namespace millrace::actors::release_parts {
 
