@@ -9,7 +9,7 @@ import threading
 import unittest
 import xml.etree.ElementTree as xml
 
-from millrace_cluster import eventually, free_port
+from millrace_cluster import eventually, free_port, run
 from plant_steps import PlantSteps
 from sql_plant import Postgres
 
@@ -24,7 +24,7 @@ WRITE = {
     "requests": [
         {"name": "head", "sql": "INSERT INTO inbox (ref, status, error) VALUES (?, 0, 'why?') RETURNING id", "parameters": REFERENCE,
          "document": "/rows/0/id"},
-        {"sql": "INSERT INTO inbox_data VALUES (?, ?, ?)",
+        {"name": "data", "sql": "INSERT INTO inbox_data VALUES (?, ?, ?)",
          "parameters": [{"$from": "/responses/head/rows/0/id"}, {"binary": DOCUMENT}, {"$from": "/data/batch"}]}],
     "lookup": {"sql": "SELECT id FROM inbox WHERE ref = ? AND status <> 3", "parameters": REFERENCE, "document": "/rows/0/id"},
     "result": {"sql": "SELECT status, error FROM inbox WHERE id = ?", "parameters": [{"$from": "/millrace/ticket"}],
@@ -140,6 +140,15 @@ class VendorTables(PlantSteps):
         self.book(self.name)
         self.assertEqual(len(self.entries(self.name)), 2)
 
+    def test_endpoint_test_runs_the_poll(self):
+        def test():
+            return run("endpoint", "test", self.endpoint, "--plant", self.plant, "--url", self.cluster.url)
+
+        self.assertEqual((done := test()).returncode, 0, done)
+        self.use(mapping(MARK | {"sql": "SELECT id FROM no_such_table"}))
+        self.addCleanup(self.use, mapping())
+        self.assertIn("no_such_table", test().stdout)
+
     def test_lost_commit_is_looked_up(self):
         self.proxy.loses = True
         self.hold(self.name)
@@ -179,6 +188,10 @@ class Libpq(VendorTables, unittest.TestCase):
 
     def test_poll_that_cannot_advance_is_refused(self):
         self.assertIn("acknowledge", self.refused_settings("sql", **self.server(), mapping=mapping({"sql": MARK["sql"]})))
+
+    def test_wrong_statement_is_named(self):
+        for poll, place in (MARK | {"parameters": ["x"]}, "/inbound/poll/sql"), (MARK | {"sqll": ""}, "/inbound/poll/sqll"):
+            self.assertIn(place, self.refused_settings("sql", **self.server(), mapping=mapping(poll)))
 
 
 class Odbc(VendorTables, unittest.TestCase):

@@ -91,6 +91,7 @@ json_value mapping_file_of(const setting_values& given) {
 directions statement_sides(const setting_values& given) {
   if (given.text("mapping").find("\"sql\"") == std::string::npos) return {};
   const auto file = mapping_file_of(given);
+  if (file.is_null()) return {true, true};  // opening either side says what is wrong
   return {file.at("/inbound/poll/sql") != nullptr, !find_request_member(file, {"sql"}).empty()};
 }
 
@@ -189,7 +190,7 @@ result<std::shared_ptr<endpoint_mapping>> validate_sql(const endpoint_context& c
   const auto file = mapping_file_of(given);
   if (auto valid = check_statements(file); !valid) return std::move(valid).error();
   auto reading = context;  // `endpoint_mapping` cannot render statements, and the input needs none
-  if (sides.out) {
+  if (sides.out && !file.is_null()) {
     json_value::object members;
     std::ranges::copy_if(file.members(), std::back_inserter(members), [](const auto& one) {
       return one.key != "deliveries" && one.key != "defaults";
