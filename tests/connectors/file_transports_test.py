@@ -111,7 +111,7 @@ class FileRules:
         self.assertNotEqual(self.state("holds/C")["status"], "enforced")
 
     def test_a_value_stays_within_the_name_and_the_marker_follows(self):
-        self.connect(mapping=mapping(path="/holds/H {/data/batch}.csv"), output_marker="{stem}.ok")
+        self.connect(mapping=mapping(path="/holds/H%20{/data/batch}.csv"), output_marker="{stem}.ok")
         self.hold("A/1 b", "H")
         self.wait_for("holds/H", status="enforced")
         self.assertEqual(self.server.names("out/holds"), ["H A%2F1 b.csv", "H A%2F1 b.ok"])
@@ -156,7 +156,7 @@ class FileRules:
             os.utime(self.server.home / "in" / name, (1.6e9 - age, 1.6e9 - age))
         self.connect(pattern="*.csv*")
         eventually("both are archived", lambda: self.server.names("in/archive") == ["a.csv", "z ü.CSV"])
-        events = self.cluster.get(f"/v1/events?plant={self.plant}&types=inventory.batch.received.v1")["items"]
+        events = self.cluster.get(f"/v1/events?plant={self.plant}&type=inventory.batch.received.v1")["items"]
         self.assertEqual([event["subject"] for event in events], ["batch/Z", "batch/A"])
         self.assertEqual(self.server.names("in"), ["b.csv.part", "c.txt"])
         self.assertTrue((self.server.home / "in/folder.csv").is_dir())
