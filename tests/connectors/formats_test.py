@@ -134,6 +134,15 @@ class Formats(unittest.TestCase):
         (outcome,) = self.attempt(mapping, {"id": "L1", "xml": "<R><material>M</material><quantity>2.50</quantity><unit>kg</unit></R>"})
         self.assertEqual(outcome["commands"][0]["body"], {"material": "M", "quantity": "2.5", "unit": "KGM"})
 
+    def test_a_table_with_options_does_not_guess_a_decimal_sign(self):
+        body = {"material": "M", "quantity": {"$from": "/quantity"}, "unit": "KGM"}
+        rules = [{"commands": [{"kind": "batch", "id": "{/lot}", "command": "receive", "body": body}]}]
+        for options, header in (({}, b"lot;quantity\n"), ({"header": False, "separator": ";"}, b"")):
+            content = {"format": "csv", "columns": ["lot", "quantity"]} | options
+            unclear, clear = self.attempt({"inbound": {"content": content, "rules": rules}}, header + b"L1;1.500\nL2;1,5\n")
+            self.assertIn("ambiguous", unclear.get("reason", ""), unclear)
+            self.assertEqual(clear["commands"][0]["body"]["quantity"], "1.5")
+
     def test_a_wrong_option_is_named_when_the_mapping_is_loaded(self):
         body = {"a": {"$encode": {"$from": "nowhere"}, "content": {"format": "csv", "seperator": ";"}},
                 "b": {"$from": "/a", "decode": "yaml"}}
