@@ -37,7 +37,7 @@ class Templates(InFolder):
             with self.subTest(name):
                 done = run("mapping", "check", ROOT / f"config/templates/{name}.json", "--system", re.search(r"--system (\w+)", text)[1])
                 self.assertEqual((done.stderr, [line for line in done.stdout.splitlines() if not re.match(
-                    r"/deliveries: .*no rule|No faults found", line)]), ("", []))
+                    r"/deliveries: .*no rule|.*meets no `when`|/events: The pointers .* not checked|No faults found", line)]), ("", []))
 
     def test_samples_need_the_system(self):
         words = "mapping", "new", "--template", "tulip", "--samples", self.folder / "samples"

@@ -63,12 +63,12 @@ class Connected:
         commands = [shlex.split(line)[1:] for line in description.splitlines() if line.startswith("millrace ")]
         cls.endpoints = [words[2] for words in commands]
         own = cls.vendor.settings() | {"poll_interval_ms": "100"}
+        if isinstance(cls.vendor, HttpVendor):
+            own["settle_ms"] = "100"
         for words in commands:
             first = words.index("--set")
-            settings = dict(pair.split("=", 1) for pair in words[first + 1::2]) | own
-            if isinstance(cls.vendor, HttpVendor):
-                settings["settle_ms"] = "100"
-            cls.millrace(*words[:first], *(word for pair in settings.items() for word in ("--set", "=".join(pair))), cwd=file.parent)
+            pairs = [pair for pair in words[first + 1::2] if pair.partition("=")[0] not in own] + ["=".join(pair) for pair in own.items()]
+            cls.millrace(*words[:first], *(word for pair in pairs for word in ("--set", pair)), cwd=file.parent)
         if isinstance(cls.vendor, Dynamics):
             cls.vendor.flow = f"{cls.cluster.url}/v1/plants/{PLANT}/endpoints/erp/records", {"Authorization": "Bearer dev-erp"}
 
@@ -94,8 +94,8 @@ class Connected:
     def state(self, actor):
         return self.cluster.state(PLANT, actor)
 
-    def deliveries(self, query=""):
-        return self.cluster.get(f"/v1/deliveries?plant={PLANT}{query}")["items"]
+    def deliveries(self, query):
+        return self.cluster.get(f"/v1/deliveries?plant={PLANT}&{query}")["items"]
 
     def dead_letters(self):
         return self.cluster.get(f"/v1/deadletters?plant={PLANT}")["items"]
@@ -105,11 +105,11 @@ class Connected:
         try:
             return eventually(what, lambda: (works and self.vendor.work()) or probe())
         except AssertionError as error:
-            self.fail(f"{error}: {self.vendor.faults} {self.rejected()} {self.deliveries()} {self.cluster.get('/v1/cluster/endpoints')}")
+            self.fail(f"{error}: {self.vendor.faults} {self.rejected()} {self.dead_letters()} {self.cluster.get('/v1/cluster/endpoints')}")
 
     def until_queued(self):
         """Afterwards the vendor has the message, and Millrace knows that, but nothing is booked."""
-        self.until("the message is accepted", lambda: self.vendor.waiting() and self.deliveries("&state=accepted"), works=False)
+        self.until("the message is accepted", lambda: self.vendor.waiting() and self.deliveries("state=accepted"), works=False)
 
     def receive(self, lot, **more):
         self.send("erp", f"batches/{lot}/receive", material="RESIN", quantity="100", unit="KGM", **more)
@@ -193,7 +193,7 @@ class Erp(Holds):
         wanted += [Booking("consumption", "2001", "CAP", None, Amount.of(40, "piece")),
                    Booking("consumption", "2001", "RESIN", "R-1", kg("-2.5")), Booking("output", "2001", "GLUE", "G-1", kg("4.5")),
                    Booking("yield", "2001", "10", None, kg("4.5")), Booking("scrap", "2001", "10", None, kg("0.5"))]
-        self.until("all is booked", lambda: len(self.booked("2001")) >= len(wanted) and not self.deliveries("&key=order/2001"))
+        self.until("all is booked", lambda: len(self.booked("2001")) >= len(wanted) and not self.deliveries("key=order/2001"))
         self.assertCountEqual(self.booked("2001"), wanted)
 
     def test_a_refused_posting_is_seen_as_refused(self):

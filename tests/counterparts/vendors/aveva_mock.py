@@ -22,7 +22,7 @@ def by_name(pairs: list[dict[str, str]]) -> dict[str, str]:
 
 
 class Aveva(SoapVendor):
-    secrets = {"aveva": PASSWORD}
+    secrets = {"aveva_user": "interface-7", "aveva": PASSWORD}
 
     def __init__(self) -> None:
         self.plans: dict[str, dict[str, str]] = {}
@@ -33,7 +33,7 @@ class Aveva(SoapVendor):
         if action != f'"http://www.citect.com/Ampla/Data/2008/06/IDataWebService/{operation}"':
             raise Invalid(f"the action is {action}")
         request = arguments[f"{operation}Request"]
-        checked(request["Credentials"], {"Username": {"millrace"}, "Password": {PASSWORD}})
+        checked(request["Credentials"], {"Username": {"interface-7"}, "Password": {PASSWORD}})
         if operation == "SubmitData":
             return {"DataSubmissionResults": {"Results": {"Result": [self.submit(one) for one in request["SubmitDataRecords"]["Records"]]}}}
         checked(request["View"], {"Context": {"Plant"}, "Mode": {"Location"}, "Module": {"Production"}})

@@ -189,6 +189,8 @@ class HttpVendor(Vendor):
 
     def serve(self, request: Request) -> Reply | None:
         target = urllib.parse.urlsplit(request.path)
+        if (request.method, target.path.rstrip("/")) == ("GET", self.base):  # `endpoint test` asks whether anything is there
+            return 404, b""
         with self.lock:
             before = len(self.bookings), len(self.orders), self.waiting()
             try:
