@@ -46,13 +46,20 @@ json_value change_leaves(const json_value& node, const leaf_place& at, const lea
 
 using secret_list = std::vector<std::string>;
 
+/// In `--set password=NAME`, as a description may quote it, the value only names a secret.
+bool is_setting_value(std::string_view text, std::size_t begin) {
+  const auto word = text.rfind(' ', begin);
+  return word != std::string_view::npos && text.substr(0, word).ends_with("--set") &&
+         text.find('=', word) + 1 == begin;
+}
+
 /// For `?api_key=VALUE` in a path.
 std::string without_inner_secrets(const std::string& text, secret_list& values) {
   std::string out;
   std::size_t copied = 0, from = 0;
   while (const auto found = connectors::find_named_secret(text, from)) {
     from = found->end;
-    if (text[found->begin] == '{') continue;
+    if (text[found->begin] == '{' || is_setting_value(text, found->begin)) continue;
     values.push_back(text.substr(found->begin, found->end - found->begin));
     out.append(text, copied, found->begin - copied).append(hidden_secret);
     copied = found->end;
