@@ -204,7 +204,7 @@ class OtherFormats(PlantSteps, unittest.TestCase):
         """Returns the list that gets the endpoint's publications."""
         got = []
         self.addCleanup(Subscriber(self.broker, f"{self.name}/out/#", lambda body: got.append(xml.fromstring(body))).close)
-        deliveries = {"quality.hold.place.v1": self.hold_rule, "*": {"ignore": "The test sends only holds."}}
+        deliveries = {"quality.hold.place.v1": self.hold_rule}
         mapping = json.dumps({"mapping": "own", "version": 1, "deliveries": deliveries} | parts)
         self.add_endpoint("mqtt", **self.broker.settings, command_topic=f"{self.name}/out", mapping=mapping, **settings)
         self.addCleanup(self.cluster.request, "DELETE", f"/v1/plants/{self.plant}/endpoints/{self.endpoint}")

@@ -18,6 +18,7 @@ MAPPING = {
     "deliveries": {
         "quality.hold.place.v1": {"content": "xml", "headers": {"subject": "hold", "lot": {"$from": "/data/batch"}},
                                   "body": {"Hold": {"@id": {"$from": "/id"}, "Lot": {"$from": "/data/batch"}}}},
+        "quality.hold.lift.v1": {"content": "xml", "body": {"Release": {"Lot": {"$from": "/data/batch"}}}},
         "*": {"ignore": "The test sends only holds."}},
     "inbound": {"content": "xml", "rules": [
         {"when": {"/Message/@type": "version"}, "subject": "{/Message/Order}", "version": "{/Message/Number}",
