@@ -105,6 +105,13 @@ bool is_file_layout(const json_value& content) {
          std::ranges::all_of(content.members(), fits);
 }
 
+/// The separator decides whether "1.500" is ambiguous. One that is detected may be a semicolon.
+char separator_in(const json_value& content) {
+  if (name_in(content) != "csv") return 0;
+  const auto given = content.text("separator");
+  return given.empty() ? ';' : given == "tab" ? '\t' : given.front();
+}
+
 /// WS-Security has a password, and values that differ each time a message is sent.
 json_value without_security(json_value envelope) {
   if (envelope.at("/Header/Security") == nullptr) return envelope;
@@ -164,6 +171,7 @@ result<message_decoder> message_decoder::open(std::shared_ptr<const inbound_mapp
     auto format = formats::format_of(content);
     if (!format) return format.error();
     out.format_ = *std::move(format);
+    out.separator_ = separator_in(content);
   }
   if (out.is_file_ && content.has("encoding"))
     out.settings_.values["encoding"] = {content.text("encoding")};
@@ -312,6 +320,7 @@ result<decoded_record> message_decoder::decode(const connectors::input_record& r
   std::getline(lines, line);
   const bool is_xml = line == xml_record_format;
   decoded_record out{with_clean_text(*tree), {is_xml ? record_origin::xml : record_origin::json}};
+  out.form.separator = separator_;
   out.form.omits_empty_lists = is_xml && (has_content_ || usual_ != usual_format::detected);
   if (has_whole_envelopes()) out.form.harmless = {"Header"};
   while (std::getline(lines, line)) out.outside.push_back(outside_part(line, is_xml));

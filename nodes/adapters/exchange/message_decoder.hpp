@@ -85,6 +85,7 @@ class message_decoder {
   bool is_file_ = false;          // it is read in one of the layouts
   std::optional<layout> layout_;  // nothing = detected
   formats::format_ptr format_;    // for all other messages that have a "content"
+  char separator_ = 0;            // if that format is csv
   bool has_content_ = false;
 };
 
