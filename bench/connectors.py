@@ -8,6 +8,7 @@ The time includes the sender and the failover. Memory is the highest anonymous r
 import argparse
 import concurrent.futures
 import contextlib
+import dataclasses
 import json
 import pathlib
 import re
@@ -20,14 +21,15 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tests/supp
 import counterparts  # noqa: E402,F401
 import mqtt_plant  # noqa: E402
 import sql_plant  # noqa: E402
-from millrace_cluster import Cluster, eventually  # noqa: E402
+from millrace_cluster import PATIENCE_S, Cluster, eventually  # noqa: E402
 
 PLANT, ORDERS, PAGE = "bench", 100, 500
+SAMPLE_S = 0.05
 Sender = Callable[[int], object]
 Source = Callable[[Cluster, contextlib.ExitStack], Sender]
 
 
-def connect(cluster: Cluster, connector: str, settings: dict[str, str]) -> None:
+def connect(cluster: Cluster, connector: str, settings: dict[str, Any]) -> None:
     endpoint = {"name": "mes", "system": "mes", "connector": connector, "direction": "in", "settings": settings}
     added = cluster.command("ops", PLANT, "endpoints", endpoint)
     assert added.status in (200, 201), added
@@ -44,13 +46,15 @@ def records(cluster: Cluster, _: contextlib.ExitStack) -> Sender:
                              for first in range(0, count, PAGE))
 
 
-def bulk(cluster: Cluster, _: contextlib.ExitStack) -> Sender:
-    def send(first: int) -> bool:
-        commands = [{"address": f"order/{n % ORDERS}", "command": "confirm-operation", "idempotency_key": f"c{n}",
-                     "body": {"confirmation": str(n), "operation": "0010", "yield": "1"}} for n in range(first, first + PAGE)]
-        return all(one["status"] == 200 for one in cluster.must("mes", PLANT, "commands", commands)["results"])
+def send_commands(cluster: Cluster, numbers: range) -> bool:
+    commands = [{"address": f"order/{n % ORDERS}", "command": "confirm-operation", "idempotency_key": f"c{n}",
+                 "body": {"confirmation": str(n), "operation": "0010", "yield": "1"}} for n in numbers]
+    return all(one["status"] == 200 for one in cluster.must("mes", PLANT, "commands", commands)["results"])
 
-    return lambda count: all(eventually("the bulk is accepted", lambda: send(first)) for first in range(0, count, PAGE))
+
+def bulk(cluster: Cluster, _: contextlib.ExitStack) -> Sender:
+    return lambda count: all(eventually("the bulk is accepted", lambda: send_commands(cluster, range(first, first + PAGE)))
+                             for first in range(0, count, PAGE))
 
 
 def mqtt(cluster: Cluster, stack: contextlib.ExitStack) -> Sender:
@@ -73,32 +77,76 @@ def sql(cluster: Cluster, stack: contextlib.ExitStack) -> Sender:
                                       f"'0010', 1 FROM generate_series(1, {count}) n; ANALYZE mes_reports")
 
 
-def memory_mb(cluster: Cluster) -> int:
+def memory_mb(cluster: Cluster, field: str = "RssAnon") -> int:
     texts = [pathlib.Path(f"/proc/{node.process.pid}/status").read_text() for node in cluster.nodes if node.process and node.running]
-    return max(int(kb) for text in texts for kb in re.findall(r"RssAnon:\s*(\d+)", text)) // 1024
+    return max(int(kb) for text in texts for kb in re.findall(rf"{field}:\s*(\d+)", text)) // 1024
 
 
-def measure(program: str, source: Source, count: int) -> tuple[float, int]:
-    with contextlib.ExitStack() as stack, concurrent.futures.ThreadPoolExecutor() as pool:
-        cluster = stack.enter_context(Cluster(3, program=program))
+def release_orders(cluster: Cluster, quantity: int) -> None:
+    cluster.must("erp", PLANT, "materials/M/define", {"revision": "A", "base_unit": "EA", "routing": [{"operation": "0010"}]})
+    for order in range(ORDERS):
+        cluster.must("erp", PLANT, f"orders/{order}/create", {"material": "M", "quantity": str(quantity), "unit": "EA"})
+        cluster.must("erp", PLANT, f"orders/{order}/release")
+
+
+def confirmed(cluster: Cluster, order: int) -> int:
+    return int(cluster.state(PLANT, f"orders/{order}")["yield"])
+
+
+def check_totals(cluster: Cluster, count: int) -> None:
+    rejected = cluster.get(f"/v1/plants/{PLANT}/endpoints/mes/rejected") or {}
+    assert not rejected.get("items"), f"a record was rejected: {rejected['items'][0]}"
+    totals = {confirmed(cluster, order) for order in range(ORDERS)}
+    assert totals == {count // ORDERS}, f"a record was lost or doubled: the orders have {totals}, not {count // ORDERS}"
+
+
+@dataclasses.dataclass
+class Outcome:
+    rate: float = 0
+    share_at_kill: float = 0
+    anonymous_mb: int = 0  # the highest sample of any node
+    resident_mb: int = 0  # the kernel's high-water mark, which includes the program and the mapped database
+
+    def note_memory(self, cluster: Cluster) -> None:
+        self.anonymous_mb = max(self.anonymous_mb, memory_mb(cluster))
+        self.resident_mb = max(self.resident_mb, memory_mb(cluster, "VmHWM"))
+
+
+def measure(program: str, source: Source, count: int) -> Outcome:
+    """Fails if a record is lost, doubled or rejected. The source's stack is closed before the totals are checked."""
+    out = Outcome()
+    with concurrent.futures.ThreadPoolExecutor() as pool, Cluster(3, program=program) as cluster:
         cluster.commission(PLANT)
-        cluster.must("erp", PLANT, "materials/M/define", {"revision": "A", "base_unit": "EA", "routing": [{"operation": "0010"}]})
-        for order in range(ORDERS):
-            cluster.must("erp", PLANT, f"orders/{order}/create", {"material": "M", "quantity": str(count), "unit": "EA"})
-            cluster.must("erp", PLANT, f"orders/{order}/release")
-        sending, started, memory = pool.submit(source(cluster, stack), count), time.monotonic(), []
+        release_orders(cluster, count)
 
-        def reached(orders: int, share: float) -> bool:
-            memory.append(memory_mb(cluster))
-            return all(int(cluster.state(PLANT, f"orders/{n}")["yield"]) >= share * count / ORDERS for n in range(orders))
+        def committed() -> int:
+            ledger = cluster.state(PLANT, "endpoint-inputs/mes")
+            return int(ledger["committed"]) if ledger else confirmed(cluster, 0) * ORDERS
 
-        eventually("half are confirmed", lambda: reached(1, 0.5) or sending.done() and sending.exception(), 600)
-        cluster.leader(PLANT).kill()
-        sending.result()
-        eventually("all are confirmed", lambda: reached(ORDERS, 1), 600)
-        seconds = time.monotonic() - started
-        assert {cluster.state(PLANT, f"orders/{n}")["yield"] for n in range(ORDERS)} == {str(count // ORDERS)}, "a record was doubled"
-    return count / seconds, max(memory)
+        def reach(goal: int, progress: Callable[[], int]) -> int:
+            last, deadline = -1, 0.0
+            while (now := progress()) < goal:
+                if sending.done():
+                    sending.result()
+                if now > last:
+                    last, deadline = now, time.monotonic() + PATIENCE_S
+                assert time.monotonic() < deadline, f"a record was lost, or the input stalls at {now} of {goal}"
+                out.note_memory(cluster)
+                time.sleep(SAMPLE_S)
+            out.note_memory(cluster)
+            return now
+
+        with contextlib.ExitStack() as stack:
+            sending, started = pool.submit(source(cluster, stack), count), time.monotonic()
+            out.share_at_kill = reach(count // 2, committed) / count
+            cluster.leader(PLANT).kill()
+            assert out.share_at_kill < 1, "the input had finished before the failover; send more records"
+            for order in range(ORDERS):
+                reach(count // ORDERS, lambda: confirmed(cluster, order))
+            out.rate = count / (time.monotonic() - started)
+            sending.result()
+        check_totals(cluster, count)
+    return out
 
 
 def main() -> None:
@@ -107,7 +155,8 @@ def main() -> None:
     parser.add_argument("--thousands", type=int, default=100, help="records per source")
     options, baseline = parser.parse_args(), 0.0
     for source in (records, bulk, mqtt, sql):
-        rate, memory = measure(f"{options.build}/millrace", source, options.thousands * 1000)
+        got = measure(f"{options.build}/millrace", source, options.thousands * 1000)
+        rate, memory = got.rate, got.anonymous_mb
         baseline = baseline or rate
         print(f"{source.__name__:8} {rate:7,.0f}/s  {rate / baseline:.2f} of records  {memory} MB  none lost or doubled", flush=True)
 

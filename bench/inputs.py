@@ -45,15 +45,8 @@ def departures(cluster: Cluster, count: int) -> float:
     return seconds
 
 
-def release_orders(cluster: Cluster, quantity: int) -> None:
-    cluster.must("erp", PLANT, "materials/M/define", {"revision": "A", "base_unit": "EA", "routing": [{"operation": "0010"}]})
-    for order in range(connectors.ORDERS):
-        cluster.must("erp", PLANT, f"orders/{order}/create", {"material": "M", "quantity": str(quantity), "unit": "EA"})
-        cluster.must("erp", PLANT, f"orders/{order}/release")
-
-
 def reports(cluster: Cluster, count: int) -> float:
-    release_orders(cluster, count)
+    connectors.release_orders(cluster, count)
     for order in range(connectors.ORDERS):
         cluster.must("erp", PLANT, f"batches/IN{order}/receive", {"material": "M", "quantity": str(count), "unit": "EA"})
     connectors.records(cluster, contextlib.ExitStack())
@@ -73,12 +66,11 @@ def reports(cluster: Cluster, count: int) -> float:
 
 
 def records(cluster: Cluster, count: int) -> float:
-    release_orders(cluster, count)
+    connectors.release_orders(cluster, count)
     send, started = connectors.records(cluster, contextlib.ExitStack()), time.monotonic()
     send(count)
     seconds = time.monotonic() - started
-    yields = {cluster.state(PLANT, f"orders/{n}")["yield"] for n in range(connectors.ORDERS)}
-    assert yields == {str(count // connectors.ORDERS)}, "a record was lost or doubled"
+    connectors.check_totals(cluster, count)
     return seconds
 
 
