@@ -1,7 +1,7 @@
 # Which tests `./mill test` leaves to `./mill test --all`, and how CTest schedules them. A new test is in the quick
 # suite. If it starts the program and needs more than a few seconds of processor time, it usually belongs here.
 set(LONG_TESTS  # the slowest first, because CTest starts them in this order
-  slow_erp_test simulation_slow_erp simulation_slow_erp_mutants
+  slow_erp_test transport_matrix_test simulation_slow_erp simulation_slow_erp_mutants
   input_limits_test edge_values_test console_pages_test console_quality_test console_connect_test console_history_test console_recall_test
   console_alone_test drill_counts_test
   tryton_users_test erp_life_cycle_test simulation plant_model_coverage_test custom_connector_test tryton_connector_test
@@ -10,7 +10,7 @@ set(LONG_TESTS  # the slowest first, because CTest starts them in this order
   lost_time_test lost_holds_test total_loss_test lost_majority_test returning_node_test slow_links_test request_budgets_test ways_in_test tryton_restore_test posting_keys_test practice_test
   cluster_failover_test early_warnings_test procedures_test cluster_edge_test request_cost_test backup_schedule_test
   file_transports_test subscriptions_test ten_systems_test opcua_controller_test sql_query_test
-  amqp_connector_test kafka_topics_test kafka_feed_test sql_faults_test sap_connector_test tryton_contract_test sql_connector_test config_files_test
+  sftp_amqp_soap_test amqp_connector_test kafka_topics_test kafka_feed_test sql_faults_test sap_connector_test tryton_contract_test sql_connector_test config_files_test
   tryton_demo_test certificates_test cluster_upgrade_test membership_test operator_mistakes_test erp_catch_up_test
   documents_contract_test whole_hold_test cli_failover_test opcua_contract_test replicated_endpoints_test
   cluster_members_test mqtt_connector_test sparkplug_connector_test cluster_disks_test cluster_secrets_test

@@ -177,7 +177,10 @@ BOOST_AUTO_TEST_CASE(every_mapping_has_golden_cases_and_meets_them) {
       BOOST_REQUIRE_MESSAGE(
           out, golden << " " << one.text("case") << ": " << (out ? "" : out.error().detail));
       BOOST_TEST(out->path == one.text("path"), one.text("case"));
-      BOOST_TEST(out->body == one.find("body")->dump(), one.text("case"));
+      // `text` is the body in another format than JSON.
+      const std::string body =
+          one.has("text") ? std::string(one.text("text")) : one.find("body")->dump();
+      BOOST_TEST(out->body == body, one.text("case"));
     }
   }
   BOOST_TEST(files >= 3u);

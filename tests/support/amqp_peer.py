@@ -4,6 +4,7 @@ Each line of the input is a JSON list of a method of Peer and its arguments. Eac
 """
 
 import json
+import signal
 import sys
 from typing import Any
 
@@ -67,6 +68,7 @@ class Peer:
 
 
 if __name__ == "__main__":
+    signal.signal(signal.SIGINT, signal.SIG_DFL)  # no traceback when Ctrl-C ends a demo
     peer = Peer(*sys.argv[1:])
     for line in sys.stdin:
         method, *arguments = json.loads(line)
