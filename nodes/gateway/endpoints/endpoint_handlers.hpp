@@ -36,7 +36,9 @@ struct push_response {
   std::optional<connectors::pushed_reply> reply = {};  // it replaces `report`
   bool takes_basic = false;                            // a 401 must offer that scheme
 };
-push_response push_records(const endpoint_call& in);
+push_response answer_push(const endpoint_call& in);
+/// The report of `answer_push`. For released programs only.
+endpoint_response push_records(const endpoint_call& in);
 endpoint_response list_rejected(const endpoint_call& in);
 endpoint_response show_rejected(const endpoint_call& in);
 endpoint_response retry_rejected(const endpoint_call& in);

@@ -211,7 +211,7 @@ endpoint_response take_push(const endpoint_call& in, endpoints::record_processor
 
 }  // namespace
 
-push_response push_records(const endpoint_call& in) {
+push_response answer_push(const endpoint_call& in) {
   const bool anonymous = in.c->who.who.name.empty();
   const error unauthenticated{"auth.invalid",
                               "The request has neither a valid token nor a valid signature."};
@@ -228,6 +228,8 @@ push_response push_records(const endpoint_call& in) {
     out.reply = (*processor)->input().reply(message, out.report);
   return out;
 }
+
+endpoint_response push_records(const endpoint_call& in) { return answer_push(in).report; }
 
 endpoint_response list_rejected(const endpoint_call& in) {
   const auto limit = limit_of(in.c->target);

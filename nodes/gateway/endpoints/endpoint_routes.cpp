@@ -42,7 +42,7 @@ void respond_later(const endpoint_call& in, endpoint_response response) {
 }
 
 void respond_to_push(const endpoint_call& in) {
-  auto [report, reply, takes_basic] = push_records(in);
+  auto [report, reply, takes_basic] = answer_push(in);
   const bool asks_for_password = takes_basic && !report && report.error().code == "auth.invalid";
   if (!reply && !asks_for_password) return respond_later(in, std::move(report));
   auto out = report ? http::response()
