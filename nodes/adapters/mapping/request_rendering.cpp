@@ -344,10 +344,10 @@ result<mapped_request> render_request(const json_value& file, const json_value& 
   auto out = render_parts({file, node, rule}, role, render, item);
   if (!out) return out;
   out->document_pointer = member_or_default(file, node, "document", is_alone).text();
-  // The statements of a list are one transaction, so its rule has the lookup.
+  // The statements of a list are one transaction, so they have the lookup of a single request.
   const auto& lookup = rule != nullptr && rule->has("lookup")
                            ? *rule->find("lookup")
-                           : member_or_default(file, node, "lookup", is_alone);
+                           : member_or_default(file, node, "lookup", is_alone || node.has("sql"));
   if (!lookup.is_null()) {
     auto asked = render_lookup_in({file, lookup, &node, rule}, render);
     if (!asked) return std::move(asked).error();
