@@ -22,6 +22,7 @@ from oracle_mock import Oracle
 from plex_mock import Plex
 from proficy_mock import Proficy
 from sap_po_mock import SapPo
+from sql_statements_test import CommitProxy
 from tulip_mock import Tulip
 from veeva_mock import Veeva
 from vendor_books import Amount, Booking, HttpVendor, Order, Use
@@ -56,15 +57,17 @@ class Connected:
         cls.connect(pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory())) / f"{cls.template}.json")
 
     @classmethod
+    def settings(cls):
+        return cls.vendor.settings() | {"poll_interval_ms": "100"} | ({"settle_ms": "100"} if isinstance(cls.vendor, HttpVendor) else {})
+
+    @classmethod
     def connect(cls, file):
         written = run("mapping", "new", file, "--template", cls.template)
         assert written.returncode == 0, written.stderr
         description = json.loads(file.read_text())["description"]
         commands = [shlex.split(line)[1:] for line in description.splitlines() if line.startswith("millrace ")]
         cls.endpoints = [words[2] for words in commands]
-        own = cls.vendor.settings() | {"poll_interval_ms": "100"}
-        if isinstance(cls.vendor, HttpVendor):
-            own["settle_ms"] = "100"
+        own = cls.settings()
         for words in commands:
             first = words.index("--set")
             pairs = [pair for pair in words[first + 1::2] if pair.partition("=")[0] not in own] + ["=".join(pair) for pair in own.items()]
@@ -223,6 +226,23 @@ class HttpErp(Erp):
         self.assertEqual((self.vendor.loses_a_response, len(self.booked("4001"))), (False, 1))
 
 
+class TableErp(Erp):
+    @classmethod
+    def settings(cls):
+        cls.proxy = CommitProxy(cls.vendor.database)
+        cls.addClassCleanup(cls.proxy.close)
+        return super().settings() | {"port": str(cls.proxy.server_address[1])}
+
+    def test_a_lost_commit_is_looked_up(self):
+        self.release("4001")
+        self.receive("R-4")
+        self.proxy.loses = True
+        self.send("mes", "orders/4001/report-consumption", report="1", material="RESIN", batch="R-4", quantity="1", unit="KGM")
+        self.until_queued()
+        self.until("it is posted", lambda: self.consumption("4001").get("status") == "posted")
+        self.assertEqual((self.proxy.loses, len(self.booked("4001"))), (False, 1))
+
+
 class Mes(Connected):
     def dispatch(self, number):
         self.send("erp", f"orders/{number}/create", material="GLUE", quantity="5000", unit="GRM", start=START.isoformat(),
@@ -299,9 +319,9 @@ class QmsWithEvents(Qms):
         self.assertEqual((record["title__c"], record["severity__c"]), (REASON, "major__c"))
 
 
-INTERFACES = {"oracle_fusion": (Oracle, HttpErp), "plex": (Plex, HttpErp), "dynamics_365": (Dynamics, HttpErp), "infor_ion": (Ion, Erp),
-              "sap_po": (SapPo, Erp), "tulip": (Tulip, MesWithHolds), "proficy": (Proficy, MesWithHolds), "aveva": (Aveva, Mes),
-              "labware": (LabWare, Laboratory), "veeva_vault": (Veeva, QmsWithEvents)}
+INTERFACES = {"oracle_fusion": (Oracle, HttpErp), "plex": (Plex, HttpErp), "dynamics_365": (Dynamics, HttpErp),
+              "infor_ion": (Ion, TableErp), "sap_po": (SapPo, Erp), "tulip": (Tulip, MesWithHolds), "proficy": (Proficy, MesWithHolds),
+              "aveva": (Aveva, Mes), "labware": (LabWare, Laboratory), "veeva_vault": (Veeva, QmsWithEvents)}
 for template, (mock, story) in INTERFACES.items():
     globals()[template] = type(template, (story, unittest.TestCase), {"template": template, "mock": mock})
 
