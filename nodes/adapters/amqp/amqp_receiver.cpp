@@ -70,16 +70,17 @@ class inbox final : public transfer_sink {
 
 message message_of(const arrival& one) {
   auto out = decode_message(one.bytes);
-  if (one.size > message_bytes_max)
+  const bool is_whole = one.size <= message_bytes_max;
+  if (!is_whole)
     out.failure = "it has " + std::to_string(one.size) + " bytes, and the limit is " +
                   std::to_string(message_bytes_max);
   const bool has_id = !out.headers.empty() && out.headers.front().first == "message-id";
   if (has_id) out.id = out.headers.front().second;
   if (out.failure.empty()) return out;
-  return {.body = {},
+  return {.body = is_whole ? one.bytes : std::string(),
           .id = sha256_hex(one.bytes),
-          .failure = "The AMQP message " + (has_id ? out.id + ' ' : "") +
-                     "cannot be read: " + out.failure +
+          .failure = "The AMQP message " + (has_id ? out.id + ' ' : "") + "cannot be read: " +
+                     out.failure + (is_whole ? ". The record has its encoded bytes" : "") +
                      ". Millrace has rejected it, so the broker keeps it only if the queue has a "
                      "dead-letter queue."};
 }

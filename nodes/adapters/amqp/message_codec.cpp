@@ -10,6 +10,7 @@
 #include <charconv>
 #include <cmath>
 #include <cstdlib>
+#include <tuple>
 
 #include "cluster/base/sha256.hpp"
 #include "schemas/text.hpp"
@@ -64,6 +65,51 @@ json_value real_value(Real number) {
   std::array<char, 32> digits{};
   std::string text(digits.data(), std::to_chars(digits.begin(), digits.end(), number).ptr);
   return std::isfinite(number) ? json_value(json_value::number{text}) : json_value(text);
+}
+
+/// IEEE 754 with a binary coefficient (1.6.13 to 1.6.15), in network byte order.
+json_value decimal_value(std::string_view bytes) {
+  constexpr std::size_t plain_exponent_max = 40;
+  const auto [exponent_bits, bias, digits_max] = bytes.size() == 4   ? std::tuple(8U, 101, 7U)
+                                                 : bytes.size() == 8 ? std::tuple(10U, 398, 16U)
+                                                                     : std::tuple(14U, 6176, 34U);
+  const auto bit = [&](std::size_t at) { return (bytes[at / 8] >> (7 - at % 8)) & 1; };
+  const std::string sign = bit(0) != 0 ? "-" : "";
+  const bool is_large = bit(1) != 0 && bit(2) != 0;  // the coefficient starts with the bits 100
+  if (is_large && bit(3) != 0 && bit(4) != 0) return bit(5) != 0 ? "nan" : sign + "inf";
+  std::size_t at = is_large ? 3 : 1;
+  int exponent = 0;
+  for (const auto end = at + exponent_bits; at < end; ++at) exponent = 2 * exponent + bit(at);
+  exponent -= bias;
+  std::string digits = is_large ? "4" : "0";
+  for (; at < 8 * bytes.size(); ++at) {
+    int carry = bit(at);
+    for (auto digit = digits.rbegin(); digit != digits.rend(); ++digit) {
+      carry += 2 * (*digit - '0');
+      *digit = static_cast<char>('0' + carry % 10);
+      carry /= 10;
+    }
+    if (carry != 0) digits.insert(0, 1, '1');
+  }
+  if (digits == "0" || digits.size() > digits_max) return 0;  // IEEE 754, 3.5.2
+  const auto places = static_cast<std::size_t>(std::abs(exponent));
+  if (places > plain_exponent_max) {
+    digits += 'e' + std::to_string(exponent);
+  } else if (exponent >= 0) {
+    digits.append(places, '0');
+  } else {
+    if (digits.size() <= places) digits.insert(0, places + 1 - digits.size(), '0');
+    digits.insert(digits.size() - places, 1, '.');
+  }
+  return json_value::number{sign + digits};
+}
+
+template <class Unsigned>
+std::string network_bytes(Unsigned bits) {
+  std::string out;
+  for (auto left = sizeof bits; left > 0; --left)
+    out += static_cast<char>(bits >> (8 * (left - 1)));
+  return out;
 }
 
 std::string hex_of(std::string_view bytes) {
@@ -138,6 +184,12 @@ result<json_value> tree_at(pn_data_t* data, std::size_t depth) {
       return real_value(atom.u.as_float);
     case PN_DOUBLE:
       return real_value(atom.u.as_double);
+    case PN_DECIMAL32:
+      return decimal_value(network_bytes(atom.u.as_decimal32));
+    case PN_DECIMAL64:
+      return decimal_value(network_bytes(atom.u.as_decimal64));
+    case PN_DECIMAL128:
+      return decimal_value({atom.u.as_decimal128.bytes, sizeof atom.u.as_decimal128.bytes});
     case PN_UUID:
       return json_value(uuid_text(atom.u.as_uuid));
     case PN_BINARY:
