@@ -140,6 +140,19 @@ class Pushed(InboundCase):
         self.assertEqual(self.state("batches/L1"), {})
         self.assertEqual(self.retry(self.rejected()[0], whole), ["committed"] * 2)
 
+    def test_a_soap_message_is_kept_without_its_password(self):
+        header = '<w:Security xmlns:w="urn:w"><w:UsernameToken><w:Password>HUSH</w:Password></w:UsernameToken></w:Security>'
+        other = envelope(f"<Other><Security>high</Security>{as_xml('Receipt', receipt(1))}</Other>", header)
+        self.add_endpoint("erp", "rest", mapping=mapping(content="soap", records="/Receive/Receipt"))
+        cut = other[:other.index("</w:Password>")]
+        for message in (other, cut):
+            self.post(message, "rejected")
+        kept = [self.cluster.get(f"{self.path}/rejected/{one['id']}") for one in self.rejected()]
+        self.assertNotIn("HUSH", json.dumps(kept))
+        [whole] = [one for one in kept if "<Security>high</Security>" in one["content"]]
+        self.change(mapping(content="soap", records="/Other/Receipt"))
+        self.assertEqual(self.retry(whole), ["committed"])
+
     def test_a_form_with_basic_authentication(self):
         self.add_endpoint("erp", "file", **BASIC, mapping=mapping(content="form", response="OK", response_content="text"))
         form = "application/x-www-form-urlencoded"
@@ -297,6 +310,19 @@ class Polled(InboundCase):
                           mapping=mapping(content="csv", key="{/Number}", poll=poll))
         self.reaches(2)
         self.expect("batches/L2", arrived="3")
+
+    def test_lua_judges_a_logon_without_its_token(self):
+        def respond(request):
+            return (200, {"token": next(tokens, "HUSH-token"), "state": "open"}) if request.path == "/auth" else (200, [])
+
+        tokens = iter(["DENIED"])
+        login = {"path": "/auth", "body": {}, "token": "/token", "rejected": {"/token": "DENIED"},
+                 "booked": {"$lua": "message.state == 'open' and sub(message.token, 1, 4) ~= 'HUSH'"}}
+        stub = self.enterContext(Stub(respond))
+        self.add_endpoint("erp", "rest", url=stub.url, poll_interval_ms=50,
+                          mapping=mapping(top={"login": login}, poll={"path": "/query", "headers": {"X-Token": TOKEN}}))
+        polls = eventually("it polls", lambda: [one for one in stub.requests if one.path == "/query"])
+        self.assertEqual(polls[0].headers["x-token"], "HUSH-token")
 
     def test_a_failure_inside_a_200_is_not_an_empty_page(self):
         poll = {"path": "/query", "content": "form", "body": {"q": "all"}, "records": "/data",

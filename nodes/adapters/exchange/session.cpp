@@ -12,6 +12,7 @@
 #include "nodes/adapters/kit/thread_progress.hpp"
 #include "nodes/adapters/kit/transcript.hpp"
 #include "nodes/adapters/kit/urls.hpp"
+#include "nodes/adapters/mapping/mapping_unread.hpp"
 #include "nodes/adapters/mapping/request_members.hpp"
 #include "schemas/text.hpp"
 
@@ -63,6 +64,34 @@ std::string token_in(const transports::response& response, const json_value& tre
   const auto* found = tree.at(pointer);
   if (found == nullptr || found->is_bool()) return {};
   return std::string(trim_blanks(found->has("#text") ? found->text("#text") : found->text()));
+}
+
+json_value with_hidden(const json_value& node, const std::vector<std::string>& secrets) {
+  auto items = node.items();
+  for (auto& item : items) item = with_hidden(item, secrets);
+  auto members = node.members();
+  for (auto& member : members) member.value = with_hidden(member.value, secrets);
+  if (node.is_array()) return items;
+  if (node.is_object()) return members;
+  const auto text = connectors::redact_secrets(node.text(), secrets);
+  return text == node.text() ? node : json_value(text);
+}
+
+bool has_lua(const json_value& node) { return !lua_code_in(node).empty(); }
+
+/// The response to a logon or a logout, without the `secrets` if Lua will read it.
+reading for_judging(const reading& seen, const json_value& file, const mapped_request& request,
+                    const std::vector<std::string>& secrets) {
+  const auto& details = details_of(request);
+  const auto& rejected = details.rejected;
+  if (!has_lua(details.booked) && !has_lua(rejected) && !has_lua(details.reason)) return seen;
+  auto out = seen;
+  out.tree = with_hidden(seen.tree, secrets);
+  out.headers = with_hidden(seen.headers, secrets);
+  // Some systems put their error in the place of the token.
+  const bool hides_error =
+      !has_lua(rejected) && meets(file, seen, rejected) && !meets(file, out, rejected);
+  return hides_error ? seen : out;
 }
 
 /// Whether the system has looked at the password. Many report a wrong one with 200 or 500.
@@ -232,14 +261,15 @@ result<credentials_ptr> session::log_on(transports::sender& through, long timeou
   // A logon form redirects to the start page.
   if ((response.status == 302 || response.status == 303) && !made.cookies.empty())
     seen.answer.status = 200;
-  auto verdict = judge(seen, *map_, *request, {});
+  const auto shown = for_judging(seen, map_->file(), *request, made.texts);
+  auto verdict = judge(shown, *map_, *request, {});
   if (verdict.what == attempt_result::verdict::acknowledged) {
     if (node.has("token") ? !token.empty() : !made.cookies.empty()) {
       add_long_texts(seen.tree, made.further);
       made.values.login = json_value::make_object({{"token", token}, {"response", seen.tree}});
       return credentials_ptr(std::make_shared<credentials>(std::move(made)));
     }
-    const auto reason = reason_of_response(seen, map_->file(), *request);
+    const auto reason = reason_of_response(shown, map_->file(), *request);
     verdict.detail = (node.has("token") ? "the response has no token at " + node.text("token")
                                         : std::string("the response sets no cookie")) +
                      (reason.empty() ? "" : ": " + reason);
@@ -257,8 +287,9 @@ std::string session::log_off(const credentials_ptr& used, long timeout_ms) const
   const auto wire = request ? on_wire(*request, {.timeout_ms = timeout_ms, .is_query = true}, *used)
                             : request.error();
   if (!wire) return wire.error().detail;
+  const auto seen = read_response(own_sender_->send(*wire), *request);
   const auto verdict =
-      judge(read_response(own_sender_->send(*wire), *request), *map_, *request, {});
+      judge(for_judging(seen, map_->file(), *request, used->texts), *map_, *request, {});
   if (verdict.what == attempt_result::verdict::acknowledged) return {};
   return connectors::redact_secrets(verdict.detail, used->texts);
 }
