@@ -5,10 +5,12 @@
 
 namespace millrace::connectors::sql {
 
-/// The output reads the mapping from the settings, as the second argument did.
+/// The output reads the setting `mapping`, so `rules` takes its place.
 std::unique_ptr<output> make_output(const endpoint_context& context,
-                                    std::shared_ptr<endpoint_mapping> /*rules*/) {
-  auto opened = open_table_output(context);
+                                    std::shared_ptr<endpoint_mapping> rules) {
+  auto own = context;
+  own.settings.values["mapping"] = {rules->outbound().file().dump()};
+  auto opened = open_table_output(own);
   check(opened.has_value());
   return *std::move(opened);
 }

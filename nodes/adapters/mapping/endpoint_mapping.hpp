@@ -17,6 +17,8 @@ class endpoint_mapping {
 
   /// Null if the file has no "inbound".
   [[nodiscard]] const inbound_mapping* inbound() const { return inbound_.get(); }
+  /// The file, or one of the default rule if the file has no "deliveries".
+  [[nodiscard]] const mapping& outbound() const { return *outbound_; }
   /// These may block. An error outside `mapping.*` is temporary.
   [[nodiscard]] result<mapped_record> map(const result<json_value>& record,
                                           const record_form& form = {});
