@@ -17,7 +17,7 @@ std::span<const table_entry> all_transports() {
       {sftp::transport(), "sftp", "sftp_feed"},
       {ftp::transport(), "ftp", "ftp_feed"},
       {amqp::transport(), "amqp", "amqp_feed"},
-      {connectors::kafka::transport(), "kafka_topics", ""},
+      {connectors::kafka::transport(), "kafka_topics", "kafka_topics_feed"},
   };
   return table;
 }

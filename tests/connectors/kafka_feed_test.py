@@ -2,6 +2,7 @@
 
 import collections
 import contextlib
+import json
 import select
 import socket
 import socketserver
@@ -9,6 +10,7 @@ import ssl
 import subprocess
 import threading
 import unittest
+import xml.etree.ElementTree
 
 import feed_contract
 import kafka_mock
@@ -209,3 +211,23 @@ class History(Kafka, feed_contract.HistoryContract, unittest.TestCase):
         body = {"name": "late", "system": "ops", "connector": "kafka", "settings": self.new_target("late")}
         eventually("the feed is added", lambda: self.cluster.command("ops", self.plant, "endpoints", body).status == 200)
         self.assert_has(self.published, "late")
+
+
+class Mapped(unittest.TestCase):
+    def test_a_subscription_writes_events_in_the_mappings_format(self):
+        def lots():
+            bodies = kafka.kcat("-C", "-e", "-t", "lots", "-o", "beginning", "-f", "%s\t").split("\t")[:-1]
+            return [xml.etree.ElementTree.fromstring(one).text for one in bodies]
+
+        kafka = self.enterContext(contextlib.closing(kafka_mock.KafkaMock(brokers=1)))
+        kafka.topic("lots")
+        cluster = self.enterContext(Cluster())
+        cluster.commission("hamburg")
+        events = [{"types": ["inventory.batch.received.v1"], "content": "xml", "body": {"Lot": {"$from": "/actor"}}}]
+        cluster.must("ops", "hamburg", "endpoints", {"name": "lots", "system": "ops", "connector": "kafka_topics_feed", "settings": {
+            "brokers": kafka.addresses, "tls": "false", "send_to": "lots",
+            "mapping": json.dumps({"mapping": "m", "version": 1, "events": events})}})
+        cluster.must("erp", "hamburg", "materials/M/define", {"revision": "A", "base_unit": "EA"})
+        for lot in ("L1", "L2"):
+            cluster.must("erp", "hamburg", f"batches/{lot}/receive", {"material": "M", "quantity": "1", "unit": "EA"})
+        eventually("the topic has both lots", lambda: set(lots()) == {"L1", "L2"})
