@@ -9,12 +9,15 @@
 
 namespace millrace {
 
+inline constexpr std::string_view short_reference_prefix = "MLRC";
+inline constexpr std::string_view short_reference_alphabet = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
+inline constexpr std::size_t short_reference_digits = 12;
+
 [[nodiscard]] inline std::string short_reference_of(std::string_view reference) {
-  constexpr std::string_view digits = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
-  constexpr std::size_t digit_count = 12;
   const auto hash = sha256(reference);
-  std::string out = "MLRC";
-  for (std::size_t i = 0; i < digit_count; ++i) out += digits[hash[i] % digits.size()];
+  std::string out(short_reference_prefix);
+  for (std::size_t i = 0; i < short_reference_digits; ++i)
+    out += short_reference_alphabet[hash[i] % short_reference_alphabet.size()];
   return out;
 }
 

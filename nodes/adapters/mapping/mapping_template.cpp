@@ -16,11 +16,7 @@ namespace {
 
 using formats::similar_at;
 
-// A short reference is this prefix and 60 bits of a hash: 16 characters, as SAP's fields allow.
-constexpr std::string_view short_reference_prefix = "MLRC";
-constexpr std::size_t short_reference_digits = 12;
 constexpr std::string_view secrets_prefix = "/millrace/secrets/", login_prefix = "/login/";
-constexpr std::string_view base32_digits = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 
 /// `quoted`: the value stands between single quotes, where OData doubles a quote.
 std::string escaped_for_url(std::string_view text, bool quoted) {
@@ -139,7 +135,7 @@ bool has_own_reference(std::string_view text) {
   if (const auto at = text.find(short_reference_prefix); at != std::string_view::npos) {
     const auto digits = text.substr(at + short_reference_prefix.size(), short_reference_digits);
     if (digits.size() == short_reference_digits &&
-        digits.find_first_not_of(base32_digits) == std::string_view::npos)
+        digits.find_first_not_of(short_reference_alphabet) == std::string_view::npos)
       return true;
   }
   // msg_<plant>_<generation>_<number>, or msg_<plant>_F<digits of a fact>
@@ -150,7 +146,7 @@ bool has_own_reference(std::string_view text) {
        at = text.find('_', at + 1)) {
     if (const auto fact = text.substr(at + 1, 1 + fact_digits);
         fact.size() > fact_digits && fact.front() == 'F' &&
-        fact.find_first_not_of(base32_digits) == std::string_view::npos)
+        fact.find_first_not_of(short_reference_alphabet) == std::string_view::npos)
       return true;
     const auto end = text.find_first_not_of("0123456789", at + 1);
     if (end > at + 1 && end < text.size() - 1 && text[end] == '_' &&

@@ -24,6 +24,7 @@ namespace transports {
 struct response;
 }
 
+/// For released programs only.
 [[nodiscard]] http_request lookup_http_request(std::string_view url, const lookup_request& lookup,
                                                long timeout_ms);
 
@@ -35,7 +36,7 @@ struct outgoing {
   const checked_endpoint* at = nullptr;
   mapped_request request = {};
   std::shared_ptr<request_list> list = {};  // if its rule has several; `request` is the first
-  bool is_listed = false;                   // the sender of its list applies `on_unknown`
+  bool is_listed = false;                   // for released programs only
   std::shared_ptr<const connectors::freed_stock> freed = {};  // not sent while this has a hold
   std::optional<connectors::wire_exchange> lookup = {};       // for its transcript
   bool needs_no_lookup = false;  // it was not found, or its rule has none

@@ -40,8 +40,7 @@ result<void> check_known_at_level_6(const endpoints::definition& endpoint) {
   if (!map) return {};
   if (const auto at = member_of_level_7((*map)->file()); !at.empty())
     return needs_upgrade("settings/mapping", at);
-  if ((endpoint.connector == "mqtt" || endpoint.connector == "sql") &&
-      has_request_lists((*map)->file()))
+  if (endpoint.connector == "sql" && has_request_lists((*map)->file()))
     return needs_upgrade("settings/mapping", "`requests` with this connector");
   return {};
 }
