@@ -362,9 +362,13 @@ result<std::unique_ptr<connectors::message_reader>> open_topic_reader(
 }
 
 std::string source_of(const input_record& record) {
-  if (record.message.empty()) return record.source;
-  const auto values = json_value::parse(record.message);
-  return values && values->has("source") ? values->text("source") : record.source;
+  if (!record.message.empty())
+    if (const auto values = json_value::parse(record.message); values && values->has("source"))
+      return values->text("source");
+  // A record from the message log has no `message`. Its source may end with its place.
+  const bool has_place =
+      !record.format.empty() && record.format != connectors::whole_message_format;
+  return has_place ? record.source.substr(0, record.source.rfind(", ")) : record.source;
 }
 
 }  // namespace millrace::exchange
