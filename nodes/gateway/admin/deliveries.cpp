@@ -111,7 +111,7 @@ void get_deliveries(core& g, const call_ptr& c) {
   const auto batch = c->target.get("batch"), key = c->target.get("key");
   if (!c->target.get("state").empty()) return get_accepted(g, c);
   if (plant.empty() || batch.empty() == key.empty())
-    return c->fail({"request.invalid", "Name a plant, and either a batch or a key."});
+    return c->fail({"request.invalid", "Name a plant, and one of batch, key and state=accepted."});
   if (bad_limit(c, limit) || unknown_plant(g, c, plant)) return;
   const auto size = static_cast<std::uint32_t>(limit);
   const auto wanted = key.empty() ? std::string(subject_key).append(batch) : std::string(key);
