@@ -187,6 +187,9 @@ struct late_result {
   bool booked = true;
   std::string document = {};  // if it is booked
   std::string reason = {};    // if it is rejected
+  /// The same whenever this result is reported again, and different for every other result. Without
+  /// it, a repeat would end the next delivery that has the same ticket.
+  std::string origin = {};
 };
 
 /// One hop of a transaction.
@@ -351,6 +354,9 @@ struct attempt {
   /// attempt needs both `attempt_result::polled` and `delivery_limits::asks_results`.
   bool accepted = false;
   std::string ticket = {};  // with `accepted`: the `document` of the accepting response
+  /// An operator wants it sent again although it was accepted, and no attempt since can have
+  /// arrived.
+  bool is_resent = false;
 };
 struct attempt_result {
   enum class verdict : std::uint8_t {

@@ -277,6 +277,7 @@ void plant_host::end_delivery(delivery_end d) {
   done_how->not_sent = d.not_sent;
   done_how->overtook = d.overtook;
   done_how->refused = d.refused && port_->allows(feature::late_outcomes);
+  if (port_->allows(feature::late_outcomes)) done_how->result_origin = std::move(d.result_origin);
   if (port_->allows(feature::connectors)) {
     done_how->attempts = d.attempts;
     done_how->last_failure = std::move(d.last_failure);

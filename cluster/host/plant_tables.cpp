@@ -301,6 +301,7 @@ void plant_tables::end_filed(std::uint64_t number, const engine::DeliveryDone* d
   if (how != engine::DeliveryEnd::acknowledged && how != engine::DeliveryEnd::discarded)
     outbox_.bring_back(number, fetcher());
   const auto edited = d != nullptr ? octets(d->body()) : bytes();
+  if (d != nullptr) outbox_.remember_result(text(d->result_origin()));
   outbox_.end(number, how, d != nullptr ? text(d->document()) : std::string_view(),
               d != nullptr ? text(d->detail()) : std::string_view(),
               edited.empty() ? nullptr : &edited, at.stamp, at.index, d != nullptr && d->refused());

@@ -158,6 +158,7 @@ route::AskT pack(const route_ask& a) {
   t.drain_per_s = a.drain_per_s;
   t.generation = a.generation;
   t.document = a.document;
+  t.origin = a.origin;
   t.dry_run = a.dry_run;
   return t;
 }
@@ -189,6 +190,7 @@ route_ask unpack(route::AskT& t) {
   a.drain_per_s = t.drain_per_s;
   a.generation = t.generation;
   a.document = std::move(t.document);
+  a.origin = std::move(t.origin);
   a.dry_run = t.dry_run;
   return a;
 }

@@ -63,7 +63,7 @@ struct route_ask {
   std::string principal;
   std::uint32_t drain_per_s = 0;
   std::uint32_t generation = 0;  // of a position
-  std::string document;
+  std::string document, origin;
   bool dry_run = false;
 };
 

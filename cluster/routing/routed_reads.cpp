@@ -271,6 +271,7 @@ void routed_engine::settle_delivery(const std::string& plant, System system,
   a.op = reported.booked ? 0 : 1;
   a.document = reported.document;
   a.reason = reported.reason;
+  a.origin = reported.origin;
   a.principal = by.name;
   a.dry_run = dry_run;
   ask(std::move(a), true, no_content(std::move(cb)));

@@ -131,7 +131,7 @@ void routed_engine::serve(route_ask a, bool only_led, router::ask_done cb) {
       return local_.resume_replica(a.where.plant, self_, into(std::move(cb)));
     case asked::settle:
       return local_.settle_delivery(a.where.plant, a.system,
-                                    {a.where.id, a.op == 0, a.document, a.reason},
+                                    {a.where.id, a.op == 0, a.document, a.reason, a.origin},
                                     {a.principal, 0, {}}, a.dry_run, into(std::move(cb)));
     case asked::plants:
       return local_.plants(into(std::move(cb), &route_content::plants));

@@ -19,8 +19,8 @@ namespace millrace {
 
 inline constexpr std::uint32_t result_within_s_default = 3'600;
 inline constexpr std::size_t ticket_bytes_max = 4'096;
-/// So many names of ended deliveries are remembered, to recognize a repeated result.
-inline constexpr std::size_t ended_names_max = 40'000;
+/// So many names of ended deliveries and their results are remembered, to recognize a repeat.
+inline constexpr std::size_t ended_names_max = 50'000;
 
 ///   row := id reference ticket at due index:u64 flags:u8     flags: 1 polled, 2 overtook, 4
 ///   repeated

@@ -263,6 +263,7 @@ bool outbox::end(std::uint64_t number, engine::DeliveryEnd how, std::string_view
   e.dead -= dead_.erase(number);
   unready(e, number, i);
   if (e.under_way.erase(number) > 0) e.gate.give_back();
+  i.is_resent = acceptances_.find(number) != nullptr;
   acceptances_.remove(number, ending_without_booking(was_dead));
   dirty_.insert(number);
   i.answered = 0;
@@ -393,6 +394,7 @@ void outbox::add_doubt(std::uint64_t number, item& i, timestamp now, attempt& to
   // The largest age stands for an operator's retry, which waits for nothing.
   if (i.retried_at > std::max(i.unknown_at, took_over_)) {
     to.repeat_age_ms = UINT32_MAX;
+    to.is_resent = i.is_resent;
     return;
   }
   // A former leader may have begun an attempt just before this one took over.

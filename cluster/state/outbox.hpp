@@ -90,6 +90,7 @@ struct delivery_end {
   std::string last_failure = {};
   bool overtook = false;
   bool refused = false;
+  std::string result_origin = {};
   /// If it is set, the delivery does not end: this is to be journaled instead.
   std::optional<engine::AcceptanceT> acceptance = {};
 };
@@ -161,6 +162,8 @@ class outbox {
   /// The end that a reported result means. Errors: those of engine_api::settle_delivery.
   [[nodiscard]] result<delivery_end> match(System system, const late_result& reported,
                                            const fetch& load) const;
+  /// A result with this late_result::origin has ended a delivery.
+  void remember_result(std::string_view origin);
   /// Stops asking for a result, because an end is being journaled; unsettle() takes that back.
   /// False if another end is.
   [[nodiscard]] bool reserve(std::uint64_t number);
@@ -258,6 +261,7 @@ class outbox {
     bool keeps_booking = false;
     bool accepted = false;       // it is not sent again; never with phase::dead
     bool refused = false;        // with phase::dead: see engine::DeliveryDone
+    bool is_resent = false;      // an operator has retried it after an acceptance
     bool is_copy = false;        // its current attempt sends a copy ahead of an accepted delivery
     bool sent_ahead = false;     // since the last acceptance of its key
     bool overtook = false;       // when one of its attempts began

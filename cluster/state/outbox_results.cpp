@@ -108,7 +108,8 @@ void outbox::take_answer(endpoint& e, std::uint64_t number, item& i, const attem
     ended.push_back(end_by_result(number, *i.what, {{}, booked, r.document, r.detail}));
     return;
   }
-  i.last_error = r.what == verdict_kind::accepted ? std::string() : r.detail;
+  const bool is_overdue = acceptances_.find(number)->due <= now;
+  i.last_error = r.what == verdict_kind::accepted && !is_overdue ? std::string() : r.detail;
   if (i.answered < UINT8_MAX) ++i.answered;
   const auto wait_us = std::max(backoff(1 + question_doublings_first + i.answered),
                                 std::int64_t{r.retry_after_ms} * 1000);
@@ -125,6 +126,7 @@ delivery_end outbox::end_by_result(std::uint64_t number, const filing& f,
   d.correlation = f.correlation;
   d.system = f.system;
   d.lane = f.lane;
+  d.result_origin = reported.origin;
   if (reported.booked) {
     d.document = reported.document.empty() && known != nullptr ? known->ticket : reported.document;
     d.overtook = known != nullptr ? known->overtook : item_of(number)->overtook;
@@ -163,6 +165,7 @@ bool outbox::may_accept_soon(System system) const {
 
 result<delivery_end> outbox::match(System system, const late_result& reported,
                                    const fetch& load) const {
+  if (acceptances_.recall(System::none, reported.origin)) return repeated_result();
   const auto named = acceptances_.named(system, reported.name);
   const auto open = std::ranges::find_if(named, [&](auto one) { return item_of(one)->accepted; });
   auto number = open != named.end() ? *open : named.empty() ? 0 : named.front();
@@ -185,6 +188,11 @@ result<delivery_end> outbox::match(System system, const late_result& reported,
   const auto f = content(number, i, load);
   if (!f) return error{"state.damaged", "The content of " + id_of(number) + " is lost."};
   return end_by_result(number, *f, reported);
+}
+
+/// No delivery goes to System::none, so an origin cannot be taken for a delivery's name.
+void outbox::remember_result(std::string_view origin) {
+  acceptances_.remember(System::none, origin, {});
 }
 
 bool outbox::reserve(std::uint64_t number) {

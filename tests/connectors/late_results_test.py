@@ -132,6 +132,22 @@ class LateResults(PlantSteps, unittest.TestCase):
         self.erp.responding.set()
         self.assertEqual(self.until("posted")["document"], "D-3")
 
+    def test_a_record_that_runs_again_settles_no_further_message_with_its_ticket(self):
+        self.use(mapping(SETTLE | {"each": "/all", "reference": "{@/ref}"}, ticket=f"{self.name}-{{/data/order}}"))
+        self.confirm()
+        ticket = {"ticket": f"{self.name}-{self.name}"}
+        first = self.accepted(ticket)
+        self.confirm("C-2")
+        self.assertEqual(self.push("", all=[{"ref": ticket["ticket"]}, {"ref": "nobody"}]), "rejected")
+        self.until("posted")
+        eventually("the second is accepted", lambda: self.accepted(ticket)["id"] != first["id"])
+        [kept] = self.rejected()
+        self.cluster.request("POST", f"/v1/plants/{self.plant}/endpoints/{self.endpoint}/rejected/{kept['id']}/retry", {})
+        self.expect_rejected("No open message")
+        self.assertEqual(self.posting("C-2")["status"], "sent")
+        self.assertEqual(self.push("", all=[{"ref": ticket["ticket"]}]), "committed")
+        self.until("posted", "C-2")
+
     def test_result_that_names_nothing(self):
         self.assertEqual(self.push("nobody"), "rejected")
         self.expect_rejected("No open message")

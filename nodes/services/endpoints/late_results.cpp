@@ -50,7 +50,7 @@ result<void> check_sender(const command_origin& origin) {
 
 void settle_deliveries(blocking_engine& engine, const command_origin& origin, bool dry_run,
                        std::span<const result_job> jobs) {
-  std::vector<std::pair<const result_job*, const late_result*>> all;
+  std::vector<std::pair<const result_job*, late_result>> all;
   const auto allowed = check_sender(origin);
   for (const auto& job : jobs) {
     if (!allowed) {
@@ -58,15 +58,18 @@ void settle_deliveries(blocking_engine& engine, const command_origin& origin, bo
       continue;
     }
     if (job.mapped.commands.empty()) job.commands.report.status = Status::filtered;
-    for (const auto& one : job.mapped.results) all.emplace_back(&job, &one);
+    for (std::size_t position = 0; auto one : job.mapped.results) {
+      one.origin = origin.endpoint + '/' + job.commands.record + '/' + std::to_string(position++);
+      all.emplace_back(&job, std::move(one));
+    }
   }
   const principal by{"endpoint:" + origin.endpoint, system_bit(origin.system), origin.sender};
-  const auto outcomes = engine.call_all<void>(all.size(), [&](engine_api& api, std::size_t i,
-                                                              done<void> cb) {
-    api.settle_delivery(origin.plant, origin.system, *all[i].second, by, dry_run, std::move(cb));
-  });
+  const auto outcomes =
+      engine.call_all<void>(all.size(), [&](engine_api& api, std::size_t i, done<void> cb) {
+        api.settle_delivery(origin.plant, origin.system, all[i].second, by, dry_run, std::move(cb));
+      });
   for (std::size_t i = 0; i < all.size(); ++i)
-    note_outcome(*all[i].first, *all[i].second, outcomes[i]);
+    note_outcome(*all[i].first, all[i].second, outcomes[i]);
   for (const auto& job : jobs)
     if (auto& report = job.commands.report; report.status == Status::filtered)
       report.reason = "The result names no open message.";

@@ -75,6 +75,7 @@ struct fixture {
   std::vector<delivery_end> commit() {
     for (const auto& e : ended) {
       box->bring_back(e.number, source());
+      box->remember_result(e.result_origin);
       if (e.acceptance)
         box->accept(*e.acceptance, now, ++index, source());
       else
@@ -90,8 +91,10 @@ struct fixture {
     return sent;
   }
   /// The error's code, or the end's name.
-  std::string report(std::string name, bool booked = true, System from = System::erp) {
-    auto end = box->match(from, {std::move(name), booked, "D-1", "no stock"}, source());
+  std::string report(std::string name, bool booked = true, System from = System::erp,
+                     std::string origin = {}) {
+    auto end =
+        box->match(from, {std::move(name), booked, "D-1", "no stock", std::move(origin)}, source());
     if (!end) return end.error().code;
     BOOST_REQUIRE(box->reserve(end->number));
     ended.push_back(*end);
@@ -214,6 +217,16 @@ BOOST_FIXTURE_TEST_CASE(a_shared_ticket_settles_the_oldest_and_is_no_repeat_too_
   file("order/3");
   only();
   BOOST_TEST(report("T") == "result.early");
+}
+
+BOOST_FIXTURE_TEST_CASE(a_repeated_result_does_not_settle_the_next_with_its_ticket, fixture) {
+  file("order/1");
+  file("order/1");
+  accept("1001");
+  BOOST_TEST(report("1001", true, System::erp, "first") == "acknowledged");
+  accept("1001");
+  BOOST_TEST(report("1001", true, System::erp, "first") == "result.repeated");
+  BOOST_TEST(report("1001", false, System::erp, "second") == "dead");
 }
 
 BOOST_FIXTURE_TEST_CASE(a_late_rejection_is_a_dead_letter_whose_retry_has_a_new_id, fixture) {
