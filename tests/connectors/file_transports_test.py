@@ -110,6 +110,21 @@ class FileRules:
         self.assertRegex(names[0], r"^\d{8}T\d{6}Z-\d{12}-.+\.csv$")
         self.assertNotEqual(self.state("holds/C")["status"], "enforced")
 
+    def test_a_retry_writes_an_accepted_file_again_only_if_it_is_gone(self):
+        def retry():
+            [accepted] = eventually("it is accepted", lambda: self.cluster.get(path)["items"])
+            self.assertLess(self.cluster.request("POST", f"/v1/deadletters/{accepted['id']}/retry", {}).status, 300)
+            eventually("it is accepted again", lambda: [
+                one for one in self.cluster.get(path)["items"] if one["accepted_at"] != accepted["accepted_at"]])
+
+        path = f"/v1/deliveries?plant={self.plant}&state=accepted"
+        self.connect(mapping=mapping(on_stored=None))
+        self.hold("A")
+        retry()
+        self.assertEqual(self.server.take("out/HOLD_A.csv"), b"Lot\r\nA\r\n")
+        retry()
+        self.assertEqual(self.server.read("out/HOLD_A.csv"), b"Lot\r\nA\r\n")
+
     def test_a_value_stays_within_the_name_and_the_marker_follows(self):
         self.connect(mapping=mapping(path="/holds/H%20{/data/batch}.csv"), output_marker="{stem}.ok")
         self.hold("A/1 b", "H")

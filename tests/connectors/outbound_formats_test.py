@@ -274,8 +274,44 @@ class Outcomes(OnAPlant):
     def test_a_response_that_meets_no_condition_is_unknown(self):
         self.responding({"booked": {"/state": "done"}}, (200, {"state": "later"}))
         hold = self.hold()
+        self.until_error("meets none of the mapping's conditions (it has \"later\" at /state)")
+        self.assertNotEqual(self.status(hold), "enforced")
+
+    def test_a_rule_that_only_queues_books_no_other_response(self):
+        self.responding({"accepted": {"/state": "queued"}}, (200, {"state": "failed"}))
+        hold = self.hold()
         self.until_error("meets none of the mapping's conditions")
         self.assertNotEqual(self.status(hold), "enforced")
+
+    def test_a_posting_whose_response_meets_no_condition_is_not_repeated(self):
+        stub = self.serve(mapping_of({"path": "/postings", "body": {}, "booked": {"/jbo": "J"}}), lambda request: (202, {"job": "J"}))
+        self.must("erp", "orders/O/create", {"material": "M", "quantity": "1", "unit": "EA"})
+        self.must("erp", "orders/O/release", {})
+        letter = self.dead_letters()
+        self.assertIn("outcome unknown: HTTP 202 that meets none of the mapping's conditions (it has nothing at /jbo)", letter)
+        self.assertEqual(len(stub.requests), 1)
+
+    def test_conditions_read_repeated_elements_and_those_with_attributes(self):
+        def rows(*types):
+            return 200, "<R>" + "".join(f'<Row><Type code="1">{one}</Type><Text>text {one}</Text></Row>' for one in types) + "</R>"
+
+        rule = {"response_content": "xml", "booked": {"/R/Row/Type": ["S", "W"]}, "rejected": {"/R/Row/Type": "E"}, "reason": "/R/Row/Text"}
+        self.responding(rule, rows("S"), rows("S", "W"), rows("S", "E"), rows("S", "A"))
+        self.enforced(self.hold())
+        self.enforced(self.hold())
+        self.hold()
+        self.assertIn("rejected: text S; text E", self.dead_letters())
+        self.hold()
+        self.until_error('it has "A" at /R/Row/Type')
+
+    def test_an_error_and_a_document_may_be_in_repeated_elements(self):
+        rule = {"response_content": "xml", "error": "/R/Row/Error", "document": "/R/Number"}
+        self.responding(rule, (200, '<R><Number year="2027">N-1</Number><Row><Error/></Row><Row><Error/></Row></R>'),
+                        (200, "<R><Row><Error/></Row><Row><Error>No such lot</Error></Row></R>"))
+        self.enforced(self.hold())
+        self.assertIn("N-1", json.dumps(self.cluster.state(self.plant, "holds/L1")))
+        self.hold()
+        self.assertIn("rejected: No such lot", self.dead_letters())
 
     def test_a_condition_judges_an_error_status_only_if_it_names_statuses(self):
         rule = {"booked": {"/millrace/status": [201, 409], "/millrace/headers/X-Result": "held"}, "document": "/millrace/headers/Location",

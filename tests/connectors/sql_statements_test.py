@@ -115,6 +115,17 @@ class VendorTables(PlantSteps):
     def confirmation(self, quantity):
         return f"<Report><!-- Größe \\ {'x' * 9000} --><Order>{self.name}</Order><Yield>{quantity}</Yield></Report>"
 
+    def test_an_update_that_changes_no_row_books_nothing(self):
+        rule = {"sql": "UPDATE inbox SET status = 9 WHERE ref = ?", "parameters": [{"$from": "/data/batch"}], "on_stored": "booked"}
+        self.addCleanup(self.use, mapping())
+        self.use(json.dumps(json.loads(mapping()) | {"deliveries": {"*": rule}}))
+        self.hold(self.name)
+        letter = self.dead_letter("has changed no row")
+        self.assertNotEqual(self.state(f"holds/{self.name}")["status"], "enforced")
+        self.database.run(f"INSERT INTO inbox (ref, status) VALUES ('{self.name}', 0)")
+        self.resolve(letter, "retry")
+        self.wait_for(f"holds/{self.name}", status="enforced")
+
     def test_document_arrives_unchanged_and_is_enforced_by_its_result(self):
         reason = "Größe'); DROP TABLE inbox; -- ? \\101 \\\\ <&>"
         self.hold(self.name, reason)

@@ -88,6 +88,7 @@ class delivery_run {
     transports::request envelope{.id = a.id,
                                  .key = a.key,
                                  .may_repeat = a.may_repeat || a.after_restore,
+                                 .is_resent = a.is_resent,
                                  .timeout_ms = a.timeout_ms,
                                  .is_reply = reply_test(file_, request, a),
                                  .created_at = a.filed_at,

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "nodes/adapters/exchange/explanations.hpp"
+#include "nodes/adapters/exchange/response_conditions.hpp"
 #include "nodes/adapters/exchange/web_page.hpp"
 #include "nodes/adapters/kit/http/guarded_client.hpp"
 #include "nodes/adapters/kit/outcomes.hpp"
@@ -44,32 +46,6 @@ void decode_into(reading& out, const mapped_request& request) {
   if (out.fault) out.answer.reason = out.fault->reason;
 }
 
-struct response_renderer : template_renderer {
-  response_renderer(const json_value& mapping_file, const reading& response)
-      : template_renderer(mapping_file, response.tree, {}) {
-    add_context("status", response.answer.status);
-    add_context("headers", response.headers);
-  }
-};
-
-/// The text at the mapping's `reason`, else that of a fault.
-std::string reason_in(const json_value& file, const reading& response, const json_value& reason) {
-  std::string out;
-  response_renderer render(file, response);
-  const auto text_of = [](const json_value& value) {
-    return value.items().empty() && value.members().empty() ? value.text() : value.dump();
-  };
-  if (reason.is_object()) {
-    if (const auto value = render.body(reason, nullptr); value && *value) out = text_of(**value);
-  } else if (reason.text().find('{') != std::string::npos) {
-    if (auto text = render.text(reason.text(), nullptr, template_renderer::escaping::none))
-      out = *std::move(text);
-  } else if (const auto* value = reason.is_null() ? nullptr : render.find(reason.text(), nullptr)) {
-    out = text_of(value->has("#text") ? *value->find("#text") : *value);
-  }
-  return out.empty() ? response.answer.reason : out;
-}
-
 bool reads_status(const json_value& condition) {
   return condition.has("/millrace/status") ||
          (condition.has("$lua") && condition.dump().find("millrace.status") != std::string::npos);
@@ -95,8 +71,8 @@ result<stated> stated_outcome(const json_value& file, const reading& response,
     if (condition->is_null() || (!is_typical && !takes_any_success && !reads_status(*condition)))
       continue;
     // Lua for one kind of response often reads a member that the other kinds lack.
-    response_renderer render(file, response);
-    const auto is_met = meets_condition(render, condition);
+    const auto is_met = test_condition(file, response, *condition,
+                                       what == stated::rejected ? matching::any : matching::all);
     if (is_met && *is_met) return what;
     if (!is_met && !failure) failure = is_met.error();
   }
@@ -108,6 +84,31 @@ attempt_result unclear_outcome(const reading& response, const std::string& why) 
   auto out = connectors::attempt_failed(status_label(response.answer) + why, true);
   out.answered = true;
   return out;
+}
+
+std::string with_values(const std::string& sentence, const json_value& file,
+                        const reading& response, const request_details& details) {
+  const auto values = values_read(file, response, details);
+  return values.empty() ? sentence : sentence + " (it has " + values + ')';
+}
+
+/// The system has responded, so a repeat would get the same response and may book again.
+attempt_result unexpected_success(const reading& response, const json_value& file,
+                                  const mapped_request& request, const attempt& a) {
+  const auto& reason = response.answer.reason;
+  auto out = unclear_outcome(response, with_values(" that meets none of the mapping's conditions",
+                                                   file, response, details_of(request)) +
+                                           (reason.empty() ? "" : ": " + reason));
+  const bool is_delivery = a.number != 0;
+  if (is_delivery && !a.sets_state && request.lookup.method.empty()) out.what = judged::dead;
+  return out;
+}
+
+/// In a list, another statement may insert the row instead.
+bool has_updated_nothing(const reading& response, const mapped_request& request) {
+  return request.method == statement_method && !details_of(request).is_listed &&
+         fold_case(trim_blanks(request.path)).starts_with("update") &&
+         response.tree.text("affected") == "0";
 }
 
 attempt_result as_accepted(attempt_result out, const late_rules& late) {
@@ -185,9 +186,10 @@ attempt_result judge_details(reading response, const mapping& map, const mapped_
     return unclear_outcome(response, " with a body that cannot be read: " + response.unreadable);
   if (!said)
     return unclear_outcome(response, ", but a condition has failed: " + said.error().detail);
-  if (!details.booked.is_null())
-    return unclear_outcome(response, " that meets none of the mapping's conditions" +
-                                         (reason.empty() ? "" : ": " + reason));
+  if (!details.booked.is_null() || (!details.accepted.is_null() && !confirms_later(request)))
+    return unexpected_success(response, map.file(), request, a);
+  if (details.late.stored_is_booked && has_updated_nothing(response, request))
+    return connectors::attempt_refused("The UPDATE has changed no row.");
   const bool is_open = out.what == judged::acknowledged && confirms_later(request);
   return is_open ? as_accepted(std::move(out), details.late) : out;
 }
@@ -232,8 +234,7 @@ reading read_part(const rest_answer& part, const mapped_request& request) {
 
 bool meets(const json_value& file, const reading& response, const json_value& condition) {
   if (condition.is_null()) return false;
-  response_renderer render(file, response);
-  const auto is_met = meets_condition(render, &condition);
+  const auto is_met = test_condition(file, response, condition, matching::any);
   return is_met && *is_met;
 }
 
@@ -303,11 +304,11 @@ std::optional<attempt_result> judge_lookup(const reading& response, const json_v
   if (!out || out->what != judged::acknowledged) return out;
   const auto& proof = details_of(asked).booked;
   const auto& details = details_of(request);
-  const bool is_booked = proof.is_null()
-                             ? details.accepted.is_null() && !details.late.is_polled &&
-                                   (!confirms_later(request) || !details.booked.is_null())
-                             : meets(file, response, proof);
-  return is_booked ? *out : as_accepted(*std::move(out), details.late);
+  const auto is_booked = proof.is_null()
+                             ? result<bool>(details.accepted.is_null() && !details.late.is_polled &&
+                                            (!confirms_later(request) || !details.booked.is_null()))
+                             : test_condition(file, response, proof, matching::all);
+  return is_booked && *is_booked ? *out : as_accepted(*std::move(out), details.late);
 }
 
 attempt_result judge_result(const reading& response, const json_value& file,
@@ -333,7 +334,7 @@ attempt_result judge_result(const reading& response, const json_value& file,
   attempt_result open;
   open.what = judged::accepted;
   open.polled = open.answered = true;
-  open.detail = said ? "The system has no result yet."
+  open.detail = said ? with_values("The response has no result yet", file, response, details) + '.'
                      : "A condition of the result has failed: " + said.error().detail;
   return open;
 }

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "nodes/adapters/exchange/explanations.hpp"
+#include "nodes/adapters/format/tree.hpp"
 #include "nodes/adapters/kit/redaction.hpp"
 #include "nodes/adapters/mapping/mapping_rules.hpp"
 #include "schemas/text.hpp"
@@ -42,11 +44,26 @@ std::string reason_of(const rest_answer& answer) {
   return answer.has_only_texts ? explanation_of(answer) : reason_of(answer.body);
 }
 
+bool is_no_error(const json_value& value) {
+  return !formats::is_container(value) &&
+         (value.text().empty() || value.text() == "0" || fold_case(value.text()) == "false");
+}
+
+/// XML may repeat an element on the way. The first value that says something then counts.
+const json_value* value_at(const rest_answer& answer, const json_value& body,
+                           std::string_view pointer) {
+  if (!answer.has_only_texts) return body.at(pointer);
+  const auto all = formats::values_at(body, pointer);
+  const auto telling =
+      std::ranges::find_if(all, [](const auto* one) { return !is_no_error(*one); });
+  return telling != all.end() ? *telling : all.empty() ? nullptr : all.front();
+}
+
 std::string document_of(const rest_answer& answer, std::string_view pointer) {
   if (pointer.empty()) return {};
   const auto parsed = json_value::parse(answer.body);
   if (!parsed) return {};
-  const auto* found = parsed->at(pointer);
+  const auto* found = value_at(answer, *parsed, pointer);
   // Some systems write false for "none".
   if (found == nullptr || (found->is_bool() && !found->truth())) return {};
   return shortened(found->text());
@@ -98,12 +115,13 @@ std::string reported_error(const rest_answer& answer, std::string_view pointer) 
   if (pointer.empty()) return {};
   const auto parsed = json_value::parse(answer.body);
   if (parsed && is_flag(pointer)) return lowered_flag(*parsed, answer.body);
-  const auto* found = parsed ? parsed->at(pointer) : nullptr;
+  const auto* found = parsed ? value_at(answer, *parsed, pointer) : nullptr;
   if (found == nullptr) return {};
   if (fold_case(found->text()) == "false" || (answer.has_only_texts && found->text() == "0"))
     return {};
   if (is_raised_flag(*found)) {
-    const auto beside = explanation_in(*parsed->at(pointer.substr(0, pointer.rfind('/'))));
+    const auto* parent = parsed->at(pointer.substr(0, pointer.rfind('/')));
+    const auto beside = parent != nullptr ? explanation_in(*parent) : std::string();
     return beside.empty() || !reason_of(answer.body).empty() ? explanation_of(answer) : beside;
   }
   if (found->is_string()) return shortened(found->text());

@@ -22,13 +22,6 @@ struct rest_answer {
   bool is_http = true;
 };
 
-/// As in "HTTP 200", for the start of a detail.
-[[nodiscard]] std::string status_label(const rest_answer& answer);
-/// The first text under a name such as "message" or "ErrorExplanation"; empty if there is none.
-[[nodiscard]] std::string explanation_in(const json_value& tree);
-/// The best reason that it gives, which is the start of its body if there is no other.
-[[nodiscard]] std::string explanation_of(const rest_answer& answer);
-
 /// The result by HTTP status; docs/operations/deliveries.md has the table. The outbox reads in the
 /// detail whether the message was refused for certain: "HTTP 422", "HTTP 409 again" for a replayed
 /// response, or "HTTP 200 rejected".

@@ -106,7 +106,19 @@ class file_sender final : public sender {
     if (!*recorded) return progress::none;
     const auto staged = exists(plan.file.staged);
     if (!staged) return staged.error();
-    return *staged ? progress::staged : progress::published;
+    if (*staged) return progress::staged;
+    if (!message.is_resent) return progress::published;
+    const auto is_waiting = has_content(plan.file.published, message.body);
+    if (!is_waiting) return is_waiting.error();
+    if (*is_waiting) return progress::published;
+    if (const auto removed = store_->remove(plan.record); !removed) return removed.error();
+    return progress::none;
+  }
+
+  result<bool> has_content(const std::string& path, const std::string& body) {
+    const auto content = store_->read(path);
+    if (!content && is_unreachable(content.error())) return content.error();
+    return content && *content == body;
   }
 
   result<progress> progress_without_record(const publication& plan, const std::string& body) {
@@ -116,9 +128,9 @@ class file_sender final : public sender {
     const auto marker_staged = plan.marker ? exists(plan.marker->staged) : false;
     if (!marker_staged) return marker_staged.error();
     if (*marker_staged) return progress::published;
-    const auto content = store_->read(plan.file.published);
-    if (!content && is_unreachable(content.error())) return content.error();
-    return content && *content == body ? progress::published : progress::unknown;
+    const auto is_waiting = has_content(plan.file.published, body);
+    if (!is_waiting) return is_waiting.error();
+    return *is_waiting ? progress::published : progress::unknown;
   }
 
   /// Everything before the rename.

@@ -65,6 +65,20 @@ const json_value* similar_at(const json_value& root, std::string_view pointer) {
   return here;
 }
 
+std::vector<const json_value*> values_at(const json_value& root, std::string_view pointer) {
+  const auto step = pointer.substr(0, pointer.find('/', 1)), rest = pointer.substr(step.size());
+  if (const auto* next = step.empty() ? nullptr : root.at(step)) return values_at(*next, rest);
+  if (root.is_array()) {
+    std::vector<const json_value*> out;
+    for (const auto& item : root.items())
+      if (step.find_first_not_of("/0123456789") != std::string_view::npos || step.empty())
+        std::ranges::copy(values_at(item, pointer), std::back_inserter(out));
+    return out;
+  }
+  if (step.empty()) return {root.has("#text") ? root.find("#text") : &root};
+  return step == "/0" ? values_at(root, rest) : std::vector<const json_value*>();
+}
+
 outside_paths paths_beside(const json_value& tree, std::string_view pointer) {
   outside_paths out;
   std::string path;

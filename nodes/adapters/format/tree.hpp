@@ -32,6 +32,11 @@ class repeating_members {
 /// As `json_value::at`, but a step without an exact match leads to the similar member.
 [[nodiscard]] const json_value* similar_at(const json_value& root, std::string_view pointer);
 
+/// All values that a pointer reaches in a tree in which any element may be repeated. A step without
+/// an index passes through each item of a list. An element with attributes gives its text.
+[[nodiscard]] std::vector<const json_value*> values_at(const json_value& root,
+                                                       std::string_view pointer);
+
 [[nodiscard]] inline bool is_container(const json_value& value) {
   return value.is_object() || value.is_array();
 }

@@ -185,6 +185,7 @@ result<bool> meets_condition(template_renderer& render, const json_value* when) 
   }
   return std::ranges::all_of(when->members(), [&](const json_value::member& one) {
     const auto* found = render.find(one.key, nullptr);
+    if (found != nullptr && found->has("#text")) found = found->find("#text");
     if (found != nullptr && (found->is_object() || found->is_array())) return false;
     const auto actual = found != nullptr ? found->text() : "";
     const auto choices =

@@ -24,6 +24,7 @@ struct late_rules {
 /// be shown and logged.
 struct request_details {
   bool has_links = false;       // its response may link to further pages
+  bool is_listed = false;       // it is one of a rule's "requests"
   std::string media_type = {};  // of the body; empty = JSON
   std::vector<std::pair<std::string, std::string>> headers = {};
   json_value::array parameters = {};  // of a statement

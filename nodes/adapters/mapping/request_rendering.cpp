@@ -269,7 +269,7 @@ result<mapped_request> render_parts(const lineage& from, request_role role,
     if (render.private_reads() == reads_before) return out;
     out.body.clear();
   }
-  request_details details{.has_links = role == request_role::query};
+  request_details details{.has_links = role == request_role::query, .is_listed = node.has("name")};
   auto headers = role == request_role::login ? from.own_member("headers") : from.headers();
   auto made = choose_formats(from, role, details);
   if (made) made = render_wire(node, headers, render, item, out, details);

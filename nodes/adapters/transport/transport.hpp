@@ -29,6 +29,7 @@ struct request {
   std::string id = {};                // the same in every attempt
   std::string key = {};               // messages with the same key must keep their order
   bool may_repeat = false;            // an earlier attempt may have arrived
+  bool is_resent = false;  // send it although an earlier attempt is known to have arrived
   long timeout_ms = 0;
   bool is_latest = false;  // a state that replaces the last one at its target, so MQTT retains it
   /// For a transport that gets all replies on one channel: whether this body is the final reply to
