@@ -321,6 +321,16 @@ BOOST_AUTO_TEST_CASE(fixed_width_has_several_types_of_line) {
              R"([{"type":"I","lot":"L2","quantity":-0.05},{"type":"I","lot":"L3"}])");
 }
 
+BOOST_AUTO_TEST_CASE(a_trailer_counts_its_lines) {
+  const std::string counted = R"({"format":"fixed","type_field":"t","types":{
+    "I":[{"name":"t","width":1}],
+    "T":[{"name":"t","width":1},{"name":"n","width":2,"counts":["I"]}]}})";
+  for (const auto* whole : {"I\nI\nT02\n", "I\nT1\nI\nI\nT2\n", "T0\n", "T1\nI\n"})
+    BOOST_TEST(read_as(counted, whole).starts_with('['));
+  BOOST_TEST(has(read_as(counted, "I\nT4\n"), "has 1 lines of type I, but the field n"));
+  BOOST_TEST(has(read_as(counted, "I\nI\n"), "of its T lines counts 0"));
+}
+
 BOOST_AUTO_TEST_CASE(a_fixed_width_value_is_never_cut_or_rounded) {
   for (const auto& [members, place] : std::vector<std::pair<std::string, std::string>>{
            {R"("lot":"ABCDEF")", "/0/lot needs 6 characters, but its field has 5"},

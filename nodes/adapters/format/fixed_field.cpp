@@ -64,7 +64,8 @@ result<json_value> with_point(std::string_view text, std::size_t decimals) {
 fixed_field::fixed_field(option_reader options)
     : name_(options.text("name")),
       width_(options.number("width", 1, field_width_max).value_or(0)),
-      decimals_(options.number("decimals", 0, implied_decimals_max)) {
+      decimals_(options.number("decimals", 0, implied_decimals_max)),
+      counts_(options.names("counts")) {
   if (options.find("width") == nullptr) options.refuse("/width", "is missing");
   const auto pad = options.text("pad");
   if (pad.size() > 1) options.refuse("/pad", "must be one ASCII character");

@@ -18,11 +18,14 @@ class fixed_field {
   /// Empty for a filler.
   [[nodiscard]] const std::string& name() const { return name_; }
   [[nodiscard]] std::size_t width() const { return width_; }
+  /// The types of the lines whose number it states, as a trailer does.
+  [[nodiscard]] const std::vector<std::string>& counts() const { return counts_; }
 
  private:
   std::string name_;
   std::size_t width_;
   std::optional<std::size_t> decimals_;  // implied: the field has no decimal point
+  std::vector<std::string> counts_;
   char pad_ = ' ';
   bool is_right_aligned_ = false;
 };

@@ -1,6 +1,7 @@
 // Fixed-width text. Each line is an object. With several types of line, one field tells them apart,
 // and "nest" makes the lines of a type a list inside the line that they follow.
 #include <algorithm>
+#include <charconv>
 
 #include "nodes/adapters/format/charset.hpp"
 #include "nodes/adapters/format/fixed_field.hpp"
@@ -88,6 +89,48 @@ class open_lines {
   std::size_t values_ = 0;
 };
 
+/// Compares the fields that count lines with the lines of a message.
+class line_counts {
+ public:
+  explicit line_counts(const std::vector<line_type>& types) {
+    for (const auto& type : types)
+      for (const auto& field : type.fields)
+        if (!field.counts().empty()) counters_.push_back({&type, &field});
+  }
+
+  void add(const line_type& type, const json_value::object& fields) {
+    for (auto& one : counters_) {
+      one.found += std::ranges::count(one.field->counts(), type.code);
+      const auto value = std::ranges::find(fields, one.field->name(), &json_value::member::key);
+      if (one.type != &type || value == fields.end()) continue;
+      std::int32_t count = 0;
+      const auto digits = value->value.text();
+      std::from_chars(digits.data(), digits.data() + digits.size(), count);
+      one.stated += count;
+    }
+  }
+
+  [[nodiscard]] result<void> check() const {
+    for (const auto& one : counters_)
+      if (one.stated != one.found)
+        return error{"document.invalid", "The message has " + std::to_string(one.found) +
+                                             " lines of type " + comma_list(one.field->counts()) +
+                                             ", but the field " + one.field->name() + " of its " +
+                                             one.type->code + " lines counts " +
+                                             std::to_string(one.stated) + ". It may be cut off."};
+    return {};
+  }
+
+ private:
+  struct counter {
+    const line_type* type;
+    const fixed_field* field;
+    std::int64_t stated = 0, found = 0;
+  };
+
+  std::vector<counter> counters_;
+};
+
 class fixed_format final : public format {
  public:
   explicit fixed_format(option_reader& options)
@@ -104,6 +147,7 @@ class fixed_format final : public format {
       for (const auto& [code, list] : types)
         add_type(code, list, "/types" + step_to(code), options);
     for (const auto& [code, parent] : options.members("nest")) nest(code, parent.text(), options);
+    for (const auto& type : types_) check_counted_types(type, options);
   }
 
   result<std::string> encode(const json_value& tree) const override {
@@ -121,6 +165,7 @@ class fixed_format final : public format {
     if (!pointer.empty()) return format::read_records(text, pointer, take);
     if (text.ends_with('\x1A')) text.remove_suffix(1);  // DOS's end of file
     open_lines records(take);
+    line_counts counts(types_);
     for (std::size_t number = 1; !text.empty(); ++number) {
       const auto line = take_line(text);
       if (trim_blanks(line).empty()) continue;
@@ -128,8 +173,10 @@ class fixed_format final : public format {
       if (type == nullptr) return cannot_read(number, "its " + type_field_ + ' ' + is_no_type());
       auto fields = read_line(*type, line, number);
       if (!fields) return fields.error();
+      counts.add(*type, *fields);
       if (auto added = records.add(*type, *std::move(fields), number); !added) return added.error();
     }
+    if (const auto whole = counts.check(); !whole) return whole.error();
     if (const auto finished = records.finish(); !finished) return finished.error();
     return outside_paths();
   }
@@ -156,6 +203,15 @@ class fixed_format final : public format {
     if (!type_field_.empty() && !type.has_field(type_field_))
       options.refuse(at, "lacks the field " + type_field_);
     types_.push_back(std::move(type));
+  }
+
+  void check_counted_types(const line_type& type, option_reader& options) const {
+    const auto at = type.code.empty() ? "/fields" : "/types" + step_to(type.code);
+    for (std::size_t i = 0; i < type.fields.size(); ++i)
+      for (const auto& code : type.fields[i].counts())
+        if (type_named(code) == nullptr || type.fields[i].name().empty())
+          options.refuse(at + '/' + std::to_string(i) + "/counts",
+                         "must list some of the \"types\", in a field that has a name");
   }
 
   void nest(const std::string& code, const std::string& parent, option_reader& options) {
