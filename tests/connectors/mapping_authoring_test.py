@@ -237,6 +237,7 @@ class OnANode(WithFiles):
         first, second, last = saved["inbound"]["rules"]
         self.assertEqual(named(constants=saved["constants"] | {"unused": "2"}, script="function g() end"), [])
         self.assertEqual(named(constants=saved["constants"] | {"a": "2"}), [f"/deliveries/{LIFT}"])
+        self.assertEqual(named(events=[{"types": ["inventory.*"], "path": "", "body": {}}]), ["/events"])
         self.assertEqual(named(constants=saved["constants"] | {"b": "2"}), ["/inbound/rules/0"])
         self.assertEqual(named(tables={"t": {"B": "2"}}), [f"/deliveries/{LIFT}"])
         self.assertEqual(named(inbound=rules({"when": first["when"], "ignore": "x"}, second, last)), ["/inbound/rules/0"])

@@ -85,7 +85,7 @@ std::map<std::string, json_value> unreplayed_parts(const json_value& file) {
       // A logged message tries only one rule of a list, and no request that reads a response.
       if (rule.is_array() || rule.has("requests")) out["/deliveries/" + type] = rule;
     }
-  copy_members(&file, "", {"read_blocks", "login"}, out);
+  copy_members(&file, "", {"read_blocks", "login", "events"}, out);
   copy_members(
       file.find("inbound"), "/inbound",
       {"records", "poll", "content", "namespace", "action", "response", "response_content"}, out);
@@ -276,6 +276,7 @@ class replay_side {
     if (!resolved) return resolved.error();
     replay_side out;
     out.settings_ = resolved->context.settings;
+    out.can_deliver_ = resolved->protocol->open_output != nullptr;
     if (!out.settings_.has("mapping")) {
       if (endpoint.connector == "rest") out.map_ = mapping::canonical();
       return out;
@@ -294,6 +295,8 @@ class replay_side {
     return out;
   }
 
+  /// False for a subscription.
+  [[nodiscard]] bool can_deliver() const { return can_deliver_; }
   [[nodiscard]] json_value file() const { return map_ ? map_->file() : json_value::make_object(); }
 
   [[nodiscard]] result<json_value> apply(const json_value& message, const std::string& content,
@@ -331,6 +334,7 @@ class replay_side {
   }
 
   connectors::setting_values settings_;
+  bool can_deliver_ = false;
   std::shared_ptr<const mapping> map_;
   std::shared_ptr<const inbound_mapping> inbound_;
   std::unique_ptr<connectors::input> input_, rule_finder_;
@@ -444,7 +448,7 @@ endpoint_response replay_mapping(const endpoint_call& in) {
   if (!saved) return saved.error();
   const auto map = mapping::load(mapping_text_in(*body));
   if (!map) return map.error();
-  if ((*map)->file().has("events"))
+  if ((*map)->file().has("events") && !saved->can_deliver())
     return error{"request.invalid",
                  "A replay does not cover events. Try the mapping in a second subscription."};
   // The file may come from `config export`.
