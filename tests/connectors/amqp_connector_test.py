@@ -28,9 +28,7 @@ class Queues(QueueContract, unittest.TestCase):
         self.update(**settings)
 
     def add(self, connector, system, **settings):
-        name = self.name.lower()
-        self.must("ops", "endpoints", name=name, system=system, connector=connector, settings=self.rabbit.settings() | settings)
-        self.addCleanup(self.cluster.request, "DELETE", f"/v1/plants/{self.plant}/endpoints/{name}")
+        self.add_further(system, connector, self.rabbit.settings() | settings)
 
     def put(self, bodies):
         self.rabbit.publish("in", bodies)

@@ -41,9 +41,7 @@ class Topics(QueueContract, unittest.TestCase):
     def own_input(self, topic, **settings):
         """Returns once it has stored a position."""
         self.endpoint = self.name.lower()
-        self.must("ops", "endpoints", name=self.endpoint, system="mes", connector="kafka_topics",
-                  settings=self.usual | {"receive_from": topic} | settings)
-        self.addCleanup(self.cluster.request, "DELETE", f"/v1/plants/{self.plant}/endpoints/{self.endpoint}")
+        self.add_further("mes", "kafka_topics", self.usual | {"receive_from": topic} | settings)
         eventually("it has a position", self.offsets)
 
     def offsets(self):

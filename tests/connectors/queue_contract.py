@@ -58,6 +58,12 @@ class QueueContract(PlantSteps, QuietInputContract):
         self.released(self.name)
         self.put([message("version", Order=self.name, Number=f"{number:05}") for number in numbers])
 
+    def add_further(self, system, connector, settings):
+        """An endpoint for this test, which has the test's name in lower case."""
+        name = self.name.lower()
+        self.cluster.must("ops", self.plant, "endpoints", {"name": name, "system": system, "connector": connector, "settings": settings})
+        self.addCleanup(self.cluster.request, "DELETE", f"/v1/plants/{self.plant}/endpoints/{name}")
+
     def update(self, **settings):
         got = self.cluster.request("PATCH", f"/v1/plants/{self.plant}/endpoints/{self.endpoint}", {"settings": settings})
         self.assertEqual(got.status, 200, got)

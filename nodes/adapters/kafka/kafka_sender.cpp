@@ -56,9 +56,9 @@ class topic_sender final : public transports::sender {
     const auto sent = producer_->send({&record, 1}, topic);
     if (sent) return {.what = outcome::stored, .status = 200};
     producer_.reset();
-    return {.what = record.may_be_stored               ? outcome::unknown
-                    : is_records_fault(record.outcome) ? outcome::refused
-                                                       : outcome::unsent,
+    return {.what = is_records_fault(record.outcome) ? outcome::refused
+                    : record.may_be_stored           ? outcome::unknown
+                                                     : outcome::unsent,
             .failure = sent.error().detail};
   }
 
