@@ -32,6 +32,7 @@ NO_CODES = {
     "node.toml": "a file", "operator.env": "a file",
     "thumbs.db": "a file", "desktop.ini": "a file",
     "styles.xml": "a part of a workbook", "workbook.xml": "a part of a workbook", "sheet.main": "a content type",
+    "file.exists": "a reason to wait, which only the file sender reads", "millrace.status": "a name in Lua",
     "scheduler.policy": "a setting of CAF", "production.output": "a record of an ERP feed",
     "endpoint.pause": "a record of the host", "endpoint.replay": "a record of the host",
     "plant.founded": "a record of the host", "stream.begins": "a record of the host",

@@ -17,6 +17,8 @@ PARSERS = {
     "nodes/client/api_session.cpp": "libcurl's messages",
     "nodes/adapters/exchange/verdicts.cpp": "other systems' error texts",
     "nodes/adapters/exchange/web_page.hpp": "the start of an HTML page",
+    "nodes/adapters/ftp/ftp_transport.cpp": "FTP servers' replies for an empty folder",
+    "nodes/adapters/sftp/sftp_transport.cpp": "libcurl's messages",
     "nodes/adapters/sql/database.hpp": "libpq's messages",
     "nodes/adapters/tryton/session.cpp": "Tryton's message for a deleted record",
     "nodes/gateway/domain/read_group.cpp": "the errors of released nodes",
