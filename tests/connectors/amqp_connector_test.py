@@ -1,5 +1,6 @@
 """The connectors amqp and amqp_feed against RabbitMQ, whose queues are written and read with Qpid Proton's Python client and pika."""
 
+import base64
 import json
 import time
 import unittest
@@ -90,7 +91,10 @@ class Queues(QueueContract, unittest.TestCase):
         self.wait_for(f"orders/{self.name}", confirmations=4)
 
     def test_an_unreadable_message_goes_to_the_dead_letter_queue(self):
-        self.rabbit.send("in", json.loads("[" * 40 + "]" * 40), "value", id="deep")
+        self.rabbit.send("in", json.loads("[" * 40 + '"precious"' + "]" * 40), "value", id="deep")
+        [kept] = eventually("it is rejected", self.rejected)
+        shown = self.cluster.get(f"/v1/plants/{self.plant}/endpoints/{self.endpoint}/rejected/{kept['id']}")
+        self.assertIn(b"precious", base64.b64decode(shown["content_base64"]))
         self.assertIn("deep", self.expect_rejected("more than 32 levels")["reason"])
         eventually("the broker has moved it", lambda: self.rabbit.status("dead")["ready"] == 1)
 

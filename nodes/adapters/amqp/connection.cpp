@@ -78,8 +78,14 @@ connection::connection(const connectors::endpoint_context& context, transfer_sin
 connection::~connection() {
   if (thread_.joinable()) {
     auto held = lock();
+    const auto deadline = steady::now() + goodbye_wait;
+    // RabbitMQ 3 may keep a consumer, and hand it messages, if only the connection is closed.
+    if (session_ != nullptr) {
+      pn_session_close(session_);
+      await(held, deadline, [this] { return is_closed(pn_session_state(session_)); });
+    }
     pn_connection_close(driver_.connection);
-    await(held, steady::now() + goodbye_wait, [] { return false; });
+    await(held, deadline, [] { return false; });
     fail(held, "The connection was closed.");
     held.unlock();
     thread_.join();
