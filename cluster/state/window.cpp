@@ -14,7 +14,7 @@
 namespace millrace {
 
 namespace {
-constexpr std::size_t no_slot = ~std::size_t{0};
+constexpr std::size_t missing_slot = ~std::size_t{0};
 std::size_t home(hash128 id) { return static_cast<std::size_t>(id.lo ^ id.hi >> 17); }
 std::uint32_t seconds(timestamp t) { return static_cast<std::uint32_t>(t.micros() / 1'000'000); }
 std::uint64_t hash_settled(hash128 id, std::uint64_t index, std::uint32_t ordinal) {
@@ -27,7 +27,7 @@ idempotency_window::idempotency_window(window_limits limits) : limits_(limits) {
 
 bool idempotency_window::find(hash128 id, window_hit& out) const {
   const auto slot = slot_of(id);
-  if (slot == no_slot) return false;
+  if (slot == missing_slot) return false;
   const auto i = table_[slot] - 1;
   out = {rows_[i].index, static_cast<std::uint32_t>(rows_[i].ordinal), rows_[i].fingerprint,
          outcomes_[i]};
@@ -41,7 +41,7 @@ bool idempotency_window::find(hash128 id, window_hit& out) const {
 void idempotency_window::add(hash128 id, std::uint64_t index, std::uint32_t ordinal,
                              std::uint64_t fingerprint, engine::Outcome outcome, timestamp stamp) {
   check(ordinal <= 0xFFFF);
-  if (slot_of(id) != no_slot) return;  // the first outcome stands
+  if (slot_of(id) != missing_slot) return;  // the first outcome stands
   const auto now_s = seconds(stamp);
   const auto age_s = static_cast<std::uint64_t>(limits_.age_us_max / 1'000'000);
   while (live_ > 0 && rows_[position(first_)].index != index &&
@@ -58,7 +58,7 @@ void idempotency_window::add(hash128 id, std::uint64_t index, std::uint32_t ordi
 void idempotency_window::settle(hash128 id, std::uint64_t index, std::uint32_t ordinal,
                                 engine::Outcome outcome) {
   const auto slot = slot_of(id);
-  if (slot == no_slot || outcomes_[table_[slot] - 1] != engine::Outcome::pending) return;
+  if (slot == missing_slot || outcomes_[table_[slot] - 1] != engine::Outcome::pending) return;
   settles_.push_back({index, id, ordinal, outcome});
   apply_settle(settles_.back());
 }
@@ -76,7 +76,7 @@ void idempotency_window::restamp(std::int64_t later_us, timestamp latest) {
 
 void idempotency_window::apply_settle(const settled& s) {
   const auto slot = slot_of(s.id);
-  if (slot == no_slot) return;
+  if (slot == missing_slot) return;
   const auto at = table_[slot] - 1;
   hash_.remove(hash_of(at));
   outcomes_[at] = s.outcome;
@@ -119,7 +119,7 @@ void idempotency_window::evict_first_entry() {
 }
 
 void idempotency_window::erase_slot(std::size_t slot) {
-  check(slot != no_slot);
+  check(slot != missing_slot);
   const auto mask = table_.size() - 1;
   std::size_t hole = slot;
   table_[hole] = 0;
@@ -133,11 +133,11 @@ void idempotency_window::erase_slot(std::size_t slot) {
 }
 
 std::size_t idempotency_window::slot_of(hash128 id) const {
-  if (live_ == 0) return no_slot;
+  if (live_ == 0) return missing_slot;
   const auto mask = table_.size() - 1;
   for (std::size_t i = home(id) & mask; table_[i] != 0; i = (i + 1) & mask)
     if (rows_[table_[i] - 1].id == id) return i;
-  return no_slot;
+  return missing_slot;
 }
 
 void idempotency_window::grow_rows() {
@@ -225,7 +225,7 @@ result<void> idempotency_window::load_entry(std::uint64_t index, bytes_view stor
     r.index = index;
     r.ordinal = in->u16();
     const auto outcome = static_cast<engine::Outcome>(in->u8());
-    if (slot_of(r.id) == no_slot) insert(r, stamp_s, outcome);
+    if (slot_of(r.id) == missing_slot) insert(r, stamp_s, outcome);
   }
   for (std::uint32_t n = in->u32(); n > 0 && in->ok(); --n) {
     settled s;
@@ -233,7 +233,7 @@ result<void> idempotency_window::load_entry(std::uint64_t index, bytes_view stor
     s.id = in->id();
     s.ordinal = in->u32();
     s.outcome = static_cast<engine::Outcome>(in->u8());
-    if (slot_of(s.id) == no_slot) continue;
+    if (slot_of(s.id) == missing_slot) continue;
     settles_.push_back(s);
     apply_settle(s);
   }
