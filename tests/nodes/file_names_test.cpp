@@ -13,7 +13,7 @@ using namespace millrace::transports;
 
 namespace {
 
-request message_to(std::string target, std::string id = "msg_1") {
+transports::request message_to(std::string target, std::string id = "msg_1") {
   return {.target = std::move(target),
           .media_type = "application/soap+xml; charset=utf-8",
           .id = std::move(id),

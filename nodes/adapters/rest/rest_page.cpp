@@ -68,7 +68,7 @@ http_outcome with_json_body(const mapped_request& request, http_outcome response
     return response;
   const bool is_table = format && (format->name() == "csv" || format->name() == "fixed");
   if (tree->is_null() && !is_table) response.failure = "the response is empty.";
-  if (tree->is_string()) *tree = json_value().set("#text", *std::move(tree));
+  if (tree->is_string()) *tree = json_value::make_object({{"#text", tree->text()}});
   response.body = tree->is_null() ? "[]" : tree->dump();
   return response;
 }
