@@ -2,7 +2,7 @@
 """100,000 records through each transport with a failover, XML against JSON, and JSON mappings against an older binary.
 
 An input runs on three new nodes, whose leader is killed half way. It fails if a record is lost or doubled, if its source is not drained,
-or if a node has 300 MB of anonymous memory. In a comparison, two single nodes take turns with the same records.
+or if a node's resident memory reaches 300 MB. In a comparison, two single nodes take turns with the same records.
 """
 
 import argparse
@@ -102,7 +102,7 @@ def measure_input(name: str, program: str, count: int) -> bool:
     source = sources.SOURCES[name]
     got = connectors.measure(program, lambda cluster, stack: stack.enter_context(source(cluster)), count)
     return verdict(name, f"{got.rate:6,.0f}/s  {got.anonymous_mb:3} MB ({got.resident_mb} with mapped files)  leader killed at "
-                         f"{got.share_at_kill:.0%}, none lost or doubled  ({source.__doc__})", got.anonymous_mb < MEMORY_MAX_MB)
+                         f"{got.share_at_kill:.0%}, none lost or doubled  ({source.__doc__})", got.resident_mb < MEMORY_MAX_MB)
 
 
 def measure_xml(program: str, rounds: int) -> bool:
