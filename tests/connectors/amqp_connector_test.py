@@ -124,7 +124,7 @@ class Queues(QueueContract, unittest.TestCase):
             return len({one["data"]["confirmation"] for one in events if "confirmation" in one["data"]}) == 150
 
         eventually("the queue has every confirmation", has_all)
-        numbers = [one["sequence"] for one in events if one["subject"] == f"order/{self.name}"]
+        numbers = [int(one["sequence"]) for one in events if one["subject"] == f"order/{self.name}"]
         self.assertEqual((numbers, {one["section"] for one in events}), (sorted(set(numbers)), {"value"}))
 
     def test_the_check_names_each_fault(self):

@@ -72,7 +72,7 @@ class Topics(QueueContract, unittest.TestCase):
         self.wait_for(f"orders/{self.name}", confirmations=80 - first)
 
     def test_a_record_that_the_broker_refuses_is_a_dead_letter(self):
-        self.kafka.fail_writes(MESSAGE_TOO_LARGE)
+        self.kafka.delay_next_write(0, MESSAGE_TOO_LARGE)
         self.hold()
         self.resolve(self.dead_letter("max.message.bytes"), "retry")
         [copy] = self.copies()

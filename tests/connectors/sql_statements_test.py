@@ -123,6 +123,7 @@ class VendorTables(PlantSteps):
         letter = self.dead_letter("has changed no row")
         self.assertNotEqual(self.state(f"holds/{self.name}")["status"], "enforced")
         self.database.run(f"INSERT INTO inbox (ref, status) VALUES ('{self.name}', 0)")
+        self.addCleanup(self.database.run, f"DELETE FROM inbox WHERE ref = '{self.name}'")
         self.resolve(letter, "retry")
         self.wait_for(f"holds/{self.name}", status="enforced")
 

@@ -45,10 +45,12 @@ class KafkaMock:
         self.call("clear_request_errors", PRODUCE)
         self.call("push_request_errors_array", PRODUCE, ctypes.c_size_t(len(codes)), (ctypes.c_int * len(codes))(*codes))
 
-    def delay_next_write(self, milliseconds: int) -> None:
-        """Each broker stores its next Produce request, and responds late."""
+    def delay_next_write(self, milliseconds: int, code: int = 0) -> None:
+        """Each broker responds late to its next Produce request, and stores it unless `code` is an error.
+
+        The mock ignores `fail_writes` from then on."""
         for broker in self.brokers:
-            self.call("broker_push_request_error_rtts", broker, PRODUCE, ctypes.c_size_t(1), 0, milliseconds)
+            self.call("broker_push_request_error_rtts", broker, PRODUCE, ctypes.c_size_t(1), code, milliseconds)
 
     def set_up(self, is_up: bool) -> None:
         for broker in self.brokers:
