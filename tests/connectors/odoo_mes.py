@@ -12,7 +12,7 @@ from odoo_company import children
 from odoo_floor import OPERATION, Floor
 from odoo_server import DATABASE, KEYS, Server
 
-PLANT = "hamburg"
+PLANT, DAY = "hamburg", "2099-01-05 06:00:00"
 
 
 class MesMapping(unittest.TestCase):
@@ -37,10 +37,11 @@ class MesMapping(unittest.TestCase):
         cls.send("erp", "materials/PUMP/define", revision="A", base_unit="EA", routing=[{"operation": OPERATION}])
         cls.send("erp", "materials/GLUE/define", revision="A", base_unit="GRM", conversions=[{"unit": "EA", "numerator": 250}])
         for material, lot in ("HOUSING", "HSG"), ("SCREW", "SCREW"):
+            cls.send("erp", f"materials/{material}/define", revision="A", base_unit="EA", batch_managed=lot != material)
             cls.send("erp", f"batches/{lot}/receive", material=material, quantity="1000", unit="EA")
-        cls.send("ops", "endpoints", name="mes", system="mes", connector="rest", settings={
+        cls.cluster.must("ops", PLANT, "endpoints", {"name": "mes", "system": "mes", "connector": "rest", "settings": {
             "url": f"{server.url}/json/2", "token": "odoo", "headers": f"X-Odoo-Database: {DATABASE}", "poll_interval_ms": "500",
-            "mapping": (ROOT / "config/mappings/odoo_mes.json").read_text()})
+            "mapping": (ROOT / "config/mappings/odoo_mes.json").read_text()}})
 
     @classmethod
     def send(cls, system, path, **body):
@@ -95,7 +96,8 @@ class MesMapping(unittest.TestCase):
 
     def test_a_split_order_is_final_after_its_last_part(self):
         first = self.dispatch("SPLIT", "PUMP", "10", "EA")
-        wizard = self.operator.create("mrp.production.split", production_id=first, max_batch_size=5)
+        wizard = self.operator.create("mrp.production.split", production_id=first,
+                                      production_detailed_vals_ids=children({"quantity": 5, "date": DAY}, {"quantity": 5, "date": DAY}))
         self.operator.call("mrp.production.split", "action_split", wizard)
         second = self.operator.search("mrp.production", [["origin", "=", "SPLIT"]])[1]["id"]
         for part, lot, wanted in (second, "S-2", ("5", "partial")), (first, "S-1", ("10", "final")):

@@ -35,6 +35,7 @@ class Company:
     def add_bom(self, product: str, components: Mapping[str, float]) -> None:
         lines = [{"product_id": self.products[code], "product_qty": quantity} for code, quantity in components.items()]
         self.admin.create("mrp.bom", product_tmpl_id=self.admin.read("product.product", self.products[product], "product_tmpl_id"),
+                          product_uom_id=self.admin.read("product.product", self.products[product], "uom_id"),
                           bom_line_ids=children(*lines))
 
     def add_product(self, code: str, unit: str = "Units", tracking: str = "lot") -> None:
