@@ -57,11 +57,13 @@ class Endpoints:
         assert setting["type"] != "integer" or not self.is_pinned(setting), f"give {name} a value in Endpoints.addresses"
         if name == "mapping":
             example = ROOT / f"config/mappings/{connector['name']}_example.json"
-            return json.loads((example if example.exists() else ROOT / "config/mappings/rest_example.json").read_text())
+            other = "amqp_mes" if connector["name"] in ("amqp", "kafka_topics", "sftp", "ftp") else "rest_example"
+            return json.loads((example if example.exists() else ROOT / f"config/mappings/{other}.json").read_text())
         if setting["secret"]:
             return SECRET
         forms = {"to": "to@example.invalid", "from": "from@example.invalid", "topic": "topic", "database": "test", "tls": False,
-                 "topics": "topic", "input_table": "input", "output_table": "output", "security": "none", "held_lots": "ns=1;s=Held"}
+                 "topics": "topic", "input_table": "input", "output_table": "output", "security": "none", "held_lots": "ns=1;s=Held",
+                 "send_to": "out", "receive_from": "in", "host_key": "SHA256:" + "A" * 43}
         if name in forms:
             return forms[name]
         if "choices" in setting:
@@ -91,8 +93,10 @@ class Endpoints:
         """With the fewest settings that make it reach out."""
         settings = {one["name"]: one for one in connector["settings"]}
         needed = [name for name, one in settings.items() if one["required"] or self.is_pinned(one)]
-        usual = [name for name in ("url", "directory", "database", "tls", "trust_delivery", "security") if name in settings]
-        for extra in ([], ["mapping"], ["mapping", "topics", "input_table", "held_lots"], ["template", "secrets"]):
+        usual = [name for name in ("url", "directory", "database", "tls", "trust_delivery", "security", "send_to", "receive_from",
+                                   "host_key") if name in settings and not (name == "trust_delivery" and "output_documents" in settings)]
+        for extra in ([], ["mapping"], ["mapping", "topics", "input_table", "held_lots"], ["template", "secrets"],
+                      ["output_directory", "username", "password"], ["mapping", "output_directory", "username", "password"]):
             values = {name: self.ordinary(connector, settings[name], plant) for name in needed + usual + extra if name in settings}
             body = {"name": "edge", "system": "erp", "connector": connector["name"], "settings": values}
             if (got := self.client.send("POST", f"/v1/plants/{plant}/endpoints", body)).is_accepted:
