@@ -198,10 +198,12 @@ class OtherFormats(PlantSteps, unittest.TestCase):
     @classmethod
     def connect(cls):
         cls.broker = cls.keep(Broker())
-        cls.define()
 
     def add(self, parts, **settings):
-        """Returns the list that gets the endpoint's publications."""
+        """Returns the list that gets the endpoint's publications. In a used plant, a new endpoint would send the holds again."""
+        type(self).plant = self.name.lower()
+        self.cluster.commission(self.plant)
+        self.define()
         got = []
         self.addCleanup(Subscriber(self.broker, f"{self.name}/out/#", lambda body: got.append(xml.fromstring(body))).close)
         deliveries = {"quality.hold.place.v1": self.hold_rule}
