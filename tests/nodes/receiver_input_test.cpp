@@ -94,6 +94,7 @@ std::vector<record_outcome> all_committed(const connectors::input_page& page) {
 
 std::vector<std::string> keys_on(const connectors::input_page& page) {
   std::vector<std::string> keys;
+  keys.reserve(page.records.size());
   for (const auto& record : page.records) keys.push_back(record.key);
   return keys;
 }
